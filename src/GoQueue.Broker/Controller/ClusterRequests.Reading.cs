@@ -35,6 +35,7 @@ internal sealed partial class ClusterRequests
         int underMin = 0;
         int underReplicated = 0;
         int notPreferred = 0;
+        int unassigned = 0;
         foreach (TopicImage topic in image.Topics)
         {
             foreach (PartitionImage partition in topic.Partitions)
@@ -43,6 +44,7 @@ internal sealed partial class ClusterRequests
                 offline += partition.IsOffline ? 1 : 0;
                 underMin += !partition.IsOffline && info.IsUnderMinInSync ? 1 : 0;
                 underReplicated += !partition.IsOffline && info.IsUnderReplicated ? 1 : 0;
+                unassigned += !partition.IsOffline && info.IsUnderReplicated && partition.Target.Count < info.ReplicationFactor ? 1 : 0;
                 notPreferred += partition.Leader is { } leader && leader != partition.PreferredLeader ? 1 : 0;
             }
         }
@@ -54,6 +56,7 @@ internal sealed partial class ClusterRequests
             OfflinePartitions = offline,
             UnderMinInSyncPartitions = underMin,
             UnderReplicatedPartitions = underReplicated,
+            PartitionsWithTooFewReplicas = unassigned,
             NotPreferredPartitions = notPreferred,
             ReassigningPartitions = image.Reassigning.Count,
             UncleanEvents = image.EventCount,
@@ -144,7 +147,10 @@ internal sealed partial class ClusterRequests
     }
 
     private static PartitionInfo Describe(TopicImage topic, PartitionImage partition) =>
-        new(new TopicPartition(topic.Id, partition.Index), topic.Name, topic.Settings.MinInSyncReplicas, partition);
+        new(new TopicPartition(topic.Id, partition.Index), topic.Name, topic.Settings.MinInSyncReplicas, partition)
+        {
+            ReplicationFactor = topic.Settings.ReplicationFactor,
+        };
 
     private static bool Fits(PartitionInfo info, PartitionFilter filter) =>
         (filter.Node is not { } node || info.Partition.Replicas.Contains(node))

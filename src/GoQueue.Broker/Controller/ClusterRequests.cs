@@ -15,9 +15,6 @@ namespace GoQueue.Broker.Controller;
 /// </summary>
 internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata, IMetadataQuorum quorum) : IClusterRequests
 {
-    /// <summary>Maximum attempts for a change that conflicts with concurrent partition changes.</summary>
-    private const int MaxAttempts = 5;
-
     public async ValueTask<Result<ReassignmentProgress>> StartReassignmentAsync(
         IReadOnlyList<WantedReplicas> moves,
         long? bytesPerSecond,
@@ -29,7 +26,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return refused;
         }
 
-        Error? error = await ChangeAsync(view => Starts(view, moves), cancellationToken);
+        Error? error = await metadata.ChangePartitionsAsync(view => Starts(view, moves), cancellationToken);
         return error is { } failed ? failed : Reassignment();
     }
 
@@ -43,7 +40,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return unknown;
         }
 
-        Error? error = await ChangeAsync(view => Cancels(view, topics), cancellationToken);
+        Error? error = await metadata.ChangePartitionsAsync(view => Cancels(view, topics), cancellationToken);
         return error is { } failed ? failed : Reassignment();
     }
 
@@ -86,7 +83,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
         CancellationToken cancellationToken
     )
     {
-        Error? error = await ChangeAsync(view => Transfer(view, topic, partition, to, isForced), cancellationToken);
+        Error? error = await metadata.ChangePartitionsAsync(view => Transfer(view, topic, partition, to, isForced), cancellationToken);
         if (error is { } failed)
         {
             return failed;
@@ -100,7 +97,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
     public async ValueTask<Result<int>> TransferToPreferredAsync(CancellationToken cancellationToken)
     {
         int changed = 0;
-        Error? error = await ChangeAsync(
+        Error? error = await metadata.ChangePartitionsAsync(
             view =>
             {
                 List<PartitionChange> changes = ControllerPolicy.PreferredLeaders(view, int.MaxValue);
@@ -134,7 +131,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return marked.Error;
         }
 
-        Error? error = await ChangeAsync(view => Drains(view, node), cancellationToken);
+        Error? error = await metadata.ChangePartitionsAsync(view => Drains(view, node), cancellationToken);
         return error is { } failed ? failed : Reassignment();
     }
 
@@ -177,7 +174,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
     /// record.
     /// </summary>
     public ValueTask<Error?> ReportFailureAsync(TopicPartition partition, CancellationToken cancellationToken) =>
-        ChangeAsync(
+        metadata.ChangePartitionsAsync(
             view =>
                 view.Image.TryGetTopic(partition.Topic, out TopicImage? topic)
                 && PartitionPolicy.WithoutFailed(topic, topic.Partitions[partition.Partition.Value], self, view) is { } change
@@ -185,50 +182,6 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
                     : new List<PartitionChange>(),
             cancellationToken
         );
-
-    /// <summary>Computes changes from the latest image and proposes them. Retries on a version conflict.</summary>
-    private async ValueTask<Error?> ChangeAsync(
-        Func<ClusterView, Result<List<PartitionChange>>> decide,
-        CancellationToken cancellationToken
-    )
-    {
-        Error? last = null;
-        for (int attempt = 0; attempt < MaxAttempts; attempt++)
-        {
-            if (!decide(new ClusterView(metadata.Image)).TryGet(out List<PartitionChange>? changes, out Error error))
-            {
-                return error;
-            }
-
-            changes.Sort(static (left, right) => left.Partition.CompareTo(right.Partition));
-            last = await ProposeAsync(changes, cancellationToken);
-            if (last is null || last.Value.Code != ErrorCode.PreconditionFailed)
-            {
-                return last;
-            }
-        }
-
-        return last;
-    }
-
-    private async ValueTask<Error?> ProposeAsync(List<PartitionChange> changes, CancellationToken cancellationToken)
-    {
-        Error? first = null;
-        foreach (AlterPartitionsCommand command in ControllerPolicy.Batches(changes))
-        {
-            if (!(await metadata.DecideAsync(command, cancellationToken)).TryGet(out MetadataOutcome? outcome, out Error error))
-            {
-                return error;
-            }
-
-            if (outcome is MetadataOutcome.PartitionsAltered { Rejections: [PartitionRejection rejection, ..] })
-            {
-                first ??= rejection.Reason;
-            }
-        }
-
-        return first;
-    }
 
     private static Result<List<PartitionChange>> Starts(ClusterView view, IReadOnlyList<WantedReplicas> moves)
     {
@@ -291,9 +244,18 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
         return changes;
     }
 
+    /// <summary>Returns the changes that give a topic's partitions its replication factor.</summary>
+    public static Result<List<PartitionChange>> Resizes(ClusterView view, TopicId id) =>
+        view.Image.TryGetTopic(id, out TopicImage? topic)
+            ? Starts(view, Wanted(ReassignmentPlan.Resize(view.Image, topic, topic.Settings.ReplicationFactor)))
+            : new List<PartitionChange>();
+
+    private static WantedReplicas[] Wanted(IEnumerable<ReplicaMove> moves) =>
+        [.. moves.Select(static move => new WantedReplicas(move.TopicName, move.Partition.Partition.Value, move.To))];
+
     private static Result<List<PartitionChange>> Drains(ClusterView view, NodeId node) =>
         ReassignmentPlan.Drain(view.Image, node).TryGet(out IReadOnlyList<ReplicaMove>? moves, out Error tooFew)
-            ? Starts(view, [.. moves.Select(move => new WantedReplicas(move.TopicName, move.Partition.Partition.Value, move.To))])
+            ? Starts(view, Wanted(moves))
             : tooFew;
 
     private static Result<List<PartitionChange>> Transfer(ClusterView view, string topicName, int partition, NodeId? to, bool isForced)

@@ -181,6 +181,7 @@ internal sealed partial class ControllerLoop
         FindDirty(image, view);
         List<MetadataCommand> commands = [.. PlanBrokerChanges(image), .. PlanLevelUpgrade(image)];
         List<PartitionChange> changes = ControllerPolicy.Partitions(dirty, view);
+        List<AlterTopicCommand> minimums = [.. ReplicationPolicy.Due(dirty, image)];
         dirty.Clear();
         if (changes.Count == 0 && IsPreferredDue())
         {
@@ -188,13 +189,14 @@ internal sealed partial class ControllerLoop
         }
 
         commands.AddRange(ControllerPolicy.Batches(changes));
+        commands.AddRange(minimums);
         StepQuorum(status, view, cancellationToken);
         if (commands.Count == 0 || await ProposeAsync(commands, cancellationToken))
         {
             return options.TickInterval;
         }
 
-        dirty.UnionWith(changes.Select(change => change.Partition.Topic));
+        dirty.UnionWith(changes.Select(change => change.Partition.Topic).Concat(minimums.Select(static command => command.Id)));
         return options.RetryInterval;
     }
 

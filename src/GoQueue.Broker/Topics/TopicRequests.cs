@@ -55,9 +55,11 @@ internal sealed partial class TopicRequests(
             );
         }
 
+        int replicas = request.IsForDeadLettering ? Attainable(settings) : settings.ReplicationFactor;
+        settings = ReplicationPolicy.Defer(settings, replicas, image.Level);
         TopicId id = new(environment.NewId());
         if (
-            !Place(image, 0, Placement.EqualRanges(count), settings.ReplicationFactor, id, request.Assignment)
+            !Place(image, 0, Placement.EqualRanges(count), replicas, id, request.Assignment)
                 .TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
         )
         {
@@ -111,7 +113,10 @@ internal sealed partial class TopicRequests(
         TopicSettingsPatch patch,
         long? expectedVersion,
         CancellationToken cancellationToken
-    ) => ChangeAsync(name, expectedVersion, topic => Alteration(topic, patch), cancellationToken);
+    ) =>
+        patch.SetsReplicationFactor()
+            ? ResizeAsync(name, patch, expectedVersion, cancellationToken)
+            : ChangeAsync(name, expectedVersion, topic => Alteration(topic, patch), cancellationToken);
 
     public ValueTask<Result<TopicImage>> AddPartitionsAsync(
         string name,
@@ -184,11 +189,69 @@ internal sealed partial class TopicRequests(
         return TooManyConflicts(name);
     }
 
-    private static Result<MetadataCommand> Alteration(TopicImage topic, TopicSettingsPatch patch)
+    /// <summary>
+    /// Applies a patch that sets the replication factor, starts the reassignment, and does the same for the dead-letter topic. Every
+    /// step is idempotent, so a retry completes an interrupted change.
+    /// </summary>
+    private async ValueTask<Result<TopicImage>> ResizeAsync(
+        string name,
+        TopicSettingsPatch patch,
+        long? expectedVersion,
+        CancellationToken cancellationToken
+    )
     {
-        TopicSettings settings = patch.ApplyTo(topic.Settings);
-        return patch.Validate(settings, topic.Settings) is { } error ? error : new AlterTopicCommand(topic.Id, settings, topic.Version);
+        Result<TopicImage> result = await ChangeAsync(name, expectedVersion, before => Alteration(before, patch), cancellationToken);
+        if (!result.TryGet(out TopicImage? topic, out _))
+        {
+            return result;
+        }
+
+        Error? error = await metadata.ChangePartitionsAsync(view => ClusterRequests.Resizes(view, topic.Id), cancellationToken);
+        TopicSettingsPatch minimum = new()
+        {
+            MinInSyncReplicas = patch.SetsMinInSync() ? patch.ApplyTo(topic.Settings).MinInSyncReplicas : null,
+        };
+        if (error is null && minimum.MinInSyncReplicas > topic.Settings.MinInSyncReplicas)
+        {
+            // An explicit minimum is a guarantee, so it applies as soon as the replicas are assigned.
+            result = await AlterAsync(name, minimum, null, cancellationToken);
+            error = result.IsOk ? null : result.Error;
+        }
+
+        if (error is null && metadata.Image.TryGetTopic(DeadLetterTopic.Of(name), out TopicImage? deadLetters))
+        {
+            TopicSettingsPatch replication = minimum with { ReplicationFactor = topic.Settings.ReplicationFactor };
+            Result<TopicImage> resized = await ResizeAsync(deadLetters.Name, replication, null, cancellationToken);
+            error = resized.IsOk ? null : resized.Error;
+        }
+
+        return error is { } failed
+            ? new Error(failed.Code, $"the replication factor of topic {name} is set but not fully applied; retry: {failed.Detail}")
+            : result;
     }
+
+    private Result<MetadataCommand> Alteration(TopicImage topic, TopicSettingsPatch patch)
+    {
+        MetadataImage image = metadata.Image;
+        TopicSettings settings = ReplicationPolicy.Apply(patch, topic.Settings, image.Level);
+        if (patch.Validate(settings, topic.Settings) is { } error)
+        {
+            return error;
+        }
+
+        if (patch.SetsReplicationFactor() && settings.MinInSyncReplicas <= image.Brokers.Count(static broker => broker.MayHostNew))
+        {
+            // The metadata rejects a minimum above the number of assigned replicas.
+            settings = ReplicationPolicy.Defer(settings, FewestReplicas(topic), image.Level);
+        }
+
+        return new AlterTopicCommand(topic.Id, settings, topic.Version);
+    }
+
+    private static int FewestReplicas(TopicImage topic) => topic.Partitions.Min(static partition => partition.Target.Count);
+
+    /// <summary>Caps an inherited replication factor, which exceeds the number of brokers in a recovered or growing cluster.</summary>
+    private int Attainable(TopicSettings settings) => Math.Clamp(metadata.Image.Brokers.Count, 1, settings.ReplicationFactor);
 
     private Result<MetadataCommand> Addition(TopicImage topic, int total, IReadOnlyList<NodeList>? assignment)
     {
@@ -207,7 +270,7 @@ internal sealed partial class TopicRequests(
         }
 
         (IReadOnlyList<HashRange> ranges, IReadOnlyList<NarrowedRange> narrowed) = PartitionSplits.Split(topic.Partitions, added);
-        int replicationFactor = assignment is null ? topic.Settings.ReplicationFactor : topic.Partitions[0].Target.Count;
+        int replicationFactor = assignment is null ? Attainable(topic.Settings) : topic.Partitions[0].Target.Count;
         return Place(metadata.Image, topic.Partitions.Count, ranges, replicationFactor, topic.Id, assignment)
             .TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
             ? new AddPartitionsCommand(topic.Id, topic.Version, narrowed, placed) { AddedAt = UnixMillis.From(environment.Time) }
@@ -231,7 +294,11 @@ internal sealed partial class TopicRequests(
     {
         int nodes = Math.Max(image.Brokers.Count, (metadata as IMetadataQuorum)?.Status.Members.Count ?? 1);
         int factor = asked.ReplicationFactor ?? Math.Clamp(nodes, 1, DefaultReplicationFactor);
-        return settings with { ReplicationFactor = factor, MinInSyncReplicas = asked.MinInSyncReplicas ?? (factor >= 3 ? 2 : 1) };
+        return settings with
+        {
+            ReplicationFactor = factor,
+            MinInSyncReplicas = asked.MinInSyncReplicas ?? ReplicationPolicy.DefaultMinInSync(factor),
+        };
     }
 
     /// <summary>

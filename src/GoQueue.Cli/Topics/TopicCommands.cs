@@ -199,6 +199,14 @@ internal static class TopicCommands
                     );
                     Report(session, altered, $"topic {altered.Name} updated to version {altered.Version}");
                     ReportDurations(session, changes, altered);
+                    if (changes.ReplicationFactor is not null)
+                    {
+                        session.Notices.Info(
+                            "replicas are reassigned as far as nodes are available (see `goqueue cluster reassign status`); "
+                                + "a default min-in-sync-replicas follows the factor"
+                        );
+                    }
+
                     return ExitCode.Ok;
                 })
         );

@@ -78,8 +78,8 @@ internal static class TopicSettingTable
         TopicSetting.Count(
             "replicationFactor",
             "replication-factor",
-            "Number of replicas per partition, applied when partitions are assigned to nodes. Default: 3, or the number of nodes if "
-                + "lower.",
+            "Number of replicas per partition. A change starts a reassignment, also of the dead-letter topic. Default: 3, or the "
+                + "number of nodes if lower.",
             static topic => topic.ReplicationFactor,
             static (topic, value) => topic with { ReplicationFactor = value },
             max: 8

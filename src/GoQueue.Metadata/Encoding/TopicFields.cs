@@ -26,6 +26,7 @@ internal static class TopicFields
     /// <summary>Whether the settings have a field that level 1 lacks, or a value that level 1 rejects.</summary>
     public static bool NeedsLevelTwo(TopicSettings settings) =>
         HasLevelTwoFields(settings)
+        || settings.PendingMinInSyncReplicas > 0
         || settings.CleanupPolicy is CleanupPolicy.CompactDelete or CleanupPolicy.None
         || (settings.Validate() is not null && settings.ValidateStored() is null);
 
@@ -43,7 +44,7 @@ internal static class TopicFields
         to.WriteByte(checked((byte)settings.FlushMode));
         to.WriteInt64(settings.FlushIntervalMillis);
         to.WriteByte(checked((byte)settings.ReplicationFactor));
-        to.WriteByte(checked((byte)settings.MinInSyncReplicas));
+        to.WriteByte(checked((byte)(settings.MinInSyncReplicas | (settings.PendingMinInSyncReplicas << HalfByte))));
         to.WriteByte(settings.UncleanLeaderElection ? (byte)1 : (byte)0);
         if (level == FormatLevel.First)
         {
@@ -101,10 +102,12 @@ internal static class TopicFields
         };
         if (version >= 2)
         {
+            (int factor, int minimums) = (from.ReadByte(), from.ReadByte());
             settings = settings with
             {
-                ReplicationFactor = from.ReadByte(),
-                MinInSyncReplicas = from.ReadByte(),
+                ReplicationFactor = factor,
+                MinInSyncReplicas = version < 4 ? minimums : minimums & 0x0F,
+                PendingMinInSyncReplicas = version < 4 ? 0 : minimums >> HalfByte,
                 UncleanLeaderElection = from.ReadBoolean(),
             };
         }

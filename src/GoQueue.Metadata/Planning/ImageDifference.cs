@@ -67,7 +67,14 @@ public static class ImageDifference
             if (before.TryGetTopic(topic.Id, out TopicImage? was))
             {
                 IEnumerable<PlannedChange> settings = Compare(was.Settings, topic.Settings, all =>
-                    Settings.Select(setting => ($"{setting.Name} of {topic.Name}", SettingText(setting.Property.GetValue(all))))
+                    Settings
+                        .Select(setting => ($"{setting.Name} of {topic.Name}", SettingText(setting.Property.GetValue(all))))
+                        .Append(
+                            (
+                                $"minInSyncReplicas of {topic.Name} after the reassignment",
+                                all.PendingMinInSyncReplicas == 0 ? null : Text(all.PendingMinInSyncReplicas)
+                            )
+                        )
                 );
                 foreach (PlannedChange change in settings.Concat(Compare(was, topic, Of)))
                 {

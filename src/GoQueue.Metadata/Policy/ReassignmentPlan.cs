@@ -65,6 +65,34 @@ public sealed class ReassignmentPlan
         return plan.Moves();
     }
 
+    /// <summary>
+    /// Adds or removes replicas to reach the topic's replication factor, as far as brokers are available. Replicas that are out of sync
+    /// or on a leaving broker are removed first.
+    /// </summary>
+    public static IReadOnlyList<ReplicaMove> Resize(MetadataImage image, TopicImage topic, int replicationFactor)
+    {
+        ReassignmentPlan plan = new(image);
+        foreach (PartitionImage partition in topic.Partitions)
+        {
+            NodeList target = partition.Target;
+            while (target.Count > replicationFactor)
+            {
+                NodeList unwanted = target.Without(partition.InSync).With(target.Where(node => !plan.loads.Counts(node)));
+                target = target.Without(unwanted.Count > 0 ? unwanted[0] : plan.MostLoaded(target));
+            }
+
+            while (target.Count < replicationFactor && plan.LeastLoaded(target, null) is { } added)
+            {
+                target = target.With(added);
+            }
+
+            plan.partitions.Add((topic, partition, partition.Target));
+            plan.Retarget(plan.partitions.Count - 1, target);
+        }
+
+        return plan.Moves();
+    }
+
     private List<ReplicaMove> Moves() =>
         [
             .. partitions
@@ -84,7 +112,7 @@ public sealed class ReassignmentPlan
         {
             NodeList target = partition.Target;
             NodeList kept = target.Where(node => loads.Counts(node) && node != without);
-            int count = without is null ? wanted : target.Count;
+            int count = without is null ? Math.Min(wanted, Math.Max(target.Count, loads.Brokers.Count)) : target.Count;
             while (kept.Count > count)
             {
                 kept = kept.Without(MostLoaded(kept));
@@ -95,11 +123,7 @@ public sealed class ReassignmentPlan
             {
                 if (LeastLoaded(kept, without) is not { } node)
                 {
-                    return new Error(
-                        ErrorCode.InvalidReplicationFactor,
-                        $"partition {partition.Index} of topic {topic.Name} requires {count} brokers that accept new replicas; the "
-                            + $"cluster has {loads.Brokers.Count(broker => broker.Node != without)}"
-                    );
+                    return TooFewBrokers(topic, partition, count, loads.Brokers.Count(broker => broker.Node != without));
                 }
 
                 kept = kept.With(node);
@@ -112,6 +136,14 @@ public sealed class ReassignmentPlan
 
         return null;
     }
+
+    private static Error TooFewBrokers(TopicImage topic, PartitionImage partition, int required, int available) =>
+        new(
+            ErrorCode.InvalidReplicationFactor,
+            $"partition {partition.Index} of topic {topic.Name} requires {required} brokers that accept new replicas; the "
+                + $"cluster has {available}. Add a node"
+                + (available == 0 ? string.Empty : $", or run `goqueue topic alter {topic.Name} --replication-factor {available}`")
+        );
 
     /// <summary>Returns the most loaded node. Ties choose the last one, so that the preferred leader is removed last.</summary>
     private NodeId MostLoaded(NodeList nodes)

@@ -44,8 +44,8 @@ public sealed record TopicSettings
     public long FlushIntervalMillis { get; init; } = 1000;
 
     /// <summary>
-    /// The target number of replicas per partition, 1 to <see cref="MaxReplicationFactor"/>. It is used for placement, so a change takes
-    /// effect with the next reassignment. This property defaults to 1, as in version 1 data; a new topic defaults to min(3, nodes).
+    /// The target number of replicas per partition, 1 to <see cref="MaxReplicationFactor"/>. A partition with fewer counts as
+    /// under-replicated.
     /// </summary>
     public int ReplicationFactor { get; init; } = 1;
 
@@ -54,6 +54,12 @@ public sealed record TopicSettings
     /// every ELR (L4). A new topic defaults to 2 with three or more replicas, and otherwise to 1.
     /// </summary>
     public int MinInSyncReplicas { get; init; } = 1;
+
+    /// <summary>
+    /// The minimum that the controller sets once every partition has that many in-sync replicas; 0 if none is pending. It is not a
+    /// user setting (see <see cref="Policy.ReplicationPolicy"/>).
+    /// </summary>
+    internal int PendingMinInSyncReplicas { get; init; }
 
     /// <summary>Whether a replica that may lack acknowledged records may lead when no other can (L5). Default no.</summary>
     public bool UncleanLeaderElection { get; init; }
@@ -188,6 +194,9 @@ public sealed record TopicSettings
             MinInSyncReplicas >= 1 && MinInSyncReplicas <= ReplicationFactor
                 ? null
                 : $"a minimum of {MinInSyncReplicas} in-sync replicas: use 1 to the replication factor, {ReplicationFactor}"
+        );
+        Report(
+            PendingMinInSyncReplicas <= Math.Max(0, ReplicationFactor) ? null : "a pending minimum ISR size above the replication factor"
         );
         Report(MaxAttempts is >= 1 and <= 1000 ? null : $"a maximum of {MaxAttempts} attempts: use 1 to 1000");
         Report(

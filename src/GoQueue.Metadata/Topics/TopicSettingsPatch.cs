@@ -88,6 +88,10 @@ public sealed record TopicSettingsPatch
     public Error? Validate(TopicSettings result, TopicSettings? current = null) =>
         UsesKafkaBounds ? result.ValidateStored() : result.Validate(current);
 
+    public bool SetsReplicationFactor() => ReplicationFactor is not null || Below?.SetsReplicationFactor() == true;
+
+    public bool SetsMinInSync() => MinInSyncReplicas is not null || Below?.SetsMinInSync() == true;
+
     public TopicSettings ApplyTo(TopicSettings settings) => Below is null ? Change(settings) : Change(Below.ApplyTo(settings));
 
     private TopicSettings Change(TopicSettings settings) =>

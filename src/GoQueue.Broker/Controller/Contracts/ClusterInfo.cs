@@ -45,8 +45,11 @@ public sealed record ClusterHealth
     /// <summary>Online partitions whose ISR is below the minimum, so that acks=all is rejected.</summary>
     public required int UnderMinInSyncPartitions { get; init; }
 
-    /// <summary>Online partitions whose ISR is smaller than their target replica set.</summary>
+    /// <summary>Online partitions whose ISR is smaller than their target replica set or replication factor.</summary>
     public required int UnderReplicatedPartitions { get; init; }
+
+    /// <summary>The under-replicated partitions that need a reassignment to reach their replication factor.</summary>
+    public int PartitionsWithTooFewReplicas { get; init; }
 
     /// <summary>Partitions not led by their preferred replica.</summary>
     public required int NotPreferredPartitions { get; init; }

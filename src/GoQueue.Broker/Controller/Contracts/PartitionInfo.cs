@@ -6,7 +6,10 @@ namespace GoQueue.Broker.Controller;
 /// <summary>One partition and the topic it belongs to.</summary>
 public sealed record PartitionInfo(TopicPartition Id, string TopicName, int MinInSync, PartitionImage Partition)
 {
-    public bool IsUnderReplicated => Partition.InSync.Count < Partition.Target.Count;
+    /// <summary>The topic's replication factor, which can exceed the number of assigned replicas.</summary>
+    public int ReplicationFactor { get; init; }
+
+    public bool IsUnderReplicated => Partition.InSync.Count < Math.Max(Partition.Target.Count, ReplicationFactor);
 
     public bool IsUnderMinInSync => Partition.InSync.Count < MinInSync;
 }

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
@@ -28,7 +29,7 @@ public sealed record CreateTopic(string Name, int? Partitions, TopicSettingsPatc
         TopicSettingsPatch settings = new()
         {
             ReplicationFactor = source.Settings.ReplicationFactor,
-            MinInSyncReplicas = source.Settings.MinInSyncReplicas,
+            MinInSyncReplicas = ReplicationPolicy.TargetMinInSync(source.Settings),
             MaxMessageBytes = Math.Min(source.Settings.MaxMessageBytes + ExtraHeaderBytes, TopicSettings.LargestMessageBytes),
             Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false), // every message in this topic has failed
         };

@@ -27,9 +27,15 @@ internal static class HealthProblems
             yield return $"{Count(health.UnderMinInSyncPartitions)} with too few replicas in sync: publishing with acks=all is rejected until more replicas are in sync";
         }
 
-        if (health.UnderReplicatedPartitions > 0)
+        if (health.PartitionsWithTooFewReplicas > 0)
         {
-            yield return $"{Count(health.UnderReplicatedPartitions)} with a replica out of sync: wait for the replicas to catch up, or check the unavailable nodes";
+            yield return $"{Count(health.PartitionsWithTooFewReplicas)} with fewer replicas than the replication factor: start enough nodes "
+                + "and run `goqueue cluster reassign start`, or lower the factor with `goqueue topic alter`";
+        }
+
+        if (health.UnderReplicatedPartitions - health.PartitionsWithTooFewReplicas is > 0 and int lagging)
+        {
+            yield return $"{Count(lagging)} with a replica out of sync: wait for the replicas to catch up, or check the unavailable nodes";
         }
     }
 
