@@ -23,6 +23,9 @@ internal sealed partial class DotNextCore
     private ArrivingSnapshot? arriving;
     private readonly Dictionary<MemberId, RaftSnapshot> sending = []; // A transfer finishes even if a newer snapshot exists.
 
+    /// <summary>False from the moment a demotion is logged, because DotNext may stop replicating before it reports the commit.</summary>
+    private bool IsPushedTo => Active.IsVoter(Self) && !Configuration.IsLearner(Self);
+
     /// <summary>Called when DotNext on the leader would send a snapshot to this member.</summary>
     public void RequireSnapshot() => Post(() => needsSnapshot = true);
 
@@ -146,7 +149,7 @@ internal sealed partial class DotNextCore
     /// </summary>
     private (MemberId To, FollowLogRequest Request)? BuildFollowRequest(int turn)
     {
-        if (installing is not null || (Active.IsVoter(Self) && !needsSnapshot))
+        if (installing is not null || (IsPushedTo && !needsSnapshot))
         {
             return null;
         }
@@ -159,7 +162,7 @@ internal sealed partial class DotNextCore
             arriving?.Index ?? 0,
             arriving?.ReceivedBytes ?? 0
         );
-        if (Active.IsVoter(Self))
+        if (IsPushedTo)
         {
             return Leader is { } sender && sender != Self ? (sender, request) : null;
         }
@@ -237,18 +240,14 @@ internal sealed partial class DotNextCore
     {
         // A voter gets its terms and entries from DotNext. It accepts entries here only if it has committed more than DotNext knows and
         // therefore needs no snapshot after all.
-        bool isServed = Active.IsVoter(Self) && (!needsSnapshot || response.Term != hard.Term);
+        bool isServed = IsPushedTo && (!needsSnapshot || response.Term != hard.Term);
         if (isServed || response.Term < hard.Term || installing is not null || response.Start > Log.LastIndex + 1)
         {
             done.SetResult(0);
             return;
         }
 
-        if (!Active.IsVoter(Self))
-        {
-            followed = response.Leader;
-        }
-
+        followed = IsPushedTo ? followed : response.Leader;
         if (response.Term > hard.Term)
         {
             Save(new HardState(response.Term, null), static () => { });

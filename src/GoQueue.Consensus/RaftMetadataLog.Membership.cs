@@ -25,6 +25,9 @@ public sealed partial class RaftMetadataLog
     public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
         AdministerAsync(new QuorumRequest.Change(new MembershipChange.Promote(node, incarnation)), cancellationToken);
 
+    public ValueTask<Error?> DemoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+        AdministerAsync(new QuorumRequest.Change(new MembershipChange.Demote(node, incarnation)), cancellationToken);
+
     public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
         AdministerAsync(new QuorumRequest.Change(new MembershipChange.Remove(node, incarnation)), cancellationToken);
 
@@ -41,9 +44,7 @@ public sealed partial class RaftMetadataLog
     {
         if (admin.Count >= MaxOpenAdmin)
         {
-            request.Completion.TrySetResult(
-                new Error(ErrorCode.Overloaded, $"the limit of {admin.Count} pending quorum changes is reached")
-            );
+            request.End(new Error(ErrorCode.Overloaded, $"the limit of {admin.Count} pending quorum changes is reached"));
             return;
         }
 
@@ -188,12 +189,8 @@ public sealed partial class RaftMetadataLog
             }
             else if (isGivenUp)
             {
-                request.End(
-                    new Error(
-                        ErrorCode.Timeout,
-                        $"node {target} did not become the leader of the metadata quorum in time; the leader is unchanged"
-                    )
-                );
+                string detail = $"node {target} did not become the leader of the metadata quorum in time; the leader is unchanged";
+                request.End(new Error(ErrorCode.Timeout, detail));
             }
         }
     }

@@ -112,6 +112,7 @@ public sealed class ClusterMember
     /// </summary>
     public async Task<bool> HandOverAsync()
     {
+        await WaitForDemotionAsync();
         bool isHandedOver = await registration.StopAsync();
         QuorumStatus status = quorum.Status;
         QuorumMemberStatus? successor = status.Members.FirstOrDefault(member =>
@@ -150,6 +151,18 @@ public sealed class ClusterMember
         }
 
         stopping.Dispose();
+    }
+
+    /// <summary>Gives the controller time to demote a node that is stopped immediately after it was drained.</summary>
+    private async Task WaitForDemotionAsync()
+    {
+        long started = environment.Time.GetTimestamp();
+        while (
+            QuorumPolicy.MustDemote(quorum.Status, metadata.Image, self) && environment.Time.GetElapsedTime(started) < options.StopTimeout
+        )
+        {
+            await Task.Delay(options.HeartbeatInterval, environment.Time, CancellationToken.None);
+        }
     }
 
     private bool IsServing(MetadataImage image) =>

@@ -145,6 +145,12 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
 
     public async ValueTask<Error?> RemoveAsync(NodeId node, CancellationToken cancellationToken)
     {
+        // Without a quorum, stale metadata would show a stopped node as running.
+        if (!(await quorum.ReadIndexAsync(cancellationToken)).TryGet(out _, out Error unavailable))
+        {
+            return unavailable;
+        }
+
         MetadataImage image = metadata.Image;
         bool isBroker = image.TryGetBroker(node, out BrokerImage? broker);
         QuorumMemberStatus? member = quorum.Status.Members.FirstOrDefault(member => member.Member.Node == node);

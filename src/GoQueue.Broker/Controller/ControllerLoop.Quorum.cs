@@ -34,6 +34,8 @@ internal sealed partial class ControllerLoop
             Error? rejection = step switch
             {
                 QuorumStep.Promote promote => await quorum.PromoteAsync(promote.Member.Node, promote.Member.Incarnation, cancellationToken),
+                QuorumStep.Demote demote => await quorum.DemoteAsync(demote.Member.Node, demote.Member.Incarnation, cancellationToken),
+                QuorumStep.Transfer transfer => await quorum.TransferLeadershipAsync(transfer.Target.Node, cancellationToken),
                 QuorumStep.Replace replace => await quorum.RemoveAsync(replace.Old.Node, replace.Old.Incarnation, cancellationToken)
                     ?? await quorum.AddLearnerAsync(replace.New, cancellationToken),
                 _ => throw new InvariantViolationException($"quorum step {step.GetType().Name} has no action"),

@@ -25,6 +25,9 @@ internal sealed class DryRunQuorum(IMetadataQuorum quorum) : IMetadataQuorum
     public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
         RecordChange(RoleLabelOf(node), RoleOf(node), "voter");
 
+    public ValueTask<Error?> DemoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+        RecordChange(RoleLabelOf(node), RoleOf(node), "learner");
+
     public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
         RecordChange(RoleLabelOf(node), RoleOf(node), null);
 

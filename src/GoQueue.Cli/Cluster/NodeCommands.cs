@@ -12,6 +12,7 @@ internal static class NodeCommands
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(20);
 
     public static void AddTo(CommandTree tree, Command cluster)
     {
@@ -104,7 +105,7 @@ internal static class NodeCommands
                         session.Results.Write(ClusterResult.Of(now));
                         session.Notices.Info(
                             now.Moving.Count == 0
-                                ? $"node {session.Get(node)} is drained; stop it, then run `goqueue cluster remove {session.Get(node)}`"
+                                ? await DrainedAsync(session, admin, session.Get(node))
                                 : $"node {session.Get(node)} is draining; see `goqueue cluster reassign status`"
                         );
                     })
@@ -159,12 +160,45 @@ internal static class NodeCommands
                 ("goqueue cluster remove n3", "then stop the node and remove it")
             ),
             session =>
-                session.WithClusterAsync(admin =>
-                    plans.RunAsync(session, new RemoveBrokerRequest { Node = session.Get(node) }, admin.RemoveAsync, _ =>
-                        session.Notices.Info($"node {session.Get(node)} removed; you can delete its data directory")
-                    )
-                )
+                session.WithClusterAsync(async admin =>
+                {
+                    string id = session.Get(node);
+                    await WaitForBrokersAsync(session, admin, brokers =>
+                        !brokers.Any(broker => broker.Node == id && broker.State == BrokerState.Stopping)
+                    );
+                    return await plans.RunAsync(session, new RemoveBrokerRequest { Node = id }, admin.RemoveAsync, _ =>
+                        session.Notices.Info($"node {id} removed; you can delete its data directory")
+                    );
+                })
         );
+    }
+
+    /// <summary>Waits until the metadata quorum no longer depends on a drained node, and returns the next step.</summary>
+    private static async Task<string> DrainedAsync(Session session, GoQueueClusterAdmin admin, string node) =>
+        await WaitForBrokersAsync(session, admin, brokers => !StopSafety.NeedsVoteOfDrained(brokers, node))
+            ? $"node {node} is drained; stop it if it is running, then run `goqueue cluster remove {node}`"
+            : $"node {node} is drained, but the metadata quorum still needs its vote; keep it running until the unavailable voters are "
+                + "restarted or removed (see `goqueue cluster brokers`)";
+
+    /// <summary>Waits for a change that the controller makes by itself. Returns false on timeout.</summary>
+    private static async Task<bool> WaitForBrokersAsync(
+        Session session,
+        GoQueueClusterAdmin admin,
+        Func<IReadOnlyCollection<Broker>, bool> condition
+    )
+    {
+        long started = session.Environment.Time.GetTimestamp();
+        while (!condition((await admin.ListBrokersAsync(session.Cancel)).Brokers))
+        {
+            if (session.Environment.Time.GetElapsedTime(started) >= ControllerTimeout)
+            {
+                return false;
+            }
+
+            await Task.Delay(PollInterval, session.Environment.Time, session.Cancel);
+        }
+
+        return true;
     }
 
     private static async Task JoinedAsync(Session session, GoQueueClusterAdmin admin, string node, TimeSpan timeout)

@@ -25,4 +25,14 @@ internal static class StopSafety
         Broker[] voters = [.. brokers.Where(static broker => broker is { HasQuorumRole: true, QuorumRole: QuorumRole.Voter })];
         return voters.Length < 3 || voters.Count(broker => broker.Node != node && broker.State == BrokerState.Online) > voters.Length / 2;
     }
+
+    /// <summary>Returns whether the node is a voter, and the quorum would lose its majority if all drained nodes stopped.</summary>
+    public static bool NeedsVoteOfDrained(IReadOnlyCollection<Broker> brokers, string node)
+    {
+        Broker[] voters = [.. brokers.Where(static broker => broker is { HasQuorumRole: true, QuorumRole: QuorumRole.Voter })];
+        int staying = voters.Count(static broker => broker is { State: BrokerState.Online } and not { Draining: true, Replicas: 0 });
+        return staying > 0
+            && staying <= voters.Length / 2
+            && voters.Any(broker => broker.Node == node && broker.State == BrokerState.Online);
+    }
 }

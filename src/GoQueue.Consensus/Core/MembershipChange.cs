@@ -14,5 +14,7 @@ internal abstract record MembershipChange
 
     public sealed record Promote(NodeId Node, Guid Incarnation) : MembershipChange;
 
+    public sealed record Demote(NodeId Node, Guid Incarnation) : MembershipChange;
+
     public sealed record Remove(NodeId Node, Guid Incarnation) : MembershipChange;
 }

@@ -29,6 +29,8 @@ internal sealed class RaftConfiguration
 
     public bool IsVoter(MemberId id) => Voters.Any(member => MemberId.Of(member) == id);
 
+    public bool IsLearner(MemberId id) => Learners.Any(member => MemberId.Of(member) == id);
+
     public bool IsMember(MemberId id) => Members.Any(member => MemberId.Of(member) == id);
 
     /// <summary>Returns the member with the given node id, regardless of incarnation.</summary>
@@ -43,6 +45,7 @@ internal sealed class RaftConfiguration
         {
             MembershipChange.AddLearner add => WithLearner(add.Member),
             MembershipChange.Promote promote => WithVoter(promote.Node, promote.Incarnation),
+            MembershipChange.Demote demote => WithoutVote(demote.Node, demote.Incarnation),
             MembershipChange.Remove remove => Without(remove.Node, remove.Incarnation),
             _ => throw new InvariantViolationException($"membership change {change.GetType().Name} has no rule"),
         };
@@ -142,6 +145,16 @@ internal sealed class RaftConfiguration
         return Voters.Count >= Genesis.MaxVoters
             ? Refused($"the quorum has reached the limit of {Voters.Count} voters")
             : new RaftConfiguration([.. Voters, learner], Learners.Where(member => member != learner));
+    }
+
+    private Result<RaftConfiguration> WithoutVote(NodeId node, Guid incarnation)
+    {
+        if (!IsVoter(new MemberId(node, incarnation)))
+        {
+            return this;
+        }
+
+        return Without(node, incarnation).TryGet(out RaftConfiguration? rest, out Error error) ? rest.WithLearner(Find(node)!) : error;
     }
 
     private Result<RaftConfiguration> Without(NodeId node, Guid incarnation)

@@ -21,6 +21,7 @@ internal static class PeerCalls
         AddLearner = 2,
         Promote = 3,
         Remove = 4,
+        Demote = 5,
     }
 
     public static SharedBuffer WriteProposals(IReadOnlyList<ReadOnlyMemory<byte>> commands)
@@ -74,6 +75,11 @@ internal static class PeerCalls
                 to.WriteName(promote.Node.Value);
                 to.WriteGuid(promote.Incarnation);
                 break;
+            case QuorumRequest.Change { What: MembershipChange.Demote demote }:
+                to.WriteByte((byte)AdminType.Demote);
+                to.WriteName(demote.Node.Value);
+                to.WriteGuid(demote.Incarnation);
+                break;
             case QuorumRequest.Change { What: MembershipChange.Remove remove }:
                 to.WriteByte((byte)AdminType.Remove);
                 to.WriteName(remove.Node.Value);
@@ -96,6 +102,7 @@ internal static class PeerCalls
             AdminType.Transfer => new QuorumRequest.Transfer(ReadNode(ref from)),
             AdminType.AddLearner => new QuorumRequest.Change(new MembershipChange.AddLearner(from.ReadMember())),
             AdminType.Promote => new QuorumRequest.Change(new MembershipChange.Promote(ReadNode(ref from), from.ReadGuid())),
+            AdminType.Demote => new QuorumRequest.Change(new MembershipChange.Demote(ReadNode(ref from), from.ReadGuid())),
             AdminType.Remove => new QuorumRequest.Change(new MembershipChange.Remove(ReadNode(ref from), from.ReadGuid())),
             _ => null,
         };

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Quorum;
 
@@ -33,8 +34,46 @@ public static class QuorumPolicy
         List<QuorumMemberStatus> ready = [.. status.Members.Where(member => IsReady(member, view))];
         int wanted = Math.Min(MaxVoters, voters + ready.Count);
         wanted -= wanted % 2 == 0 ? 1 : 0;
-        return voters < wanted && ready.Count > 0 ? new QuorumStep.Promote(ready[0].Member) : null;
+        return voters < wanted && ready.Count > 0 ? new QuorumStep.Promote(ready[0].Member) : NextDemotion(status, view.Image);
     }
+
+    /// <summary>
+    /// Whether a drained node must give up its vote before it stops, because the voters that stay are not a majority. Nodes below
+    /// format level 2 do not support demotion.
+    /// </summary>
+    public static bool MustDemote(QuorumStatus status, MetadataImage image, NodeId node)
+    {
+        NodeId[] voters = [.. Voters(status).Select(static voter => voter.Member.Node)];
+        int staying = voters.Count(voter => !IsDrained(image, voter));
+        return image.Level >= FormatLevel.Two
+            && voters.Contains(node)
+            && IsDrained(image, node)
+            && staying > 0
+            && staying <= voters.Length / 2;
+    }
+
+    /// <summary>Demotes only while every voter is responsive, so that the smaller quorum has a majority.</summary>
+    private static QuorumStep? NextDemotion(QuorumStatus status, MetadataImage image)
+    {
+        QuorumMemberStatus[] voters = [.. Voters(status)];
+        if (
+            !voters.All(static voter => voter.IsCaughtUp)
+            || voters.FirstOrDefault(voter => MustDemote(status, image, voter.Member.Node)) is not { } leaving
+        )
+        {
+            return null;
+        }
+
+        return status.Leader is { } leader && IsDrained(image, leader)
+            ? new QuorumStep.Transfer(voters.First(voter => !IsDrained(image, voter.Member.Node)).Member)
+            : new QuorumStep.Demote(leaving.Member);
+    }
+
+    private static IEnumerable<QuorumMemberStatus> Voters(QuorumStatus status) =>
+        status.Members.Where(static member => member.Role == QuorumRole.Voter);
+
+    private static bool IsDrained(MetadataImage image, NodeId node) =>
+        image.TryGetBroker(node, out BrokerImage? broker) && broker.IsDraining && !image.Registry.IsHost(node);
 
     /// <summary>Returns true for a caught-up learner whose broker is alive, has the same incarnation and is not leaving.</summary>
     private static bool IsReady(QuorumMemberStatus member, ClusterView view) =>
@@ -51,6 +90,11 @@ public abstract record QuorumStep
     private QuorumStep() { }
 
     public sealed record Promote(QuorumMember Member) : QuorumStep;
+
+    public sealed record Demote(QuorumMember Member) : QuorumStep;
+
+    /// <summary>Makes another voter the leader, so that the current leader can be demoted.</summary>
+    public sealed record Transfer(QuorumMember Target) : QuorumStep;
 
     /// <summary>Removes the old incarnation, then adds the new one as a learner.</summary>
     public sealed record Replace(QuorumMember Old, QuorumMember New) : QuorumStep;

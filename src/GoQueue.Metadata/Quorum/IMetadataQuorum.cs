@@ -54,4 +54,10 @@ public interface IMetadataQuorum
     /// down after the commit. Errors: <c>PreconditionFailed</c> (another change in progress, wrong incarnation, or last voter).
     /// </summary>
     ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Turns a voter into a learner. Returns null once committed, or if the node is not a voter. Errors: <c>PreconditionFailed</c>
+    /// (another change in progress, or last voter).
+    /// </summary>
+    ValueTask<Error?> DemoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken);
 }

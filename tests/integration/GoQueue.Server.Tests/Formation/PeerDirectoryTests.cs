@@ -73,6 +73,9 @@ public sealed class PeerDirectoryTests
         public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
             throw new NotSupportedException();
 
+        public ValueTask<Error?> DemoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+            throw new NotSupportedException();
+
         public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
             throw new NotSupportedException();
     }

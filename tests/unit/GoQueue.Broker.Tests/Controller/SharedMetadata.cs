@@ -165,6 +165,9 @@ internal sealed class NodeMetadata : IMetadataLog, IMetadataQuorum
     public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
         Step($"promote {node}", () => shared.Learners.Remove(node));
 
+    public ValueTask<Error?> DemoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+        Step($"demote {node}", () => shared.Learners.Add(node));
+
     public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
         Step($"remove {node} {incarnation}", () =>
         {

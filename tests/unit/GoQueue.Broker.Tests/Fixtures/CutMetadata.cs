@@ -70,6 +70,9 @@ internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuo
     public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
+    public ValueTask<Error?> DemoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
+        throw new NotSupportedException();
+
     public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
