@@ -26,8 +26,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return refused;
         }
 
-        Error? error = await metadata.ChangePartitionsAsync(view => Starts(view, moves), cancellationToken);
-        return error is { } failed ? failed : Reassignment();
+        return await ReassignAsync(view => Starts(view, moves), cancellationToken);
     }
 
     public async ValueTask<Result<ReassignmentProgress>> CancelReassignmentAsync(
@@ -131,8 +130,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
             return marked.Error;
         }
 
-        Error? error = await metadata.ChangePartitionsAsync(view => Drains(view, node), cancellationToken);
-        return error is { } failed ? failed : Reassignment();
+        return await ReassignAsync(view => Drains(view, node), cancellationToken);
     }
 
     public async ValueTask<Error?> UndrainAsync(NodeId node, CancellationToken cancellationToken) =>
@@ -188,6 +186,26 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
                     : new List<PartitionChange>(),
             cancellationToken
         );
+
+    /// <summary>Starts moves. The progress counts them even if they have already finished, which resets the total in the metadata.</summary>
+    private async ValueTask<Result<ReassignmentProgress>> ReassignAsync(
+        Func<ClusterView, Result<List<PartitionChange>>> decide,
+        CancellationToken cancellationToken
+    )
+    {
+        int started = 0;
+        Error? error = await metadata.ChangePartitionsAsync(
+            view =>
+            {
+                Result<List<PartitionChange>> changes = decide(view);
+                started = Math.Max(started, changes.IsOk ? changes.Value.Count : 0);
+                return changes;
+            },
+            cancellationToken
+        );
+        ReassignmentProgress progress = Reassignment();
+        return error is { } failed ? failed : progress with { Total = progress.Total == 0 ? started : progress.Total };
+    }
 
     private static Result<List<PartitionChange>> Starts(ClusterView view, IReadOnlyList<WantedReplicas> moves)
     {

@@ -39,6 +39,7 @@ internal sealed partial class ControllerLoop
     private readonly SortedDictionary<NodeId, BrokerState> brokersSeen = [];
     private long seenVersion;
     private long term = -1;
+    private long loggedTerm = -1; // a lapsed lease restarts the controller within the same term
     private TimeSpan preferredAt;
     private TimeSpan quorumAt;
     private Task quorumStep = Task.CompletedTask;
@@ -208,7 +209,11 @@ internal sealed partial class ControllerLoop
         dirty.Clear();
         preferredAt = Now;
         RenewLiveness();
-        Log.ControllerBegins(environment.Logger, self, newTerm, image.Version);
+        if (loggedTerm != newTerm)
+        {
+            loggedTerm = newTerm;
+            Log.ControllerBegins(environment.Logger, self, newTerm, image.Version);
+        }
     }
 
     private void FindDirty(MetadataImage image, ClusterView view)

@@ -30,6 +30,7 @@ internal sealed partial class PartitionTable
     );
     private readonly SortedDictionary<TopicPartition, TimeSpan> strays = []; // value: when first seen
     private readonly Lock reportGate = new();
+    private readonly OrphanDirectories orphans = new(directory, environment.Logger);
     private TimeSpan starvedAt;
 
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
@@ -217,6 +218,7 @@ internal sealed partial class PartitionTable
             return;
         }
 
+        orphans.ReportOnce(image);
         SortedSet<TopicPartition> found = [];
         foreach (LogDirectoryEntry entry in directory.List())
         {
@@ -281,7 +283,7 @@ internal sealed partial class PartitionTable
         }
     }
 
-    private static bool TryParse(string name, out TopicPartition id)
+    public static bool TryParse(string name, out TopicPartition id)
     {
         int dash = name.LastIndexOf('-');
         id = default;

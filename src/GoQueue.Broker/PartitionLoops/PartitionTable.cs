@@ -366,7 +366,7 @@ internal sealed partial class PartitionTable(
         }
     }
 
-    /// <summary>At startup, finishes deletions interrupted by a crash. Unknown directories are logged and left alone.</summary>
+    /// <summary>At startup, finishes deletions interrupted by a crash. Unknown directories are left alone.</summary>
     private async Task SweepAsync(LogDirectoryEntry entry)
     {
         if (entry.Name.EndsWith(IncomingSuffix, StringComparison.Ordinal))
@@ -387,10 +387,6 @@ internal sealed partial class PartitionTable(
         else if (metadata.Image.DeletedTopics.Contains(id.Topic))
         {
             RecordKeptSize(id);
-        }
-        else if (!metadata.Image.TryGetTopic(id.Topic, out _))
-        {
-            Log.OrphanDirectory(environment.Logger, entry.Name);
         }
     }
 

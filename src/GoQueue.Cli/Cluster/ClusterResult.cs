@@ -34,7 +34,9 @@ internal static class ClusterResult
             .Column("ROLE", static member => Word(member.Role))
             .RightColumn("MATCH", static member => member.HasMatchIndex ? Text(member.MatchIndex) : "-")
             .RightColumn("LAST-CONTACT", static member => member.HasLastContactMs ? $"{Text(member.LastContactMs)} ms" : "-")
-            .Column("CAUGHT-UP", static member => member.CaughtUp ? "yes" : "no")
+            .Column("CAUGHT-UP", static member => member.CaughtUp ? "yes"
+                : member.HasLastContactMs ? "no"
+                : "unknown")
             .Column("PEER", static member => member.Endpoint)
             .ToTable();
         return new CommandResult(Document(cluster), facts, members);

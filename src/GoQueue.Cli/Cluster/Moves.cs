@@ -72,7 +72,12 @@ internal static class Moves
             }
 
             await Task.Delay(PollInterval, session.Environment.Time, session.Cancel);
+            int total = now.Total;
             now = (await cluster.GetReassignmentAsync(session.Cancel)).Reassignment;
+            if (now.Total == 0)
+            {
+                (now.Total, now.Done) = (total, total); // the cluster resets its counters when the last move ends
+            }
         }
 
         return now;

@@ -68,6 +68,7 @@ internal static class BrokerComposition
             (logging as RecordingLoggerFactory)?.TopicNames.Follow(() => cluster.Metadata.Image);
             services.GetRequiredService<NodeStatsCollector>().Join(cluster.Transport);
             services.GetRequiredService<ProblemStartTimes>().Join(cluster.Transport);
+            services.GetRequiredService<QuorumProgress>().Join(cluster.Transport, cluster.Metadata, cluster.Metadata);
             NodeSettings settings = services.GetRequiredService<NodeSettings>();
             settings.OnChange(() => claim.Files.SetLimit(FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections).Files));
             settings.Apply(cluster.Metadata.Image); // before any component uses the settings
@@ -99,7 +100,9 @@ internal static class BrokerComposition
             closing.Push(() => new ValueTask(WaitUntilDeadlineAsync("the trace exporters", outputs.CloseAsync(), state, log)));
             // Keep the same broker options object, because runtime changes update it.
             options.Broker.Tracing = options.Broker.Tracing with { Exporters = outputs.All };
+            state.StartupStep = NodeState.Recovering;
             BrokerNode node = await BrokerNode.OpenAsync(options.Broker, environment, claim.Directory, cluster.Metadata);
+            state.StartupStep = NodeState.WaitingForQuorum;
             closing.Push(node.DisposeAsync);
             ElectionAudit elections = new(services.GetRequiredService<AuditLog>(), options.NodeId, cluster.Metadata);
             ClusterMember member = Join(
@@ -132,6 +135,7 @@ internal static class BrokerComposition
             {
                 Quorum = cluster.Metadata,
                 Cluster = member.Requests,
+                HasReachedQuorum = () => !member.Epoch.IsNone || cluster.Metadata.Status.Members.Count == 1,
                 PublishRefused = metrics.PublishRejected,
                 PeerEndpoint = cluster.Transport.Endpoint,
                 HandOverAsync = () => HandOverAsync(options.NodeId, cluster.Metadata, member),

@@ -61,7 +61,10 @@ internal sealed class ClusterComposition(
 
         FormationEnvironment environment = FormationEnvironment(transport);
         ClusterFormation formation = new(FormationOptions(transport.Endpoint.Port, formedAlone), environment, claim.Directory);
+        NodeState state = services.GetRequiredService<NodeState>();
+        state.StartupStep = NodeState.Forming;
         record = await formation.RunAsync(cancellationToken);
+        state.StartupStep = NodeState.Recovering;
         CheckEngine(record); // other nodes may be configured with a different engine
         transport.SetCluster(record.Genesis.ClusterId);
         transport.SetPeers([.. formation.Known, .. Addresses(record.Genesis)]);
@@ -71,6 +74,7 @@ internal sealed class ClusterComposition(
         // Reading the metadata blocks on disk I/O, and the listeners must stay responsive.
         RaftMetadataLog metadata = await Task.Run(() => OpenMetadata(record.Genesis, transport), cancellationToken);
         closing.Push(metadata.DisposeAsync);
+        state.StartupStep = NodeState.WaitingForQuorum;
         StartLoop(stopping => guard.WatchAsync(claim.Directory, transport, metadata, stopping), closing);
         ClusterJoining.Serve(transport, metadata, logging.CreateLogger("GoQueue.Formation"));
 

@@ -3,6 +3,10 @@ namespace GoQueue.Server.Runtime;
 /// <summary>The node's lifecycle phase: starting, ready, draining. It only advances, and any request may read it.</summary>
 internal sealed class NodeState : IDisposable
 {
+    public const string Recovering = "the node is starting and recovering its logs";
+    public const string Forming = "the node is waiting for the other nodes of its cluster";
+    public const string WaitingForQuorum = "the node is waiting for the metadata quorum, which needs a majority of its voters";
+
     private readonly CancellationTokenSource draining = new();
     private readonly CancellationTokenSource late = new();
     private volatile NodePhase phase = NodePhase.Starting;
@@ -11,6 +15,13 @@ internal sealed class NodeState : IDisposable
     public NodePhase Phase => phase;
 
     public bool IsReady => phase == NodePhase.Ready;
+
+    /// <summary>What a starting node is doing, as a sentence for clients and operators.</summary>
+    public string StartupStep
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = Recovering;
 
     /// <summary>Cancelled when draining begins. Long polls must then respond immediately.</summary>
     public CancellationToken Draining => draining.Token;

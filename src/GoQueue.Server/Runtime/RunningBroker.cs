@@ -30,6 +30,9 @@ internal sealed record RunningBroker : BrokerApi
 
     /// <summary>Null on a node whose metadata log has no quorum.</summary>
     public IMetadataQuorum? Quorum { get; init; }
+
+    /// <summary>False until this process has reached the quorum. The local metadata can be arbitrarily old until then.</summary>
+    public Func<bool> HasReachedQuorum { get; init; } = static () => true;
 }
 
 /// <summary>Opens and recovers a broker. Throws <see cref="StartupException"/> when the data directory must not be used.</summary>

@@ -22,10 +22,11 @@ internal sealed partial class ClusterAdmin(
     DiskMonitor disks,
     ProblemStartTimes times,
     NodeStatsCollector collector,
+    QuorumProgress quorumProgress,
     PeerPortGuard peerPort
 )
 {
-    public Result<V1.GetClusterResponse> GetCluster(V1.GetClusterRequest request)
+    public async ValueTask<Result<V1.GetClusterResponse>> GetClusterAsync(V1.GetClusterRequest request, CancellationToken cancellationToken)
     {
         if (!Find(out IClusterRequests? cluster, out Error error))
         {
@@ -43,6 +44,7 @@ internal sealed partial class ClusterAdmin(
             Quorum = ClusterMapping.ToWire(info.Quorum, broker.Image),
             FormatLevel = broker.Image.Level,
         };
+        await quorumProgress.CompleteAsync(response.Quorum, cancellationToken);
         if (info.ClusterId is { } id)
         {
             response.ClusterId = id;

@@ -14,6 +14,7 @@ internal sealed class ClusterCalls(ClusterAdmin admin) : IFeature
     {
         services.AddSingleton<ClusterAdmin>();
         services.AddSingleton<NodeStatsCollector>();
+        services.AddSingleton<QuorumProgress>();
         services.AddSingleton<PartitionStatsReader>();
         services.AddSingleton<ProblemStartTimes>();
         services.AddHostedService(static all => all.GetRequiredService<ProblemStartTimes>());
@@ -30,7 +31,7 @@ internal sealed class ClusterCalls(ClusterAdmin admin) : IFeature
     private void DeclareStatus(CallTable calls)
     {
         UnaryCall<V1.GetClusterRequest, V1.GetClusterResponse> cluster = calls
-            .Unary<V1.GetClusterRequest, V1.GetClusterResponse>(admin.GetCluster)
+            .Unary<V1.GetClusterRequest, V1.GetClusterResponse>(admin.GetClusterAsync)
             .Needs(AccessActions.Describe, ResourceKind.Cluster);
 
         cluster.Rest("GET /v1/admin/cluster", ClusterDocs.Cluster);

@@ -20,7 +20,7 @@ internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortage
     {
         if (node.Phase == NodePhase.Starting || broker.IfOpen is not { } running)
         {
-            return ["the broker is recovering its logs or waiting for the other nodes of its cluster"];
+            return [node.StartupStep];
         }
 
         if (node.Phase == NodePhase.Draining || node.IsHandingOver)
@@ -37,6 +37,11 @@ internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortage
         if (running.Cluster is null)
         {
             return [];
+        }
+
+        if (!running.HasReachedQuorum())
+        {
+            return [NodeState.WaitingForQuorum];
         }
 
         if (!image.TryGetBroker(options.NodeId, out BrokerImage? self))

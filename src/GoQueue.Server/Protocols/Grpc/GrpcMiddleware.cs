@@ -19,6 +19,7 @@ namespace GoQueue.Server.Protocols.Grpc;
 internal sealed class GrpcMiddleware(
     GrpcLimits limits,
     NodeServing serving,
+    NodeState node,
     AccessMiddleware access,
     QuotaGate quotas,
     CallWatchdog watchdog,
@@ -44,7 +45,7 @@ internal sealed class GrpcMiddleware(
 
         RpcException? rejection =
             method is null ? new RpcException(new Status(StatusCode.Unimplemented, "there is no such method"))
-            : !serving.IsServing && !method.Method.ServiceName.StartsWith("grpc.", StringComparison.Ordinal) ? GrpcErrors.ShuttingDown()
+            : !serving.IsServing && !method.Method.ServiceName.StartsWith("grpc.", StringComparison.Ordinal) ? NotServing()
             : CallHeaders.Validate(http.Request.Headers, limits)
                 ?? ((await access.CheckAsync(http) ?? await quotas.AdmitAsync(http)) is { } denied ? GrpcErrors.Of(denied) : null);
         if (rejection is null)
@@ -63,6 +64,11 @@ internal sealed class GrpcMiddleware(
         http.Response.ContentType = "application/grpc";
         Write(http, rejection);
     }
+
+    private RpcException NotServing() =>
+        node.Phase == NodePhase.Starting
+            ? GrpcErrors.Of(ErrorCode.ShuttingDown, $"{node.StartupStep}; retry shortly, or use another node")
+            : GrpcErrors.ShuttingDown();
 
     private async Task RunAsync(HttpContext http, RequestDelegate next, IMethod method)
     {

@@ -64,7 +64,7 @@ internal sealed class HttpMiddleware(
                     context,
                     ErrorCode.ShuttingDown,
                     node.Phase == NodePhase.Starting
-                        ? "the node is starting and recovering its logs; retry shortly"
+                        ? $"{node.StartupStep}; retry shortly"
                         : "the node is stopping; retry shortly, or use another node"
                 );
                 return;

@@ -1,0 +1,34 @@
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Storage.Directories;
+using Microsoft.Extensions.Logging;
+
+namespace GoQueue.Broker.PartitionLoops;
+
+/// <summary>Logs the partition directories that belong to no topic.</summary>
+internal sealed class OrphanDirectories(ILogDirectory directory, ILogger logger)
+{
+    private bool hasReported;
+
+    /// <param name="current">
+    /// An image that contains this process's registration. The image at startup is not enough: after a crash, it lacks the newest
+    /// topics until the quorum confirms their entries.
+    /// </param>
+    public void ReportOnce(MetadataImage current)
+    {
+        foreach (LogDirectoryEntry entry in hasReported ? [] : directory.List())
+        {
+            if (
+                entry.IsDirectory
+                && PartitionTable.TryParse(entry.Name, out TopicPartition id)
+                && !current.TryGetTopic(id.Topic, out _)
+                && !current.IsDeleted(id.Topic)
+            )
+            {
+                Log.OrphanDirectory(logger, entry.Name);
+            }
+        }
+
+        hasReported = true;
+    }
+}
