@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Server.Api.Schemas;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Observability.Metrics;
+using GoQueue.Server.Protocols;
 using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Connections;
 using GoQueue.Server.Protocols.Grpc;
@@ -80,13 +81,19 @@ internal static class Pipelines
         );
         AccessMiddleware access = branch.ApplicationServices.GetRequiredService<AccessMiddleware>();
         QuotaGate quotas = branch.ApplicationServices.GetRequiredService<QuotaGate>();
+        StaleMetadataGuard stale = branch.ApplicationServices.GetRequiredService<StaleMetadataGuard>();
         BrokerPorts broker = branch.ApplicationServices.GetRequiredService<BrokerPorts>();
         branch.Use(
             async (context, next) =>
             {
                 RegistryRequest.RestoreSubject(context);
                 if (
-                    (await access.CheckAsync(context) ?? await quotas.AdmitAsync(context) ?? PlannedCall.FindIgnored(context)) is
+                    (
+                        await access.CheckAsync(context)
+                        ?? await quotas.AdmitAsync(context)
+                        ?? PlannedCall.FindIgnored(context)
+                        ?? stale.Admit(context)
+                    ) is
                     { } rejection
                 )
                 {

@@ -15,6 +15,7 @@ internal static class ProtocolServices
     /// <summary>Registers the call table and the shared parts of REST, OpenAPI, Kafka and the web console.</summary>
     public static void AddProtocols(this IServiceCollection services, ServerOptions options)
     {
+        services.AddSingleton<StaleMetadataGuard>();
         services.AddSingleton<CallTable>();
         services.AddSingleton<RestContext>();
         services.AddSingleton<LongPolls>();

@@ -3,6 +3,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols;
 using GoQueue.Server.Runtime;
 using V1 = GoQueue.Contracts.V1;
 
@@ -12,7 +13,7 @@ namespace GoQueue.Server.Api.Topics;
 /// Implements <c>GetMetadata</c>, the long poll for routing metadata. A client keeps one call open to learn of a new leader as soon as this
 /// node does. The call wakes on every metadata change but responds only to relevant ones.
 /// </summary>
-internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, TimeProvider time)
+internal sealed class MetadataPoll(IMetadataView metadata, StaleMetadataGuard stale, GrpcLimits limits, TimeProvider time)
 {
     private const int MaxTopics = 10_000;
 
@@ -32,7 +33,12 @@ internal sealed class MetadataPoll(IMetadataView metadata, GrpcLimits limits, Ti
             image = await WaitAsync(request, image, cancellationToken);
         }
 
-        return Describe(request, image);
+        if (request.Topics.All(name => image.TryGetTopic(name, out _)))
+        {
+            return Describe(request, image);
+        }
+
+        return await stale.CatchUpAsync() is { } unconfirmed ? unconfirmed : Describe(request, metadata.Image);
     }
 
     /// <summary>Returns the first image with a relevant change, or the current image on timeout.</summary>

@@ -22,6 +22,7 @@ internal sealed class GrpcMiddleware(
     NodeState node,
     AccessMiddleware access,
     QuotaGate quotas,
+    StaleMetadataGuard stale,
     CallWatchdog watchdog,
     NodeShortages shortages,
     CountRejectedPublish count,
@@ -47,7 +48,11 @@ internal sealed class GrpcMiddleware(
             method is null ? new RpcException(new Status(StatusCode.Unimplemented, "there is no such method"))
             : !serving.IsServing && !method.Method.ServiceName.StartsWith("grpc.", StringComparison.Ordinal) ? NotServing()
             : CallHeaders.Validate(http.Request.Headers, limits)
-                ?? ((await access.CheckAsync(http) ?? await quotas.AdmitAsync(http)) is { } denied ? GrpcErrors.Of(denied) : null);
+                ?? (
+                    (await access.CheckAsync(http) ?? await quotas.AdmitAsync(http) ?? stale.Admit(http)) is { } denied
+                        ? GrpcErrors.Of(denied)
+                        : null
+                );
         if (rejection is null)
         {
             await RunAsync(http, next, method!.Method);
@@ -103,7 +108,8 @@ internal sealed class GrpcMiddleware(
                 !clientGone.IsCancellationRequested
                 && !IsPastDeadline(http)
                 && http.Features.Get<IServerCallContextFeature>() is { } call
-                && Reason(call.ServerCallContext, isEndedWithTheNode) is { } reason
+                && (Reason(call.ServerCallContext, isEndedWithTheNode) ?? await UnconfirmedAsync(http, call.ServerCallContext))
+                    is { } reason
             )
             {
                 Write(http, reason);
@@ -121,6 +127,14 @@ internal sealed class GrpcMiddleware(
             body.Close();
         }
     }
+
+    /// <summary>Returns the error that replaces a not-found status that may be due to stale metadata.</summary>
+    private async ValueTask<RpcException?> UnconfirmedAsync(HttpContext http, ServerCallContext call) =>
+        call.Status.StatusCode == StatusCode.NotFound
+        && StaleMetadataGuard.NotFoundCode(call.ResponseTrailers.GetValue(GrpcErrors.ReasonTrailer)) is { } code
+        && await stale.ConfirmAsync(http, new Error(code, call.Status.Detail)) is { } unconfirmed
+            ? GrpcErrors.Of(unconfirmed)
+            : null;
 
     /// <summary>Returns the error that replaces the library's status, or null if the call succeeded or already has a reason.</summary>
     private RpcException? Reason(ServerCallContext call, bool isEndedWithTheNode)

@@ -3,6 +3,7 @@ using System.Text.Json;
 using GoQueue.Core;
 using GoQueue.Server.Errors;
 using GoQueue.Server.Security.Tenants;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.Server.Protocols.Rest;
 
@@ -33,6 +34,15 @@ internal static class Problem
             // Abort, so that a partial response does not look complete.
             context.Abort();
             return;
+        }
+
+        if (
+            StaleMetadataGuard.NotFoundCode(ErrorCodes.Name(error.Code)) is not null
+            && context.RequestServices?.GetService<StaleMetadataGuard>() is { } guard
+            && await guard.ConfirmAsync(context, error) is { } unconfirmed
+        )
+        {
+            (error, status) = (unconfirmed, null);
         }
 
         error = context.ToExternal(error);

@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Routing;
 using GoQueue.Server.Runtime;
@@ -20,6 +21,7 @@ namespace GoQueue.Server.Api.Publishing.Grpc;
 /// </summary>
 internal sealed class PublishMethods(
     ITopicRequests topics,
+    StaleMetadataGuard stale,
     Authorizer authorizer,
     IPartitionRoutes partitions,
     IMetadataView metadata,
@@ -144,6 +146,7 @@ internal sealed class PublishMethods(
         new PublishStreamCall(
             new GrpcResponseStream<PendingBatch>(responses, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog)),
             topics,
+            stale,
             new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish),
             partitions,
             quotas,

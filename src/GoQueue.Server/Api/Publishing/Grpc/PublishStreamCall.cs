@@ -5,6 +5,7 @@ using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Security.Tenants;
 using GoQueue.Threading;
@@ -25,6 +26,7 @@ namespace GoQueue.Server.Api.Publishing.Grpc;
 internal sealed class PublishStreamCall(
     GrpcResponseStream<PendingBatch> responses,
     ITopicRequests topics,
+    StaleMetadataGuard stale,
     StreamAccess access,
     IPartitionRoutes partitions,
     QuotaGate quotas,
@@ -122,7 +124,13 @@ internal sealed class PublishStreamCall(
                 await ThrottleAsync(request, cancellationToken);
             }
 
-            Take(request);
+            Error? missing = streamTopics.Find(request.Topic, request.PartitionIndex, out StreamTarget target);
+            if (missing is { Code: ErrorCode.UnknownTopic or ErrorCode.UnknownPartition })
+            {
+                missing = await stale.CatchUpAsync() ?? streamTopics.Find(request.Topic, request.PartitionIndex, out target);
+            }
+
+            Take(request, target, missing);
             if (share.IsUsedUp)
             {
                 await share.WaitAsync(cancellationToken);
@@ -147,11 +155,9 @@ internal sealed class PublishStreamCall(
     }
 
     /// <summary>Validates and submits a request. An invalid request gets its own error response.</summary>
-    private void Take(PendingBatch request)
+    private void Take(PendingBatch request, StreamTarget target, Error? missing)
     {
-        Error? rejection = streamTopics.Find(request.Topic, request.PartitionIndex, out StreamTarget target)
-            ?? access.AuthorizeTransaction(request.Transaction)
-            ?? request.Exceeded;
+        Error? rejection = missing ?? access.AuthorizeTransaction(request.Transaction) ?? request.Exceeded;
         if (!WireAcks.TryParse(request.RequestedAcks, out Acks acks))
         {
             rejection ??= new Error(ErrorCode.InvalidArgument, $"acks {request.RequestedAcks}: use NONE (1), LEADER (2) or ALL (3)");
