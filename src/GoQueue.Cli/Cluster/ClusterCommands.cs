@@ -33,6 +33,7 @@ internal static class ClusterCommands
         NodeCommands.AddTo(tree, group);
         SafeToStopCommand.AddTo(tree, group);
         ConvertCommand.AddTo(tree, group);
+        RecoverCommand.AddTo(tree, group);
     }
 
     /// <summary>Runs an action with the cluster admin API and adds CLI hints to cluster errors.</summary>

@@ -1,14 +1,11 @@
 using System.CommandLine;
-using System.Diagnostics;
-using GoQueue.Cli.Dev;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 
 namespace GoQueue.Cli.Cluster;
 
 /// <summary>
-/// <c>goqueue cluster convert-metadata</c>: the only command that works on the files of stopped nodes. It delegates to the server
-/// executable next to goqueue, which implements the file formats.
+/// <c>goqueue cluster convert-metadata</c>: changes the Raft engine in the data directories of stopped nodes.
 /// </summary>
 internal static class ConvertCommand
 {
@@ -37,30 +34,14 @@ internal static class ConvertCommand
 
     private static async Task<ExitCode> ConvertAsync(Session session, string[] folders, string engine)
     {
-        ServerExecutable server = ServerExecutable.Find(session.Environment.BaseDirectory, session.Environment.Variable);
-        int converted = 0;
-        foreach (string folder in folders)
+        for (int converted = 0; converted < folders.Length; converted++)
         {
-            ProcessStartInfo start = server.Start(["--data", Path.GetFullPath(folder), "--convert-metadata", engine]);
-            using Process process = Process.Start(start)
-                ?? throw CommandFailure.Refused("the server did not start", "rebuild goqueue-server");
-            Task<string> said = process.StandardOutput.ReadToEndAsync(session.Cancel);
-            string refused = (await process.StandardError.ReadToEndAsync(session.Cancel)).Trim();
-            string[] lines = (await said).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-            await process.WaitForExitAsync(session.Cancel);
-            if (process.ExitCode != 0)
-            {
-                throw CommandFailure.Refused(
-                    refused.Length > 0 ? refused : $"the server exited with code {process.ExitCode}",
-                    converted == 0
-                        ? "nothing was changed; fix the error and retry"
-                        : $"{converted} of {folders.Length} directories were converted; fix the error and retry (converted directories are "
-                            + $"skipped)"
-                );
-            }
-
-            converted++;
-            session.Notices.Info(lines.LastOrDefault(line => line != ServerLauncher.LaunchedLine) ?? $"{folder} converted");
+            string hint =
+                converted == 0
+                    ? "nothing was changed; fix the error and retry"
+                    : $"{converted} of {folders.Length} directories were converted; fix the error and retry (converted directories are "
+                        + "skipped)";
+            session.Notices.Info(await OfflineServer.RunAsync(session, folders[converted], ["--convert-metadata", engine], hint));
         }
 
         return ExitCode.Ok;

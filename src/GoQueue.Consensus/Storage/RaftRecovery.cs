@@ -37,7 +37,10 @@ internal sealed class RaftRecovery
         this.logger = logger;
     }
 
-    private uint Cluster => Crc32C.Compute(System.Text.Encoding.ASCII.GetBytes(genesis.ClusterId));
+    private uint Cluster => ClusterOf(genesis);
+
+    /// <summary>Returns the value that ties a hard state file to its cluster.</summary>
+    public static uint ClusterOf(Genesis genesis) => Crc32C.Compute(System.Text.Encoding.ASCII.GetBytes(genesis.ClusterId));
 
     /// <exception cref="MetadataLogUnusableException">The stored metadata is unusable.</exception>
     /// <exception cref="NewerFormatException">A file has a newer format version. Nothing was changed.</exception>
@@ -69,7 +72,8 @@ internal sealed class RaftRecovery
             if (hardState is not null && stored.Cluster != Cluster)
             {
                 throw Unusable(
-                    $"it belongs to a cluster other than {genesis.ClusterId}; start this node with its own directory or an empty one"
+                    $"it belongs to a cluster other than {genesis.ClusterId}; start this node with its own directory or an empty one, "
+                        + "or run `goqueue cluster recover` again if it was interrupted"
                 );
             }
 

@@ -17,6 +17,12 @@ internal sealed class CommandLine
     /// <summary>The engine to convert a stopped node's metadata to; null for a normal start.</summary>
     public string? ConvertMetadata { get; private set; }
 
+    /// <summary>The id of the cluster to recover from a stopped node; null for a normal start.</summary>
+    public string? RecoverCluster { get; private set; }
+
+    /// <summary>Whether the recovery only reports what it would do.</summary>
+    public bool IsRecoveryDryRun { get; private set; }
+
     public List<GivenValue> Values { get; } = [];
 
     public static CommandLine Read(IReadOnlyList<string> arguments, List<string> problems)
@@ -47,6 +53,10 @@ internal sealed class CommandLine
                     break;
                 case "--convert-metadata":
                     line.ConvertMetadata = Value();
+                    break;
+                case "--recover-cluster" or "--plan-recovery":
+                    line.RecoverCluster = Value();
+                    line.IsRecoveryDryRun |= flag == "--plan-recovery";
                     break;
                 case "--set":
                     line.Set(Value(), problems);
@@ -144,6 +154,8 @@ internal sealed class CommandLine
             "--print-config",
             "--check-ready",
             "--convert-metadata",
+            "--recover-cluster",
+            "--plan-recovery",
             "--help",
             "--version",
         ];

@@ -20,6 +20,8 @@ internal static class HelpText
               --check-ready        check the readiness of the local node that runs with these flags, print the response, and exit with 0 or 1
               --convert-metadata ENGINE
                                    change the metadata.engine of the stopped node in --data, and exit; see goqueue cluster convert-metadata
+              --recover-cluster ID, --plan-recovery ID
+                                   make the stopped node in --data a new cluster, or preview that, and exit; see goqueue cluster recover
               --help, --version
 
             Precedence, highest first: flags, environment variables, the file, the defaults.

@@ -49,7 +49,12 @@ internal static class ServerProcess
 
         if (configuration.CommandLine.ConvertMetadata is { } engine)
         {
-            return await ConvertAsync(options.DataDirectory, engine);
+            return await RunOfflineAsync(() => MetadataConversion.Run(options.DataDirectory, engine));
+        }
+
+        if (configuration.CommandLine is { RecoverCluster: { } clusterId, IsRecoveryDryRun: var isDryRun })
+        {
+            return await RunOfflineAsync(() => ClusterRecovery.Run(options.DataDirectory, clusterId, isDryRun).ToJsonString());
         }
 
         using RecordingLoggerFactory logging = ServerLogging.Create(options.Logging);
@@ -81,11 +86,11 @@ internal static class ServerProcess
         }
     }
 
-    private static async Task<int> ConvertAsync(string dataDirectory, string engine)
+    private static async Task<int> RunOfflineAsync(Func<string> command)
     {
         try
         {
-            await Console.Out.WriteLineAsync(MetadataConversion.Run(dataDirectory, engine));
+            await Console.Out.WriteLineAsync(command());
             return ExitCodes.Stopped;
         }
         catch (StartupException rejection)

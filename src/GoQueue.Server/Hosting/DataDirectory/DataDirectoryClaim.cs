@@ -111,7 +111,8 @@ internal sealed class DataDirectoryClaim : IDisposable
         return identity;
     }
 
-    private static DataDirectoryIdentity Read(ILogDirectory directory)
+    /// <exception cref="StartupException">The identity file is unreadable.</exception>
+    public static DataDirectoryIdentity Read(ILogDirectory directory)
     {
         using ILogFile file = directory.Open(DataDirectoryIdentity.FileName, writable: false);
         byte[] bytes = new byte[(int)Math.Min(file.Length, DataDirectoryIdentity.MaxSize + 1)];

@@ -1,0 +1,145 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Consensus;
+using GoQueue.Consensus.Formation;
+using GoQueue.Consensus.Storage;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Brokers;
+using GoQueue.Metadata.Cluster;
+using GoQueue.Metadata.Quorum;
+using GoQueue.Metadata.Recovery;
+using GoQueue.Metadata.Topics;
+using GoQueue.Server.Hosting.DataDirectory;
+using GoQueue.Server.Runtime;
+using GoQueue.Storage.Directories;
+
+namespace GoQueue.Server.Hosting;
+
+/// <summary>Turns the data directory of a stopped node into a single-node cluster with a new cluster id (ADR 0064).</summary>
+internal sealed class ClusterRecovery
+{
+    /// <summary>The value of <c>--recover-cluster</c> that asks for a random cluster id.</summary>
+    public const string RandomId = "auto";
+
+    private readonly UnixMillis now = UnixMillis.From(TimeProvider.System);
+    private readonly FormationFile formation;
+    private readonly FormationRecord record;
+    private readonly ILogDirectory partitions;
+    private readonly StoppedMember member;
+    private readonly BrokerImage survivor;
+    private readonly SurvivorMetadata metadata;
+
+    private ClusterRecovery(DataDirectoryClaim claim)
+    {
+        (ILogDirectory data, DataDirectoryIdentity identity) = (claim.Directory, claim.Identity);
+        formation = new FormationFile(data);
+        record =
+            formation.Load() is { IsDecided: true } decided && data.Exists("metadata") && data.Exists("partitions")
+                ? decided
+                : throw NotAMember(data);
+        member = StoppedMember.Read(data.Subdirectory("metadata"), record.Genesis, identity.Node, identity.Incarnation, now);
+        survivor =
+            member.Image.TryGetBroker(identity.Node, out BrokerImage? broker) && broker.Incarnation == identity.Incarnation
+                ? broker
+                : throw NotAMember(data);
+        partitions = data.Subdirectory("partitions");
+        metadata = new SurvivorMetadata(member.Image, survivor, id => partitions.Exists(id.ToString()));
+    }
+
+    /// <summary>Returns the report that <c>goqueue cluster recover</c> shows.</summary>
+    /// <exception cref="StartupException">The directory cannot be recovered; the message says why.</exception>
+    public static JsonObject Run(string dataDirectory, string clusterId, bool isDryRun)
+    {
+        string path = Path.GetFullPath(dataDirectory);
+        if (!File.Exists(Path.Combine(path, DataDirectoryIdentity.FileName)))
+        {
+            throw Rejected($"{path} is not a node's data directory, or this user cannot read it");
+        }
+
+        try
+        {
+            PhysicalLogDirectory data = new(path);
+            using DataDirectoryClaim claim = DataDirectoryClaim.Take(data, DataDirectoryClaim.Read(data).Node, UnixMillis.None);
+            return new ClusterRecovery(claim).Recover(clusterId == RandomId ? Guid.NewGuid().ToString("N") : clusterId, isDryRun);
+        }
+        catch (StartupException locked) when (locked.InnerException is DirectoryInUseException)
+        {
+            throw Rejected($"a running node is using {path}; stop the node first");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or MetadataLogUnusableException)
+        {
+            throw Rejected($"cannot recover {path}: {failure.Message}");
+        }
+    }
+
+    private JsonObject Recover(string clusterId, bool isDryRun)
+    {
+        if (ClusterName.Validate(clusterId, "cluster id") is { } invalid)
+        {
+            throw new StartupException(ExitCodes.BadConfiguration, invalid.Detail);
+        }
+
+        if (clusterId == member.Image.ClusterId)
+        {
+            throw new StartupException(
+                ExitCodes.BadConfiguration,
+                $"the new cluster id must differ from {clusterId}, so that members of the old cluster cannot rejoin"
+            );
+        }
+
+        JsonObject report = Report(isDryRun ? null : clusterId);
+        if (!isDryRun)
+        {
+            QuorumMember voter = new(survivor.Node, survivor.Incarnation, survivor.Endpoints.Peer.Host, survivor.Endpoints.Peer.Port);
+            Genesis genesis = new(clusterId, [voter], []) { Engine = record.Genesis.Engine };
+            FormationProposal proposal = new(voter.Node, voter.Incarnation, record.OwnAttempts + 1, Guid.NewGuid());
+            MetadataImage image = metadata.Recover(clusterId, member.LastIndex + SurvivorMetadata.VersionGap, ReadLogs());
+            member.Replace(image, genesis, () =>
+                formation.Save(new FormationRecord(FormationStage.Formed, proposal, genesis, proposal.Attempt))
+            );
+        }
+
+        return report;
+    }
+
+    private Dictionary<TopicPartition, SurvivingLog> ReadLogs() =>
+        PartitionIds()
+            .Where(id => partitions.Exists(id.ToString()))
+            .ToDictionary(static id => id, id => StoppedPartition.Read(partitions.Subdirectory(id.ToString()), id, now));
+
+    private IEnumerable<TopicPartition> PartitionIds() =>
+        metadata.Topics.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition.Index)));
+
+    private JsonObject Report(string? clusterId) =>
+        new()
+        {
+            ["node"] = survivor.Node.Value,
+            ["previousClusterId"] = member.Image.ClusterId,
+            ["clusterId"] = clusterId,
+            ["lastMetadataIndex"] = member.LastIndex,
+            ["removedNodes"] = ToJson(member.Image.Brokers.Select(static broker => broker.Node).Where(node => node != survivor.Node)),
+            ["partitions"] = new JsonArray([
+                .. metadata.Topics.SelectMany(topic => topic.Partitions.Select(partition => Report(topic, partition))),
+            ]),
+        };
+
+    private JsonObject Report(TopicImage topic, PartitionImage partition) =>
+        new()
+        {
+            ["topic"] = topic.Name,
+            ["deleted"] = member.Image.IsDeleted(topic.Id),
+            ["partition"] = partition.Index.Value,
+            ["loss"] = JsonNamingPolicy.KebabCaseLower.ConvertName(metadata.LossOf(topic, partition).ToString()),
+            ["inSync"] = ToJson(partition.InSync),
+            ["directory"] = new TopicPartition(topic.Id, partition.Index).ToString(),
+        };
+
+    private static JsonArray ToJson(IEnumerable<NodeId> nodes) => new([.. nodes.Select(static node => JsonValue.Create(node.Value))]);
+
+    private static StartupException NotAMember(ILogDirectory data) =>
+        Rejected($"the node in {data.Path} is not a registered member of a cluster; use the data directory of another node");
+
+    private static StartupException Rejected(string message) => new(ExitCodes.DataDirectoryRefused, message);
+}
