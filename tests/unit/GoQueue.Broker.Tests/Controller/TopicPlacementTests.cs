@@ -1,6 +1,7 @@
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
+using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Topics;
 using GoQueue.Testing;
 
@@ -39,10 +40,42 @@ public sealed class TopicPlacementTests
         Assert.Equal(ErrorCode.InvalidConfiguration, odd.Error.Code);
         Assert.Equal(
             ErrorCode.InvalidReplicationFactor,
-            (await topics.AlterAsync("two", new() { ReplicationFactor = 3, MinInSyncReplicas = 3 }, null, CancellationToken.None))
+            (await topics.AlterAsync("two", new() { ReplicationFactor = 4, MinInSyncReplicas = 4 }, null, CancellationToken.None))
                 .Error
                 .Code
         );
+    }
+
+    [Theory]
+    [InlineData(1, null, 3, null, 1, 2)]
+    [InlineData(1, null, 3, 1, 1, 1)]
+    [InlineData(1, null, 3, 3, 3, 3)]
+    [InlineData(1, null, 5, null, 1, 2)]
+    [InlineData(3, null, 2, null, 1, 1)]
+    [InlineData(3, 3, 2, null, 2, 2)]
+    public async Task A_new_replication_factor_reassigns_the_topic_and_its_dead_letters(
+        int oldFactor,
+        int? oldMinimum,
+        int factor,
+        int? minimum,
+        int minimumNow,
+        int minimumLater
+    )
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        ITopicRequests topics = cluster["n2"].Broker.Api.Topics;
+        TopicSettingsPatch before = new() { ReplicationFactor = oldFactor, MinInSyncReplicas = oldMinimum };
+        Assert.True((await topics.CreateAsync(new CreateTopic("jobs", 2, before), CancellationToken.None)).IsOk);
+        Assert.True((await topics.CreateAsync(new CreateTopic("jobs.dlq", 2, before), CancellationToken.None)).IsOk);
+
+        TopicSettingsPatch change = new() { ReplicationFactor = factor, MinInSyncReplicas = minimum };
+        Assert.True((await topics.AlterAsync("jobs", change, null, CancellationToken.None)).IsOk);
+
+        foreach (TopicImage topic in topics.List())
+        {
+            Assert.All(topic.Partitions, partition => Assert.Equal(Math.Min(factor, 3), partition.Target.Count));
+            Assert.Equal((minimumNow, minimumLater), (topic.Settings.MinInSyncReplicas, ReplicationPolicy.TargetMinInSync(topic.Settings)));
+        }
     }
 
     [Fact]

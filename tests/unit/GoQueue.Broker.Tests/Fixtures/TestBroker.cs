@@ -75,6 +75,12 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public bool IsMachineBusy { get; set; }
 
+    /// <summary>The free space that the disk reserve sees; null disables the reserve.</summary>
+    public long? FreeBytes { get; set; }
+
+    /// <summary>Has a reserve of 1 MiB.</summary>
+    public DiskSpace Space => field ??= new DiskSpace(() => FreeBytes ?? long.MaxValue, () => FreeBytes is null ? 0 : 1 << 20);
+
     public HeldScheduler Turns { get; } = new();
 
     /// <summary>Openings and closings of partitions.</summary>
@@ -247,6 +253,7 @@ internal sealed class TestBroker : IAsyncDisposable
             Logger = NullLogger.Instance,
             Metrics = metrics,
             Memory = memory,
+            Disk = Space,
         };
 
     private sealed class TestMeters : IMeterFactory
