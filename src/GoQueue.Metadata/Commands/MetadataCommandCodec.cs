@@ -6,6 +6,7 @@ using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Cluster;
 using GoQueue.Metadata.Encoding;
 using GoQueue.Metadata.Events;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
