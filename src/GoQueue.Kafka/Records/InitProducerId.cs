@@ -24,7 +24,11 @@ internal sealed partial class InitProducerIdRequest
     {
         KafkaError error = KafkaError.None;
         ProducerIdentity producer = new(ProducerId.None, -1);
-        if (TransactionalId is null)
+        if ((Producer == -1) != (Epoch == -1))
+        {
+            error = KafkaError.InvalidRequest;
+        }
+        else if (TransactionalId is null)
         {
             error = (await broker.Producers.InitProducerAsync(cancellationToken)).TryGet(out ProducerIdentity made, out Error refused)
                 ? KafkaError.None
@@ -51,7 +55,7 @@ internal sealed partial class InitProducerIdRequest
             };
             error = (await transactions.BeginAsync(begin, cancellationToken)).TryGet(out ProducerIdentity begun, out Error refused)
                 ? KafkaError.None
-                : refused.Code.ToTransactionError();
+                : refused.Code.ToTransactionError(knowsProducerFenced: to.Version >= 4);
             producer = error == KafkaError.None ? begun : producer;
         }
 

@@ -97,10 +97,7 @@ internal sealed partial class ProduceRequest
                     }
                     : batch with
                     {
-                        TransactionError =
-                            open.IsOk ? KafkaError.CorruptMessage
-                            : open.Error.Code == ErrorCode.TransactionEnded ? KafkaError.UnknownProducerId
-                            : open.Error.Code.ToKafka(),
+                        TransactionError = open.IsOk ? KafkaError.CorruptMessage : open.Error.Code.ToKafka(),
                     };
         }
     }

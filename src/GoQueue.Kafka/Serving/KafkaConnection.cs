@@ -28,7 +28,7 @@ internal sealed class KafkaConnection(
 {
     private readonly RequestReader requests = new(connection.Input, client, limits, time);
     private readonly ClientNames names = new(listener.Broker, client);
-    private readonly KeptTransactions transactions = new(listener.Broker.Transactions);
+    private readonly KeptTransactions transactions = new(listener.Broker.Transactions, () => listener.Broker.Image);
     private readonly ShareSession shares = new(listener.Broker.Groups);
     private readonly HeartbeatSession heartbeats = new();
     private readonly ReadAhead ahead = new((request, gone) => listener.Broker.Partitions.FetchAsync(request, gone), time);

@@ -76,8 +76,8 @@ internal sealed class ClusterNodes(IKafkaBroker broker)
     }
 
     /// <summary>
-    /// Returns the coordinator of a transactional ID. All nodes must agree, because some clients look it up before every request and a
-    /// transaction is bound to one connection.
+    /// Returns the coordinator of a transactional ID. All nodes must agree, because each node lists only the transactions that it
+    /// coordinates.
     /// </summary>
     public ReachableNode? CoordinatorOf(string transactionalId)
     {

@@ -20,7 +20,7 @@ internal sealed partial class AddOffsetsToTxnRequest
             error == KafkaError.None
                 ? (
                     await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), [], gone)
-                ).Code.ToTransactionError()
+                ).Code.ToTransactionError(knowsProducerFenced: to.Version >= 2)
                 : error;
         new AddOffsetsToTxnResponse { Error = error }.Write(to);
     }

@@ -15,9 +15,11 @@ internal sealed partial class AddPartitionsToTxnRequest
         KafkaError all = names.Transaction(TransactionalId, out string id);
         List<TopicPartition> partitions = [];
         KafkaError[] errors = new KafkaError[Topics.Length];
+        int[] partitionCounts = new int[Topics.Length];
         for (int i = 0; i < errors.Length; i++)
         {
             errors[i] = names.Find(Topics[i].Name, AccessActions.Publish, out TopicImage? topic);
+            partitionCounts[i] = topic?.Partitions.Count ?? 0;
             errors[i] =
                 errors[i] == KafkaError.None && Topics[i].Partitions.Any(index => (uint)index >= (uint)topic!.Partitions.Count)
                     ? KafkaError.UnknownTopicOrPartition
@@ -34,7 +36,7 @@ internal sealed partial class AddPartitionsToTxnRequest
         {
             all = (
                 await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), partitions, gone)
-            ).Code.ToTransactionError();
+            ).Code.ToTransactionError(knowsProducerFenced: to.Version >= 2);
         }
 
         // Either all partitions are added or none.
@@ -46,6 +48,7 @@ internal sealed partial class AddPartitionsToTxnRequest
                     (topic, i) =>
                         Show(
                             topic,
+                            partitionCounts[i],
                             all != KafkaError.None ? all
                                 : errors[i] != KafkaError.None || isFine ? errors[i]
                                 : KafkaError.OperationNotAttempted
@@ -55,14 +58,17 @@ internal sealed partial class AddPartitionsToTxnRequest
         }.Write(to);
     }
 
-    private static AddPartitionsToTxnResponse.Topic Show(Topic topic, KafkaError error) =>
+    private static AddPartitionsToTxnResponse.Topic Show(Topic topic, int partitionCount, KafkaError error) =>
         new()
         {
             Name = topic.Name,
             Partitions = Array.ConvertAll(topic.Partitions, partition => new AddPartitionsToTxnResponse.Partition
             {
                 Index = partition,
-                Error = error,
+                Error =
+                    error == KafkaError.UnknownTopicOrPartition && (uint)partition < (uint)partitionCount
+                        ? KafkaError.OperationNotAttempted
+                        : error,
             }),
         };
 }

@@ -21,7 +21,7 @@ internal sealed partial class EndTxnRequest
         if (error == KafkaError.None && to.Version >= TransactionProtocolV2.FirstEnd)
         {
             Result<ProducerIdentity> next = await broker.Transactions.EndAsync(new TransactionReference(id, identity), IsCommit, gone);
-            error = next.Error.Code == ErrorCode.TransactionEnded ? KafkaError.TransactionAbortable : next.Error.Code.ToTransactionError();
+            error = next.Error.Code.ToTransactionError(knowsProducerFenced: true);
             new EndTxnResponse
             {
                 Error = error,
@@ -31,7 +31,10 @@ internal sealed partial class EndTxnRequest
             return;
         }
 
-        error = error == KafkaError.None ? (await transactions.EndAsync(id, identity, IsCommit, gone)).Code.ToTransactionError() : error;
+        error =
+            error == KafkaError.None
+                ? (await transactions.EndAsync(id, identity, IsCommit, gone)).Code.ToTransactionError(knowsProducerFenced: to.Version >= 2)
+                : error;
         new EndTxnResponse { Error = error }.Write(to);
     }
 }

@@ -8,11 +8,12 @@ namespace GoQueue.Kafka.Transactions;
 /// </summary>
 internal static class TransactionErrors
 {
-    public static KafkaError ToTransactionError(this ErrorCode code) =>
+    /// <param name="knowsProducerFenced">Whether the request version has the error PRODUCER_FENCED (KIP-588).</param>
+    public static KafkaError ToTransactionError(this ErrorCode code, bool knowsProducerFenced = false) =>
         code switch
         {
             ErrorCode.ConcurrentTransactions => KafkaError.ConcurrentTransactions,
-            ErrorCode.UnknownProducer => KafkaError.InvalidProducerIdMapping, // the client aborts and re-initializes its producer ID (KIP-360)
+            ErrorCode.InvalidProducerEpoch when knowsProducerFenced => KafkaError.ProducerFenced,
             ErrorCode.InvalidArgument => KafkaError.InvalidRequest,
             _ => ErrorCodes.IsRetriable(code) || code == ErrorCode.OutcomeUnknown ? KafkaError.CoordinatorNotAvailable : code.ToKafka(),
         };

@@ -45,7 +45,7 @@ internal static class TransactionProtocolV2
             : known;
     }
 
-    /// <summary>Maps an error so that a version 2 client aborts an ended transaction and starts a new one.</summary>
+    /// <summary>Maps the error of a write. In version 2, an ended transaction has an old epoch.</summary>
     public static KafkaError ToV2Error(this ErrorCode code) =>
-        code == ErrorCode.TransactionEnded ? KafkaError.TransactionAbortable : code.ToKafka();
+        code == ErrorCode.TransactionEnded ? KafkaError.InvalidProducerEpoch : code.ToKafka();
 }

@@ -58,10 +58,7 @@ internal sealed partial class TxnOffsetCommitRequest
             : await KeptTransactions.FindOpenAsync(broker.Transactions, broker.Image.Transactions, named, null, gone);
         ErrorCode code = (open.IsOk ? await broker.Offsets.CommitAsync(commit with { Transaction = open.Value }, gone) : open.Error).Code;
 
-        // Some older clients treat a producer identity error as fatal, so they get an error that makes them abort instead.
-        return code != ErrorCode.TransactionEnded ? code.ToCommitError()
-            : !isRaised ? KafkaError.UnknownMemberId
-            : KafkaError.TransactionAbortable;
+        return isRaised && code == ErrorCode.TransactionEnded ? KafkaError.InvalidProducerEpoch : code.ToCommitError();
     }
 
     /// <summary>With KIP-890, an offset commit opens the transaction unless an earlier request has done so.</summary>

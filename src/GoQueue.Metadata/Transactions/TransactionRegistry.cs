@@ -44,6 +44,9 @@ public sealed class TransactionRegistry
 
     public int Count => byName.Count;
 
+    /// <summary>No entry has a higher <see cref="TransactionImage.Version"/>, and every later change does. Not stored.</summary>
+    public long Version { get; private init; }
+
     /// <summary>Transactions that are open or being ended.</summary>
     public int OpenCount => open.Count;
 
@@ -82,6 +85,7 @@ public sealed class TransactionRegistry
         private readonly ImmutableSortedSet<string>.Builder open = from.open.ToBuilder();
         private readonly ImmutableSortedSet<string>.Builder ready = from.ready.ToBuilder();
         private readonly ImmutableSortedSet<(long Version, ProducerId Producer)>.Builder idle = from.idle.ToBuilder();
+        private long version = from.Version;
 
         public int Count => byName.Count;
 
@@ -102,6 +106,7 @@ public sealed class TransactionRegistry
         /// <summary>Adds or replaces the entry for a transactional id.</summary>
         public void Put(TransactionImage after)
         {
+            version = Math.Max(version, after.Version);
             byName.TryGetValue(after.Name, out TransactionImage? before);
             if (before?.ProducerId != after.ProducerId || before.Successor != after.Successor)
             {
@@ -138,7 +143,10 @@ public sealed class TransactionRegistry
         }
 
         public TransactionRegistry Build() =>
-            new(byName.ToImmutable(), names.ToImmutable(), open.ToImmutable(), ready.ToImmutable(), idle.ToImmutable());
+            new(byName.ToImmutable(), names.ToImmutable(), open.ToImmutable(), ready.ToImmutable(), idle.ToImmutable())
+            {
+                Version = version,
+            };
 
         private static void Mark(ImmutableSortedSet<string>.Builder names, string name, bool wasIn, bool isIn)
         {

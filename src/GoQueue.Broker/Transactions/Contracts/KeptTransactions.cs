@@ -1,44 +1,36 @@
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
-/// Tracks, per connection, the transactions of clients that keep one producer id and epoch across transactions, as Kafka clients before
-/// version 4 do (ADR 0043). Their requests do not identify the transaction, so a delayed retry could affect the next one. A transaction is
-/// therefore bound to the connection that opened it. Other connections get UnknownProducer, which makes the client abort and reinitialize.
-/// Requests must be sequential.
+/// Serves one connection of clients that keep one producer id and epoch across transactions, as Kafka clients before version 4 do. Any
+/// connection can continue or end a transaction. An end request does not identify its transaction, however, so a request that could be a
+/// delayed one fails once with ConcurrentTransactions: only a client that still uses the connection retries (ADR 0043). Requests must be
+/// sequential.
 /// </summary>
-public sealed class KeptTransactions(ITransactionRequests transactions)
+/// <param name="image">Returns this node's latest metadata.</param>
+public sealed class KeptTransactions(ITransactionRequests transactions, Func<MetadataImage> image)
 {
-    /// <summary>Maximum transactional ids per connection.</summary>
+    /// <summary>Maximum transactional ids remembered per connection.</summary>
     private const int MaxClients = 1000;
 
-    private readonly Dictionary<string, Client> clients = new(StringComparer.Ordinal);
+    /// <summary>For each transactional id, the last transaction that was open when this connection got a response.</summary>
+    private readonly Dictionary<string, TransactionId> seen = new(StringComparer.Ordinal);
+    private readonly long connectedAtVersion = image().Transactions.Version;
 
     /// <summary>As <see cref="ITransactionRequests.BeginAsync"/>; the transaction is opened later.</summary>
     public async ValueTask<Result<ProducerIdentity>> BeginAsync(BeginRequest request, CancellationToken cancellationToken)
     {
-        clients.Remove(request.TransactionalId);
-        if (
-            !(await transactions.BeginAsync(request with { IsOpened = false }, cancellationToken)).TryGet(
-                out TransactionImage? begun,
-                out Error error
-            )
-        )
-        {
-            return error;
-        }
-
-        ProducerIdentity identity = IdentityOf(begun.Current);
-        Remember(request.TransactionalId, new Client(identity, identity, IsOpen: false));
-        return identity;
+        Result<TransactionImage> begun = await transactions.BeginAsync(request with { IsOpened = false }, cancellationToken);
+        return begun.IsOk ? IdentityOf(begun.Value.Current) : begun.Error;
     }
 
     /// <summary>
-    /// Registers upcoming writes or offset commits, opening the transaction if needed. Errors: UnknownProducer (abort and reinitialize),
-    /// InvalidProducerEpoch (fenced), ConcurrentTransactions.
+    /// Registers upcoming writes or offset commits, opening the transaction if needed. Errors: UnknownTransaction (wrong producer id),
+    /// InvalidProducerEpoch (fenced or timed out), ConcurrentTransactions.
     /// </summary>
     public async ValueTask<Error> RegisterAsync(
         string transactionalId,
@@ -47,27 +39,30 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
         CancellationToken cancellationToken
     )
     {
-        if (!(await FindAsync(transactionalId, identity, cancellationToken)).TryGet(out Client client, out Error refused))
+        TransactionReference client = new(transactionalId, identity);
+        if (
+            Find(image().Transactions, client).TryGet(out TransactionImage? known, out Error error)
+            && (known.State != TransactionState.Ongoing || HasSeen(known))
+        )
         {
-            return refused;
+            error = await RegisterAsync(known, partitions, cancellationToken);
+            if (!IsStale(error))
+            {
+                return error;
+            }
         }
 
-        if (client.IsOpen && partitions.Count == 0)
-        {
-            return default;
-        }
-
-        TransactionReference transaction = new(transactionalId, client.Transaction) { Opens = !client.IsOpen };
-        Error error = await transactions.RegisterAsync(transaction, partitions, cancellationToken);
-        if (error.Code == ErrorCode.None)
-        {
-            Remember(transactionalId, client with { IsOpen = true });
-        }
-
-        return ToClientError(transactionalId, error);
+        return
+            (await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out error)
+            && Find(all, client).TryGet(out known, out error)
+            ? RetryIfStale(await RegisterAsync(known, partitions, cancellationToken))
+            : error;
     }
 
-    /// <summary>Commits or aborts. Errors: those of <c>RegisterAsync</c>, and OutcomeUnknown.</summary>
+    /// <summary>
+    /// Commits or aborts. Errors: those of <c>RegisterAsync</c>, TransactionEnded (no transaction is open, and the request is not a retry),
+    /// OutcomeUnknown.
+    /// </summary>
     public async ValueTask<Error> EndAsync(
         string transactionalId,
         ProducerIdentity identity,
@@ -75,27 +70,50 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
         CancellationToken cancellationToken
     )
     {
-        if (!clients.TryGetValue(transactionalId, out Client client) || client.Identity != identity || !client.IsOpen)
+        TransactionReference client = new(transactionalId, identity);
+        if (Find(image().Transactions, client).TryGet(out TransactionImage? known, out Error error) && HasSeen(known))
         {
-            return await HandleRetriedEndAsync(transactionalId, identity, isCommit, cancellationToken);
+            error = await EndAsync(client, known.Current, isCommit, cancellationToken);
+            if (!IsStale(error))
+            {
+                return error;
+            }
         }
 
-        Result<ProducerIdentity> ended = await transactions.EndAsync(
-            new TransactionReference(transactionalId, client.Transaction) { KeepsIdentity = true },
-            isCommit,
-            cancellationToken
-        );
-        if (ended.IsOk)
+        if (!(await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out error))
         {
-            Remember(transactionalId, new Client(identity, ended.Value, IsOpen: false));
+            return error;
         }
 
-        return ToClientError(transactionalId, ended.Error);
+        if (all.TryGet(transactionalId, out known) && IsRetry(known, identity, isCommit))
+        {
+            // Waits for the markers, as the original request did.
+            return RetryIfStale(await EndAsync(client, known.Ended, isCommit, cancellationToken));
+        }
+
+        if (!Find(all, client).TryGet(out known, out error))
+        {
+            return error;
+        }
+
+        if (known.State != TransactionState.Ongoing)
+        {
+            return NotOpen(client);
+        }
+
+        bool hasPredecessor = known.KeptAs == KeptIdentity.Valid;
+        if (hasPredecessor && !HasSeen(known) && known.Version > connectedAtVersion)
+        {
+            Remember(known);
+            return Concurrent(transactionalId);
+        }
+
+        return RetryIfStale(await EndAsync(client, known.Current, isCommit, cancellationToken));
     }
 
     /// <summary>
     /// Resolves a client's identity to its open transaction. A given partition must already be registered, so that a delayed write cannot
-    /// open a transaction. Errors: TransactionEnded, and those of the metadata log.
+    /// open a transaction. Errors: UnknownTransaction, InvalidProducerEpoch, TransactionEnded, and those of the metadata log.
     /// </summary>
     /// <param name="here">The local registry. A quorum read precedes any rejection.</param>
     public static async ValueTask<Result<ProducerIdentity>> FindOpenAsync(
@@ -111,9 +129,10 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
             return known;
         }
 
-        return !(await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error unsure) ? unsure
+        return !(await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error error) ? error
             : FindOpen(all, client, partition) is { } found ? found
-            : new Error(ErrorCode.TransactionEnded, $"producer {client.Producer.Id} has no open transaction that allows this");
+            : Find(all, client).TryGet(out _, out error) ? NotOpen(client)
+            : error;
     }
 
     /// <summary>Resolves the open transaction from the given registry only, or returns null.</summary>
@@ -126,115 +145,89 @@ public sealed class KeptTransactions(ITransactionRequests transactions)
             ? IdentityOf(known.Current)
             : null;
 
-    /// <summary>
-    /// Handles a retried or delayed end request when no transaction is open on this connection. Aborts one that is open on another
-    /// connection before telling the client to abort, so that an in-flight copy of the request cannot still commit it.
-    /// </summary>
-    private async ValueTask<Error> HandleRetriedEndAsync(
-        string transactionalId,
-        ProducerIdentity identity,
+    private async ValueTask<Error> RegisterAsync(
+        TransactionImage known,
+        IReadOnlyList<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    )
+    {
+        TransactionReference transaction = new(known.Name, IdentityOf(known.Current)) { Opens = known.State != TransactionState.Ongoing };
+        Error error =
+            transaction.Opens || partitions.Count > 0
+                ? await transactions.RegisterAsync(transaction, partitions, cancellationToken)
+                : default;
+        if (error.Code == ErrorCode.None)
+        {
+            Remember(known);
+        }
+
+        return error;
+    }
+
+    private async ValueTask<Error> EndAsync(
+        TransactionReference client,
+        TransactionId transaction,
         bool isCommit,
         CancellationToken cancellationToken
     )
     {
-        if (!(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error error))
-        {
-            return error;
-        }
+        TransactionReference reference = new(client.TransactionalId, IdentityOf(transaction)) { KeepsIdentity = true };
+        Result<ProducerIdentity> ended = await transactions.EndAsync(reference, isCommit, cancellationToken);
 
-        if (known.State == TransactionState.Ongoing)
-        {
-            Error failed = (await transactions.CancelAsync(transactionalId, cancellationToken)).Error;
-            return failed.Code is ErrorCode.None or ErrorCode.TransactionEnded
-                ? await HandleRetriedEndAsync(transactionalId, identity, isCommit, cancellationToken)
-                : failed;
-        }
-
-        if (!isCommit)
-        {
-            return default;
-        }
-
-        return known.EndedAs != TransactionEnd.Committed
-            ? MustExchange(transactionalId)
-            // waits for the markers, as the original request did
-            : (
-                await transactions.EndAsync(new TransactionReference(transactionalId, IdentityOf(known.Ended)), isCommit, cancellationToken)
-            ).Error;
+        // If a later transaction is already open, this node's metadata was stale, and the request may refer to that transaction.
+        return ended.IsOk && FindOpen(image().Transactions, client, null) is not null ? Concurrent(client.TransactionalId) : ended.Error;
     }
 
-    private async ValueTask<Result<Client>> FindAsync(
-        string transactionalId,
-        ProducerIdentity identity,
-        CancellationToken cancellationToken
-    )
+    /// <summary>Finds the transactional id, and checks that the client is its current producer.</summary>
+    private static Result<TransactionImage> Find(TransactionRegistry registry, TransactionReference client)
     {
-        if (clients.TryGetValue(transactionalId, out Client client) && client.Identity == identity)
+        (string id, ProducerIdentity producer) = client;
+        if (!registry.TryGet(id, out TransactionImage? known) || known.Current.Producer != producer.Id)
         {
-            return client;
+            return new Error(ErrorCode.UnknownTransaction, $"producer {producer.Id} does not belong to the transactional id {id}");
         }
 
-        return !(await LookUpAsync(transactionalId, identity, cancellationToken)).TryGet(out TransactionImage? known, out Error error)
-                ? error
-            : known.State == TransactionState.Ongoing ? MustExchange(transactionalId)
-            : new Client(identity, IdentityOf(known.Current), IsOpen: false);
+        TransactionId expected = known.KeptAs == KeptIdentity.Valid ? known.Kept : known.Current;
+        return known.KeptAs != KeptIdentity.Over && producer.Epoch == expected.Epoch
+            ? known
+            : new Error(
+                ErrorCode.InvalidProducerEpoch,
+                $"the producer of {id} is fenced: a newer client has the same transactional id, or the broker aborted the transaction"
+            );
     }
 
-    /// <summary>Looks up a client that is unknown on this connection.</summary>
-    private async ValueTask<Result<TransactionImage>> LookUpAsync(
-        string transactionalId,
-        ProducerIdentity identity,
-        CancellationToken cancellationToken
-    )
+    private static bool IsRetry(TransactionImage known, ProducerIdentity client, bool isCommit) =>
+        known is { State: not TransactionState.Ongoing, KeptAs: KeptIdentity.Valid or KeptIdentity.Over }
+        && IdentityOf(known.Kept) == client
+        && known.EndedAs == (isCommit ? TransactionEnd.Committed : TransactionEnd.Aborted);
+
+    private bool HasSeen(TransactionImage known) => seen.TryGetValue(known.Name, out TransactionId last) && last == known.Current;
+
+    private void Remember(TransactionImage known)
     {
-        if (!(await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out Error unsure))
+        if (seen.Count >= MaxClients && !seen.ContainsKey(known.Name))
         {
-            return unsure;
+            seen.Clear(); // costs each client at most one retry
         }
 
-        TransactionId client = new(identity.Id, identity.Epoch);
-        return !all.TryGet(transactionalId, out TransactionImage? known) ? MustExchange(transactionalId)
-            : !known.MayExchange(client)
-                ? new Error(
-                    ErrorCode.InvalidProducerEpoch,
-                    $"this producer was fenced by a newer client with the transactional id {transactionalId}; give each running client its "
-                        + "own id"
-                )
-            : known.Resolve(client) != known.Current ? MustExchange(transactionalId)
-            : known;
+        seen[known.Name] = known.Current;
     }
 
-    private Error ToClientError(string transactionalId, Error error)
-    {
-        if (error.Code is not (ErrorCode.PreconditionFailed or ErrorCode.TransactionEnded or ErrorCode.UnknownTransaction))
-        {
-            return error;
-        }
+    /// <summary>Whether the transaction changed after it was looked up.</summary>
+    private static bool IsStale(Error error) =>
+        error.Code
+            is ErrorCode.PreconditionFailed
+                or ErrorCode.TransactionEnded
+                or ErrorCode.InvalidProducerEpoch
+                or ErrorCode.UnknownTransaction;
 
-        clients.Remove(transactionalId);
-        return MustExchange(transactionalId);
-    }
+    private static Error RetryIfStale(Error error) => IsStale(error) ? error with { Code = ErrorCode.ConcurrentTransactions } : error;
 
-    private void Remember(string transactionalId, Client client)
-    {
-        if (clients.Count >= MaxClients && !clients.ContainsKey(transactionalId))
-        {
-            clients.Clear(); // evicted clients must reinitialize
-        }
+    private static Error Concurrent(string transactionalId) =>
+        new(ErrorCode.ConcurrentTransactions, $"another connection has changed the transaction of {transactionalId}; retry the request");
 
-        clients[transactionalId] = client;
-    }
-
-    private static Error MustExchange(string transactionalId) =>
-        new(
-            ErrorCode.UnknownProducer,
-            $"the transaction of {transactionalId} has ended or was opened on another connection; abort it and initialize the producer "
-                + "again"
-        );
+    private static Error NotOpen(TransactionReference client) =>
+        new(ErrorCode.TransactionEnded, $"producer {client.Producer.Id} has no open transaction that allows this request");
 
     private static ProducerIdentity IdentityOf(TransactionId id) => new(id.Producer, id.Epoch);
-
-    /// <param name="Identity">The identity that the client keeps across transactions.</param>
-    /// <param name="Transaction">The identity of the open or next transaction.</param>
-    private readonly record struct Client(ProducerIdentity Identity, ProducerIdentity Transaction, bool IsOpen);
 }

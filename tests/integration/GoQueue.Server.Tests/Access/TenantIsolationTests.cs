@@ -106,7 +106,7 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
         await using Scene foreign = await cluster.AcmeScene().WithAsync("producer");
         string before = foreign.State();
 
-        Assert.Equal("UnknownMemberId", (await CommitAsync(foreign)).Error);
+        Assert.Equal("InvalidProducerIdMapping", (await CommitAsync(foreign)).Error);
         Assert.Equal(before, foreign.State());
         Assert.Null((await CommitAsync(own)).Error);
 
@@ -138,7 +138,7 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
             )
         );
 
-        Assert.Equal("UnknownProducerId", (await ProduceAsync("another")).Error);
+        Assert.Equal("InvalidProducerIdMapping", (await ProduceAsync("another")).Error);
         Assert.Null((await ProduceAsync(scene["transactionalId"])).Error);
 
         Task<Reply> ProduceAsync(string transactionalId)

@@ -51,7 +51,7 @@ public sealed class NewestTransactionTests : IAsyncLifetime
         Assert.Equal(KafkaError.None, await ProduceAsync(first, "committed"));
         ProducerIdentity second = await EndAsync(first, isCommit: true);
         Assert.Equal(first with { Epoch = (short)(first.Epoch + 1) }, second);
-        Assert.Equal(KafkaError.TransactionAbortable, await ProduceAsync(first, "late"));
+        Assert.Equal(KafkaError.InvalidProducerEpoch, await ProduceAsync(first, "late"));
         Assert.Equal(KafkaError.None, await ProduceAsync(second, "aborted"));
         ProducerIdentity third = await EndAsync(second, isCommit: false);
         Assert.Equal(third, await EndAsync(second, isCommit: false)); // the answer was lost, say
@@ -81,7 +81,7 @@ public sealed class NewestTransactionTests : IAsyncLifetime
         await EndAsync(next, isCommit: true);
         await BeginAsync(null); // another program of the same name
 
-        Assert.Equal(KafkaError.InvalidProducerEpoch, (await InitAsync(next)).Error);
+        Assert.Equal(KafkaError.ProducerFenced, (await InitAsync(next)).Error);
         Assert.Equal(KafkaError.InvalidProducerEpoch, await ProduceAsync(next with { Epoch = (short)(next.Epoch + 1) }, "c"));
     }
 

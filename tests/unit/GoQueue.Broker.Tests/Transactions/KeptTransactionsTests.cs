@@ -20,7 +20,7 @@ public sealed class KeptTransactionsTests
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
-        KeptTransactions connection = new(broker.Transactions);
+        KeptTransactions connection = Connect(broker);
         ProducerIdentity client = await BeginAsync(connection);
         for (int i = 0; i < 5; i++)
         {
@@ -38,7 +38,8 @@ public sealed class KeptTransactionsTests
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
-        KeptTransactions connection = new(broker.Transactions);
+        KeptTransactions connection = Connect(broker);
+        KeptTransactions late = Connect(broker);
         ProducerIdentity client = await BeginAsync(connection);
         await connection.RegisterAsync(Id, client, [partition], default);
         await PublishAsync(broker, partition, client, 0, "aborted");
@@ -49,36 +50,60 @@ public sealed class KeptTransactionsTests
         Assert.False((await PublishAsync(broker, partition, client, 0, "late")).IsOk);
         Assert.True((await PublishAsync(broker, partition, client, 1, "next")).IsOk);
 
-        KeptTransactions late = new(broker.Transactions);
-        Assert.Equal(ErrorCode.UnknownProducer, (await late.RegisterAsync(Id, client, [partition], default)).Code);
+        Assert.Equal(ErrorCode.ConcurrentTransactions, (await late.EndAsync(Id, client, isCommit: false, default)).Code);
         Assert.Equal(ErrorCode.None, (await connection.EndAsync(Id, client, isCommit: true, default)).Code);
         Assert.Equal(ErrorCode.None, (await late.EndAsync(Id, client, isCommit: true, default)).Code); // the same once more
         Assert.Equal(["2=next"], await broker.ReadAllAsync(partition));
     }
 
-    /// <summary>Nobody can tell it from a late copy, so it commits nothing; and then nothing else may, either.</summary>
     [Fact]
-    public async Task T10_an_end_over_another_connection_aborts_what_is_open()
+    public async Task Any_connection_continues_and_ends_a_transaction()
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
-        KeptTransactions lost = new(broker.Transactions);
+        KeptTransactions first = Connect(broker);
+        ProducerIdentity client = await BeginAsync(first);
+        for (int i = 0; i < 2; i++)
+        {
+            await first.RegisterAsync(Id, client, [], default);
+            Assert.Equal(ErrorCode.None, (await Connect(broker).RegisterAsync(Id, client, [partition], default)).Code);
+            await PublishAsync(broker, partition, client, i, $"{i}");
+            Assert.Equal(ErrorCode.None, (await Connect(broker).EndAsync(Id, client, isCommit: true, default)).Code);
+        }
+
+        // The first request could be a delayed commit of the previous transaction; the retry cannot.
+        await Connect(broker).RegisterAsync(Id, client, [partition], default);
+        await PublishAsync(broker, partition, client, 2, "2");
+        Assert.Equal(ErrorCode.ConcurrentTransactions, (await first.EndAsync(Id, client, isCommit: true, default)).Code);
+        Assert.Equal(["0=0", "2=1"], await broker.ReadAllAsync(partition));
+        Assert.Equal(ErrorCode.None, (await first.EndAsync(Id, client, isCommit: true, default)).Code);
+        Assert.Equal(["0=0", "2=1", "4=2"], await broker.ReadAllAsync(partition));
+        Assert.Equal(ErrorCode.TransactionEnded, (await first.EndAsync(Id, client, isCommit: false, default)).Code);
+    }
+
+    [Fact]
+    public async Task An_abort_by_the_broker_fences_the_producer_until_it_initializes_again()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        KeptTransactions lost = Connect(broker);
         ProducerIdentity client = await BeginAsync(lost);
         await lost.RegisterAsync(Id, client, [partition], default);
         await PublishAsync(broker, partition, client, 0, "a");
+        await broker.Transactions.CancelAsync(Id, default);
+        Assert.Equal(ErrorCode.InvalidProducerEpoch, (await lost.EndAsync(Id, client, isCommit: true, default)).Code);
 
-        KeptTransactions fresh = new(broker.Transactions);
-        Assert.Equal(ErrorCode.UnknownProducer, (await fresh.EndAsync(Id, client, isCommit: true, default)).Code);
-        Assert.Equal(ErrorCode.UnknownProducer, (await lost.EndAsync(Id, client, isCommit: true, default)).Code);
-
+        KeptTransactions fresh = Connect(broker);
         ProducerIdentity exchanged = await BeginAsync(fresh, client);
         await fresh.RegisterAsync(Id, exchanged, [partition], default);
-        Assert.False((await PublishAsync(broker, partition, client, 1, "late")).IsOk);
+        Assert.Equal(ErrorCode.InvalidProducerEpoch, (await PublishAsync(broker, partition, client, 1, "late")).Error.Code);
         Assert.True((await PublishAsync(broker, partition, exchanged, 0, "b")).IsOk);
         Assert.Equal(ErrorCode.None, (await fresh.EndAsync(Id, exchanged, isCommit: true, default)).Code);
         Assert.Equal(ErrorCode.InvalidProducerEpoch, (await lost.RegisterAsync(Id, client, [partition], default)).Code);
         Assert.Equal(["2=b"], await broker.ReadAllAsync(partition));
     }
+
+    private static KeptTransactions Connect(TestBroker broker) => new(broker.Transactions, () => broker.Metadata.Image);
 
     private static async Task<ProducerIdentity> BeginAsync(KeptTransactions connection, ProducerIdentity? exchanges = null)
     {

@@ -51,7 +51,7 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
         );
         if (registered is not { IsKnown: true, Value.Code: ErrorCode.None })
         {
-            mustExchange |= registered is { IsKnown: true, Value.Code: ErrorCode.UnknownProducer };
+            mustExchange |= registered is { IsKnown: true, Value.Code: ErrorCode.UnknownTransaction or ErrorCode.InvalidProducerEpoch };
             return false;
         }
 
@@ -108,10 +108,10 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
                     call.Ok(value => ClientHistory.Ended(value, Seen(batches), asked));
                     batches.ForEach(batch => World.HistoryOf(batch.Partition).Acknowledge(batch.First, batch.Count, batch.Offset!.Value));
                     return;
-                case ErrorCode.None:
+                case ErrorCode.None or ErrorCode.TransactionEnded:
                     Abort(batches, call);
                     return;
-                case ErrorCode.UnknownProducer:
+                case ErrorCode.UnknownTransaction:
                     mustExchange = true;
                     Abort(batches, call);
                     return;
@@ -163,6 +163,17 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
     private async Task<ClientAnswer<T>> AskAsync<T>(Func<KeptTransactions, ValueTask<T>> request)
     {
         Connection used = connection;
+        // A client sends requests only after the broker has responded to its ApiVersions request.
+        if (used.Sent == 0 && !(await SendAsync(used, static _ => ValueTask.FromResult(true))).IsKnown)
+        {
+            return default;
+        }
+
+        return await SendAsync(used, request);
+    }
+
+    private async Task<ClientAnswer<T>> SendAsync<T>(Connection used, Func<KeptTransactions, ValueTask<T>> request)
+    {
         int order = used.Sent++;
         ClientAnswer<T> answer = await World.Network.CallAsync(Process, used.Host, node => used.ServeAsync(node, order, request), Patience);
         World.Operations++;
@@ -190,7 +201,7 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
 
             next = order + 1;
             at = node;
-            session ??= new KeptTransactions(node.Transactions);
+            session ??= new KeptTransactions(node.Transactions, () => node.Image!);
             return await request(session);
         }
     }
