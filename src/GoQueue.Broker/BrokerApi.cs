@@ -29,6 +29,8 @@ public record BrokerApi
     /// <summary>The partitions on this node only.</summary>
     public required IPartitionRequests Partitions { get; init; }
 
+    public required ILocalReplicas LocalReplicas { get; init; }
+
     /// <summary>All partitions. Forwards each request to the partition's leader.</summary>
     public required IPartitionRoutes Routes { get; init; }
 

@@ -61,6 +61,8 @@ public sealed class PartitionState
     /// <summary>Producers remembered now.</summary>
     public int ProducerCount => producers.Count;
 
+    public IEnumerable<ProducerStatus> Producers => producers.List();
+
     /// <summary>The consumer group cursors. Do not cache: a snapshot record replaces the instance.</summary>
     public CursorPart Cursors => (CursorPart)parts[CursorsAt];
 

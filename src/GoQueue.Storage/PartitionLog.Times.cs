@@ -100,7 +100,7 @@ public sealed partial class PartitionLog
 
             if (header.MaxTimestamp >= time && header.NextOffset > from && header.RecordCount > 0 && !header.IsControl)
             {
-                Result<Offset> found = FindTimeIn(batch, time);
+                Result<Offset> found = FindTimeIn(batch, time, from);
                 if (!found.IsOk || !found.Value.IsNone)
                 {
                     return found.IsOk && found.Value >= limit ? Offset.None : found;
@@ -111,7 +111,7 @@ public sealed partial class PartitionLog
         }
     }
 
-    private static Result<Offset> FindTimeIn(ReadOnlySpan<byte> batch, UnixMillis time)
+    private static Result<Offset> FindTimeIn(ReadOnlySpan<byte> batch, UnixMillis time, Offset from)
     {
         if (!BatchScanner.HasValidCrc(batch))
         {
@@ -127,7 +127,7 @@ public sealed partial class PartitionLog
 
         foreach (Record record in reader)
         {
-            if (record.Timestamp >= time)
+            if (record.Timestamp >= time && record.Offset >= from)
             {
                 return record.Offset;
             }

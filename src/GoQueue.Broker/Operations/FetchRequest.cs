@@ -20,6 +20,12 @@ public readonly record struct FetchRequest(TopicPartition Partition, Offset From
     public bool MayReadUncommitted { get; init; }
 
     /// <summary>
+    /// Whether a read of committed messages returns aborted batches unchanged, for a reader that filters them with
+    /// <see cref="FetchResult.Aborted"/>. Applies only to local reads.
+    /// </summary>
+    public bool ListsAborted { get; init; }
+
+    /// <summary>
     /// The leader epoch known to the reader (docs/rules.md E7); null skips the check. Errors: FencedLeaderEpoch, UnknownLeaderEpoch.
     /// </summary>
     public LeaderEpoch? KnownEpoch { get; init; }

@@ -28,6 +28,12 @@ public sealed class FetchResult : IDisposable
 
     public required Offset HighWatermark { get; init; }
 
+    /// <summary>The last stable offset. Only a successful local read sets it.</summary>
+    public Offset LastStable { get; init; } = Offset.None;
+
+    /// <summary>With <see cref="FetchRequest.ListsAborted"/>, the aborted transactions that have messages in the slices.</summary>
+    public IReadOnlyList<(ProducerId Producer, Offset First)> Aborted { get; init; } = [];
+
     /// <summary>
     /// The log start offset; None if a new leader does not know it yet (ADR 0017). A follower returns the last value that it received.
     /// </summary>

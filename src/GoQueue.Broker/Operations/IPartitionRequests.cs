@@ -26,8 +26,8 @@ public interface IPartitionRequests
     ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Like <see cref="OffsetsAsync"/>, but the end offsets exclude trailing state records. For readers that never see state records and
-    /// would otherwise never reach the end. The default implementation returns the whole range.
+    /// Like <see cref="OffsetsAsync"/>, but the end offsets follow the last message or transaction marker. For readers that see no other
+    /// state records and would otherwise never reach the end. The default implementation returns the whole range.
     /// </summary>
     ValueTask<Result<PartitionOffsets>> MessageRangeAsync(TopicPartition partition, CancellationToken cancellationToken) =>
         OffsetsAsync(partition, cancellationToken);

@@ -56,18 +56,53 @@ internal static class AbortedBatches
         return shown;
     }
 
+    /// <summary>
+    /// Lists the aborted transactions that have messages in the slices. Others must be omitted: compaction may have removed the marker, and
+    /// a reader would then also discard the producer's later transactions.
+    /// </summary>
+    public static (ProducerId Producer, Offset First)[] List(
+        IReadOnlyList<BufferSlice> slices,
+        ImmutableList<AbortedTransaction> aborted,
+        Offset from,
+        Offset next
+    )
+    {
+        AbortedTransaction[] here = aborted.IsEmpty || slices.Count == 0 ? [] : Between(aborted, from, next);
+        if (here.Length == 0)
+        {
+            return [];
+        }
+
+        HashSet<(ProducerId Producer, Offset First)> found = [];
+        foreach (BufferSlice slice in slices)
+        {
+            foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
+            {
+                RecordBatchHeader header = new(batch);
+                if (header.RecordCount > 0 && IndexOf(here, header) is >= 0 and int at)
+                {
+                    found.Add((here[at].Producer, here[at].First));
+                }
+            }
+        }
+
+        return [.. found.OrderBy(static transaction => transaction.First.Value)];
+    }
+
     /// <summary>Whether the batch was written within one of the transactions.</summary>
     /// <param name="aborted">Sorted by producer, then by first offset.</param>
-    public static bool Contains(AbortedTransaction[] aborted, in RecordBatchHeader batch)
+    public static bool Contains(AbortedTransaction[] aborted, in RecordBatchHeader batch) => IndexOf(aborted, batch) >= 0;
+
+    private static int IndexOf(AbortedTransaction[] aborted, in RecordBatchHeader batch)
     {
         if (!batch.IsTransactional || batch.IsControl)
         {
-            return false;
+            return -1;
         }
 
         int at = Array.BinarySearch(aborted, new AbortedTransaction(batch.ProducerId, batch.BaseOffset, default, default), ByProducer);
         at = at >= 0 ? at : ~at - 1;
-        return at >= 0 && aborted[at].Producer == batch.ProducerId && batch.BaseOffset < aborted[at].Marker;
+        return at >= 0 && aborted[at].Producer == batch.ProducerId && batch.BaseOffset < aborted[at].Marker ? at : -1;
     }
 
     /// <summary>Returns the aborted transactions that may overlap the range, sorted by producer and first offset.</summary>

@@ -86,13 +86,16 @@ internal sealed class PartitionRequests(
             return error;
         }
 
-        return await loop.InspectAsync(state => new PartitionOffsets(
+        Result<PartitionOffsets> messages = await loop.InspectAsync(state => new PartitionOffsets(
             range.LogStart,
             Offset.Max(range.LogStart, state.Cursors.EndOfMessages(range.HighWatermark))
         )
         {
             LastStable = Offset.Max(range.LogStart, state.Cursors.EndOfMessages(range.LastStable)),
         });
+        return messages.IsOk
+            ? await loop.Reader.VisibleEnds.FindAsync(loop.LeadingEpoch, messages.Value, range, cancellationToken)
+            : messages;
     }
 
     public ValueTask WaitForMessagesAsync(TopicPartition partition, Offset from, TimeSpan timeout, CancellationToken cancellationToken) =>

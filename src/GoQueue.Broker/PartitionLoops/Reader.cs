@@ -29,6 +29,10 @@ internal sealed class Reader(
     private readonly Func<Offset> readableEnd = () => replica.Status.ReadableEnd;
     private readonly Func<Offset> stableEnd = () => replica.Status.StableEnd;
 
+    public VisibleEnds VisibleEnds => field ??= new(this);
+
+    public LeaderEpoch EpochAt(Offset offset) => offset < log.EndOffset ? log.Epochs.EpochAt(offset) : replica.Status.Epoch;
+
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken)
     {
         LeaderEpoch epoch = replica.Status.LeadingEpoch;
@@ -229,24 +233,29 @@ internal sealed class Reader(
         }
 
         Offset upTo = request.MayReadUncommitted ? end : status.StableEnd;
-        if (request.From >= upTo)
-        {
-            return EmptyResult(default, request.From, told, end, EpochBefore(request.From));
-        }
-
-        LogRead read = log.Read(request.From, upTo, request.MaxBytes);
+        bool isAtEnd = request.From >= upTo;
+        LogRead read = isAtEnd ? new(null, [], request.From) : log.Read(request.From, upTo, request.MaxBytes);
         if (read.Error is { } error)
         {
             return EmptyResult(error, request.From, told, end);
         }
 
-        environment.Metrics.Fetched(read.Slices);
+        if (!isAtEnd)
+        {
+            environment.Metrics.Fetched(read.Slices);
+        }
+
         return new FetchResult
         {
             Error = default,
-            Slices = request.MayReadUncommitted
-                ? read.Slices
-                : AbortedBatches.Hide(read.Slices, fold.Transactions.Aborted, request.From, read.NextOffset),
+            Slices =
+                request.MayReadUncommitted || request.ListsAborted || isAtEnd
+                    ? read.Slices
+                    : AbortedBatches.Hide(read.Slices, fold.Transactions.Aborted, request.From, read.NextOffset),
+            Aborted = request.ListsAborted
+                ? AbortedBatches.List(read.Slices, fold.Transactions.Aborted, request.From, read.NextOffset)
+                : [],
+            LastStable = status.StableEnd,
             NextOffset = read.NextOffset,
             LastEpoch = EpochBefore(read.NextOffset),
             HighWatermark = end,

@@ -1,28 +1,38 @@
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
+using GoQueue.Kafka.Topics;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Records;
 
-/// <summary>Handles Fetch requests by returning stored batches unchanged.</summary>
-internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhead ahead, TimeProvider time)
+internal sealed partial class FetchRequest
 {
-    private const byte CommittedOnly = 1;
+    public bool IsReadCommitted => Isolation == 1;
+}
+
+/// <summary>Handles Fetch requests by returning stored batches unchanged.</summary>
+internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ClusterNodes nodes, ReadAhead ahead, TimeProvider time)
+{
+    private const short FirstVersionWithEmptyBatches = 12;
     private const int LongestWaitMillis = 5 * 60 * 1000;
 
     public async ValueTask HandleAsync(FetchRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
-        PartitionRead[] reads = Find(request, names);
+        if (request.SessionEpoch > 0)
+        {
+            new FetchResponse { Error = KafkaError.FetchSessionIdNotFound }.Write(to); // the client falls back to full requests
+            return;
+        }
+
+        PartitionRead[] reads = Find(request, to.Version, names);
         try
         {
             await ReadAsync(request, reads, gone);
-            await ahead.BeginAsync(
-                reads.Select(read => read.PredictNextFetch(request.Isolation == CommittedOnly)).OfType<Broker.Operations.FetchRequest>(),
-                to.Sent
-            );
+            await ahead.BeginAsync(reads.Select(static read => read.PredictNextFetch()).OfType<Broker.Operations.FetchRequest>(), to.Sent);
             to.Throttled = await client.CountAsync(QuotaResource.ReadRate, reads.Sum(static read => (long)read.Length), gone);
             AuthorizeAgain(request, names, reads);
             Write(request, to, reads);
@@ -44,7 +54,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
             foreach (PartitionRead read in reads)
             {
                 int before = read.Length;
-                await read.ReadAsync(ahead, maxBytes - length, isResponseEmpty: length == 0, request.Isolation == CommittedOnly, gone);
+                await read.ReadAsync(ahead, maxBytes - length, isResponseEmpty: length == 0, gone);
                 length += read.Length - before;
                 available += read.Available;
             }
@@ -54,18 +64,18 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
                 available >= Math.Max(1, Math.Min(request.MinBytes, maxBytes))
                 || left <= TimeSpan.Zero
                 || broker.Stopping.IsCancellationRequested
-                || reads.Any(static read => read.Error != KafkaError.None)
+                || reads.Any(static read => read.Error != KafkaError.None || read.PreferredReplica is not null)
             )
             {
                 return;
             }
 
-            await WaitAsync(Array.FindAll(reads, static read => !read.IsFull), left, gone);
+            await WaitAsync(Array.FindAll(reads, static read => !read.IsFull), request.IsReadCommitted, left, gone);
         }
     }
 
     /// <summary>Resolves all requested partitions, in request order.</summary>
-    private static PartitionRead[] Find(FetchRequest request, ClientNames names)
+    private PartitionRead[] Find(FetchRequest request, short version, ClientNames names)
     {
         PartitionRead[] reads = new PartitionRead[request.Topics.Sum(static topic => topic.Partitions.Length)];
         int i = 0;
@@ -75,14 +85,34 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
             foreach (FetchRequest.Partition one in asked.Partitions)
             {
                 reads[i++] = new PartitionRead(
+                    request,
                     one,
                     error,
                     error == KafkaError.None ? new TopicPartition(topic!.Id, new PartitionIndex(one.Index)) : default
-                );
+                )
+                {
+                    SendsEmptyBatches = version >= FirstVersionWithEmptyBatches,
+                    PreferredReplica = request.Rack.Length > 0 && topic is not null ? ReplicaIn(request.Rack, topic, one.Index) : null,
+                };
             }
         }
 
         return reads;
+    }
+
+    /// <summary>On a leader outside the client's rack, returns an in-sync replica in that rack (KIP-392).</summary>
+    private int? ReplicaIn(string rack, TopicImage topic, int index)
+    {
+        if ((uint)index >= (uint)topic.Partitions.Count || topic.Partitions[index].Leader != broker.Self || IsInRack(broker.Self))
+        {
+            return null;
+        }
+
+        NodeList candidates = topic.Partitions[index].InSync.Where(IsInRack);
+        return candidates.Count > 0 ? nodes.NumberOf(candidates[index % candidates.Count]) : null;
+
+        bool IsInRack(NodeId node) =>
+            broker.Image.TryGetBroker(node, out BrokerImage? one) && one.Rack == rack && one.MayLead && broker.AddressOf(one) is not null;
     }
 
     /// <summary>The session can end, or an ACL can change, while the fetch waits.</summary>
@@ -111,14 +141,16 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ReadAhe
     }
 
     /// <summary>Waits until any of the partitions may have new messages.</summary>
-    private async ValueTask WaitAsync(PartitionRead[] reads, TimeSpan atMost, CancellationToken gone)
+    private async ValueTask WaitAsync(PartitionRead[] reads, bool isReadCommitted, TimeSpan atMost, CancellationToken gone)
     {
         using CancellationTokenSource found = CancellationTokenSource.CreateLinkedTokenSource(gone, broker.Stopping);
         Task[] waits =
             reads.Length == 0
                 ? [Task.Delay(atMost, time, found.Token)]
                 : Array.ConvertAll(reads, read =>
-                    broker.Partitions.WaitForMessagesAsync(read.Partition, read.Next, atMost, found.Token).AsTask()
+                    isReadCommitted
+                        ? broker.Partitions.WaitForMessagesAsync(read.Partition, read.Next, atMost, found.Token).AsTask()
+                        : broker.LocalReplicas.WaitForUncommittedAsync(read.Partition, read.Next, atMost, found.Token).AsTask()
                 );
         await Task.WhenAny(waits);
         await found.CancelAsync();

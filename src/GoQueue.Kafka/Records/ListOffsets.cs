@@ -8,34 +8,44 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Records;
 
-internal sealed partial class ListOffsetsRequest
+/// <summary>Finds the offsets of a partition's start, its end, or a timestamp.</summary>
+internal sealed class ListOffsetsApi(IKafkaBroker broker, ClientNames names)
 {
     private const long Latest = -1;
     private const long Earliest = -2;
-    private const long LargestTimestamp = -3;
-    private const long EarliestHere = -4;
+    private const long MaxTimestamp = -3;
+    private const long EarliestLocal = -4;
+    private const long LatestTiered = -5;
+    private const long EarliestPendingUpload = -6;
 
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ListOffsetsRequest request, ResponseWriter to, CancellationToken gone)
     {
-        ListOffsetsResponse.Topic[] topics = new ListOffsetsResponse.Topic[Topics.Length];
+        Dictionary<(string, int), int> counts = request
+            .Topics.SelectMany(static topic => topic.Partitions.Select(one => (topic.Name, one.Index)))
+            .CountBy(static key => key)
+            .ToDictionary();
+        ListOffsetsResponse.Topic[] topics = new ListOffsetsResponse.Topic[request.Topics.Length];
         for (int i = 0; i < topics.Length; i++)
         {
-            Topic asked = Topics[i];
-            KafkaError error = names.Find(asked.Name, AccessActions.Describe, out TopicImage? topic);
+            ListOffsetsRequest.Topic asked = request.Topics[i];
+            KafkaError topicError = names.Find(asked.Name, AccessActions.Describe, out TopicImage? topic);
             ListOffsetsResponse.Partition[] partitions = new ListOffsetsResponse.Partition[asked.Partitions.Length];
             for (int j = 0; j < partitions.Length; j++)
             {
-                Partition one = asked.Partitions[j];
-                Found found =
-                    error == KafkaError.None
-                        ? await FindAsync(broker.Partitions, new TopicPartition(topic!.Id, new PartitionIndex(one.Index)), one.Time, gone)
-                        : new Found(error);
+                ListOffsetsRequest.Partition one = asked.Partitions[j];
+                KafkaError error =
+                    topic is null ? topicError
+                    : counts[(asked.Name, one.Index)] > 1 ? KafkaError.InvalidRequest
+                    : Validate(topic, one, to.Version);
+                TopicPartition partition = new(topic?.Id ?? default, new PartitionIndex(one.Index));
+                Found found = error == KafkaError.None ? await FindAsync(partition, one.Time, request.Isolation == 1, gone) : new(error);
                 partitions[j] = new ListOffsetsResponse.Partition
                 {
                     Index = one.Index,
-                    Error = found.Error,
+                    Error = found.Error == KafkaError.OffsetNotAvailable && to.Version < 5 ? KafkaError.LeaderNotAvailable : found.Error,
                     Time = found.Time,
                     Offset = found.Offset.Value,
+                    LeaderEpoch = found.Offset.IsNone ? -1 : broker.LocalReplicas.EpochAt(partition, found.Offset).Value,
                 };
             }
 
@@ -45,43 +55,84 @@ internal sealed partial class ListOffsetsRequest
         new ListOffsetsResponse { Topics = topics }.Write(to);
     }
 
-    private async ValueTask<Found> FindAsync(IPartitionRequests partitions, TopicPartition partition, long time, CancellationToken gone)
+    private static KafkaError Validate(TopicImage topic, ListOffsetsRequest.Partition asked, short version)
     {
-        if (time is Latest or Earliest or EarliestHere)
+        int firstVersion = asked.Time switch
         {
-            return !(await partitions.MessageRangeAsync(partition, gone)).TryGet(out PartitionOffsets range, out Error unknown)
-                ? new Found(unknown.Code.ToKafka())
-                : new Found(
-                    KafkaError.None,
-                    time != Latest ? range.LogStart
-                        : Isolation == 1 ? await CommittedEnd.FindAsync(partitions, partition, range.LogStart, range.LastStable, gone)
-                        : range.HighWatermark
-                );
+            >= Earliest => 0,
+            MaxTimestamp => 7,
+            EarliestLocal => 8,
+            LatestTiered => 9,
+            EarliestPendingUpload => 11,
+            _ => int.MaxValue,
+        };
+        if (version < firstVersion)
+        {
+            return KafkaError.UnsupportedVersion;
         }
 
-        if (time < 0)
+        if ((uint)asked.Index >= (uint)topic.Partitions.Count)
         {
-            return new Found(time == LargestTimestamp ? KafkaError.UnsupportedVersion : KafkaError.None);
+            return KafkaError.UnknownTopicOrPartition;
         }
 
-        Result<Offset> found = await partitions.OffsetForTimeAsync(partition, new UnixMillis(time), gone);
-        return !found.TryGet(out Offset offset, out Error error) ? new Found(error.Code.ToKafka())
-            : offset.IsNone ? new Found(KafkaError.None)
-            : new Found(KafkaError.None, offset, await TimeOfAsync(partitions, partition, offset, gone));
+        int epoch = topic.Partitions[asked.Index].LeaderEpoch.Value;
+        return asked.KnownEpoch < 0 || asked.KnownEpoch == epoch ? KafkaError.None
+            : asked.KnownEpoch < epoch ? KafkaError.FencedLeaderEpoch
+            : KafkaError.UnknownLeaderEpoch;
     }
 
-    private static async ValueTask<long> TimeOfAsync(
-        IPartitionRequests partitions,
-        TopicPartition partition,
-        Offset offset,
-        CancellationToken gone
-    )
+    private async ValueTask<Found> FindAsync(TopicPartition partition, long time, bool isReadCommitted, CancellationToken gone)
     {
-        using FetchResult read = await partitions.FetchAsync(
+        Result<PartitionOffsets> offsets =
+            time == Latest
+                ? await broker.Partitions.MessageRangeAsync(partition, gone)
+                : await broker.Partitions.OffsetsAsync(partition, gone);
+        if (!offsets.TryGet(out PartitionOffsets range, out Error error))
+        {
+            return new(error.Code.ToKafka());
+        }
+
+        Offset end = isReadCommitted ? range.LastStable : range.HighWatermark;
+        return time switch
+        {
+            Latest => new(KafkaError.None, end),
+            Earliest or EarliestLocal => new(KafkaError.None, range.LogStart),
+            LatestTiered or EarliestPendingUpload => new(KafkaError.None), // as in Kafka without tiered storage
+            MaxTimestamp => await FindMaxTimestampAsync(partition, end, gone),
+            _ => await FindTimestampAsync(partition, time, end, gone),
+        };
+    }
+
+    /// <summary>Bisects over timestamps. The maximum of the time index is not usable, because it includes state records.</summary>
+    private async ValueTask<Found> FindMaxTimestampAsync(TopicPartition partition, Offset end, CancellationToken gone)
+    {
+        Found best = await FindTimestampAsync(partition, 0, end, gone);
+        long highest = long.MaxValue;
+        while (!best.Offset.IsNone && best.Time < highest)
+        {
+            long middle = highest - ((highest - best.Time) / 2);
+            Found later = await FindTimestampAsync(partition, middle, end, gone);
+            (best, highest) = later is { Error: KafkaError.None, Offset.IsNone: true } ? (best, middle - 1) : (later, highest);
+        }
+
+        return best;
+    }
+
+    private async ValueTask<Found> FindTimestampAsync(TopicPartition partition, long time, Offset end, CancellationToken gone)
+    {
+        Result<Offset> found = await broker.Partitions.OffsetForTimeAsync(partition, new UnixMillis(time), gone);
+        if (!found.TryGet(out Offset offset, out Error error) || offset.IsNone || offset >= end)
+        {
+            return new(error.Code.ToKafka());
+        }
+
+        using FetchResult read = await broker.Partitions.FetchAsync(
             new Broker.Operations.FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true },
             gone
         );
-        return read.Slices.Count == 0 ? -1 : TimeIn(read.Slices[0].Span, offset);
+        long timestamp = read.Slices.Count == 0 ? -1 : TimeIn(read.Slices[0].Span, offset);
+        return timestamp >= time ? new(KafkaError.None, offset, timestamp) : new(KafkaError.OffsetNotAvailable); // removed meanwhile
     }
 
     private static long TimeIn(ReadOnlySpan<byte> batches, Offset offset)

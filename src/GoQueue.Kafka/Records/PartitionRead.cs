@@ -6,16 +6,29 @@ using GoQueue.Kafka.Protocol;
 namespace GoQueue.Kafka.Records;
 
 /// <summary>
-/// Reads one partition for a fetch. Skips state records, which some clients would show as messages, and empty batches, which some clients
-/// would refetch forever. The client sees both as offset gaps.
+/// Reads one partition for a fetch. Messages and transaction markers are sent as stored. Other state records are skipped, because some
+/// clients would show them as messages; the client sees offset gaps.
 /// </summary>
-internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError error, TopicPartition partition) : IDisposable
+internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition asked, KafkaError error, TopicPartition partition)
+    : IDisposable
 {
     /// <summary>After this many reads without a message, the client gets an empty response and fetches again.</summary>
     private const int MaxRounds = 64;
 
+    /// <summary>The minimum size of a read that follows a read of only state records.</summary>
+    private const int SkipBytes = 1 << 20;
+
     private readonly List<BufferSlice> batches = [];
     private Offset next = new(asked.Offset);
+    private Offset endOfSent = new(asked.Offset);
+    private Offset lastStable = Offset.None;
+    private FetchResponse.AbortedTransaction[] aborted = [];
+
+    /// <summary>Whether to send batches that compaction has emptied. Some older clients would refetch them forever.</summary>
+    public bool SendsEmptyBatches { get; init; }
+
+    /// <summary>The id of the broker that the client should read from instead; null to read here.</summary>
+    public int? PreferredReplica { get; init; }
 
     public KafkaError Error { get; private set; } = error;
 
@@ -38,31 +51,46 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
     public int Available => IsFull ? Math.Max(Length, asked.MaxBytes) : Length;
 
     /// <summary>Predicts the client's next fetch. Returns null if no more data is available.</summary>
-    public Broker.Operations.FetchRequest? PredictNextFetch(bool isCommittedOnly) =>
-        Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes, isCommittedOnly) : null;
+    public Broker.Operations.FetchRequest? PredictNextFetch() =>
+        Error == KafkaError.None && Length > 0 && next < HighWatermark ? RequestFor(asked.MaxBytes) : null;
 
     /// <summary>Reads the batches that arrived since the previous call.</summary>
     /// <param name="room">The bytes left in the response. If there are none, only the end offset is looked up.</param>
     /// <param name="isResponseEmpty">Whether the first batch may exceed both size limits, so that the consumer advances (KIP-74).</param>
-    public async ValueTask ReadAsync(
-        ReadAhead partitions,
-        int room,
-        bool isResponseEmpty,
-        bool isCommittedOnly,
-        CancellationToken cancellationToken
-    )
+    public async ValueTask ReadAsync(ReadAhead partitions, int room, bool isResponseEmpty, CancellationToken cancellationToken)
     {
         int before = Length;
         int most = Math.Min(room, Math.Max(0, asked.MaxBytes) - Length);
-        IsFull |= most <= 0 && !isResponseEmpty;
+        IsFull |= (most <= 0 && !isResponseEmpty) || PreferredReplica is not null;
         for (int round = 0; round < MaxRounds && Error == KafkaError.None && Length == before && (!IsFull || HighWatermark.IsNone); round++)
         {
-            using FetchResult read = await partitions.FetchAsync(RequestFor(most, isCommittedOnly), cancellationToken);
-            (HighWatermark, LogStart) = (read.HighWatermark, read.LogStartOffset);
-            Error = read.Error.Code.ToKafka();
+            int bytes =
+                IsFull ? 1
+                : round > 0 ? Math.Max(most, SkipBytes)
+                : most;
+            using FetchResult read = await partitions.FetchAsync(RequestFor(bytes), cancellationToken);
+            (HighWatermark, lastStable, LogStart) = (read.HighWatermark, read.LastStable, read.LogStartOffset);
+
+            // Only the leader may report that an offset was deleted, because the client then resets its position.
+            Error =
+                read.Error.Code == ErrorCode.OffsetNotAvailable && next < LogStart
+                    ? KafkaError.NotLeaderOrFollower
+                    : read.Error.Code.ToKafka();
             if (!read.IsOk || IsFull)
             {
                 return;
+            }
+
+            if (read.Aborted.Count > 0)
+            {
+                aborted =
+                [
+                    .. read.Aborted.Select(static one => new FetchResponse.AbortedTransaction
+                    {
+                        Producer = one.Producer.Value,
+                        FirstOffset = one.First.Value,
+                    }),
+                ];
             }
 
             foreach (BufferSlice slice in read.Slices)
@@ -82,20 +110,18 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
             next = read.NextOffset;
         }
 
-        if (Length == 0 && !IsFull && Error == KafkaError.None)
-        {
-            HighWatermark = new Offset(asked.Offset); // lets the client see that it has caught up
-        }
+        // Compaction could remove the abort marker before a further read, and the client would then discard committed messages.
+        IsFull |= aborted.Length > 0;
     }
 
     /// <summary>Discards the records that were read. Without an error, the client fetches the same offset again.</summary>
     public void Discard(KafkaError reason)
     {
         Dispose();
-        (Error, Length) = (reason, 0);
+        (Error, Length, aborted) = (reason, 0, []);
         if (reason != KafkaError.None)
         {
-            (HighWatermark, LogStart) = (Offset.None, Offset.None);
+            (HighWatermark, lastStable, LogStart) = (Offset.None, Offset.None, Offset.None);
         }
     }
 
@@ -108,10 +134,11 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
         {
             Index = asked.Index,
             Error = Error,
-            HighWatermark = HighWatermark.Value,
-            LastStable = HighWatermark.Value, // clients use it to detect the end of the readable data
+            HighWatermark = WithoutStateRecords(HighWatermark).Value,
+            LastStable = WithoutStateRecords(lastStable).Value,
             LogStart = LogStart.Value,
-            Aborted = [], // aborted records are already filtered out
+            Aborted = request.IsReadCommitted ? aborted : null,
+            BetterReplica = Error == KafkaError.None ? PreferredReplica ?? -1 : -1,
             Records = all,
         };
     }
@@ -126,10 +153,15 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
         batches.Clear();
     }
 
-    private Broker.Operations.FetchRequest RequestFor(int bytes, bool isCommittedOnly) =>
+    /// <summary>Lowers an end offset that the read has reached, so that the client sees that it has caught up.</summary>
+    private Offset WithoutStateRecords(Offset end) => Error == KafkaError.None && next >= end ? Offset.Min(end, endOfSent) : end;
+
+    private Broker.Operations.FetchRequest RequestFor(int bytes) =>
         new(partition, next, Math.Max(1, bytes), TimeSpan.Zero)
         {
-            MayReadUncommitted = !isCommittedOnly,
+            MayReadUncommitted = !request.IsReadCommitted,
+            ListsAborted = request.IsReadCommitted,
+            MayReadFromFollower = request.Rack.Length > 0,
             KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
         };
 
@@ -142,7 +174,7 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
         {
             RecordBatchHeader header = new(batch);
             int taken = Length + at - from;
-            if (header.IsControl || header.RecordCount == 0)
+            if (header.IsControl ? !header.IsTransactional : header.RecordCount == 0 && !SendsEmptyBatches)
             {
                 Send(slice, from, at);
                 from = at + batch.Length;
@@ -152,6 +184,10 @@ internal sealed class PartitionRead(FetchRequest.Partition asked, KafkaError err
                 IsFull = true;
                 next = header.BaseOffset > next ? header.BaseOffset : next;
                 break;
+            }
+            else
+            {
+                endOfSent = header.NextOffset;
             }
 
             at += batch.Length;

@@ -53,6 +53,8 @@ public interface IKafkaBroker
 
     IOffsetRequests Offsets { get; }
 
+    ILocalReplicas LocalReplicas { get; }
+
     IProducerRequests Producers { get; }
 
     IGroupRequests Groups { get; }

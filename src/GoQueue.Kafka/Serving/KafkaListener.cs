@@ -64,9 +64,11 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             case TxnOffsetCommitRequest commit:
                 return commit.HandleAsync(to, broker, names, gone);
             case FetchRequest fetch:
-                return new FetchApi(broker, client, ahead, time).HandleAsync(fetch, to, names, gone);
+                return new FetchApi(broker, client, nodes, ahead, time).HandleAsync(fetch, to, names, gone);
             case ListOffsetsRequest offsets:
-                return offsets.HandleAsync(to, broker, names, gone);
+                return new ListOffsetsApi(broker, names).HandleAsync(offsets, to, gone);
+            case DescribeProducersRequest producers:
+                return new DescribeProducersApi(broker, names).HandleAsync(producers, to);
             case OffsetForLeaderEpochRequest epochs:
                 return epochs.HandleAsync(to, broker, names, gone);
             case FindCoordinatorRequest find:

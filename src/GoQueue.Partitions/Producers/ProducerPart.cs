@@ -174,6 +174,13 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
         return StateRecord.Write(StateRecordTypes.ProducerMark, now, value);
     }
 
+    public IEnumerable<ProducerStatus> List() =>
+        producers
+            .Pages.ToArray()
+            .SelectMany(static page => page)
+            .Where(static entry => entry.BatchCount > 0)
+            .Select(static entry => new ProducerStatus(entry.Id, entry.Epoch, entry.NextSequence - 1, entry.Batch(0).MaxTimestamp));
+
     public bool Takes(short recordType) => recordType == StateRecordTypes.ProducerMark;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch) => Apply(header);

@@ -221,7 +221,7 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
         history.Ok(process, Operation.Assign, assigned);
         long[]? ends = null;
         Stopwatch last = new();
-        while (ends is null || (positions.Zip(ends).Any(static one => one.First < one.Second) && last.Elapsed < LongestRead))
+        while (ends is null || (!HasReached(consumer, ends) && last.Elapsed < LongestRead))
         {
             if (!areSending && ends is null)
             {
@@ -277,11 +277,14 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
         using IConsumer<Null, byte[]> consumer = FromTheStart();
         long[] ends = Ends(consumer);
         List<HistoryRecord>[] records = [.. ends.Select(static _ => new List<HistoryRecord>())];
-        long[] positions = new long[partitions];
-        while (positions.Zip(ends).Any(static one => one.First < one.Second) && consumer.Consume(LongestRead) is { } next)
+        Stopwatch idle = Stopwatch.StartNew();
+        while (!HasReached(consumer, ends) && idle.Elapsed < LongestRead)
         {
-            records[next.Partition.Value].Add(MessageBody.Read(next.Offset.Value, next.Message.Value));
-            positions[next.Partition.Value] = next.Offset.Value + 1;
+            if (consumer.Consume(200) is { } next)
+            {
+                records[next.Partition.Value].Add(MessageBody.Read(next.Offset.Value, next.Message.Value));
+                idle.Restart();
+            }
         }
 
         for (int partition = 0; partition < partitions; partition++)
@@ -317,6 +320,10 @@ internal sealed class Transfers(string servers, string topic, int partitions, Hi
         consumer.Assign(Enumerable.Range(0, partitions).Select(partition => new TopicPartitionOffset(topic, partition, 0)));
         return consumer;
     }
+
+    /// <summary>Uses the consumer's positions, which also advance over transaction markers.</summary>
+    private bool HasReached(IConsumer<Null, byte[]> consumer, long[] ends) =>
+        ends.Index().All(end => end.Item <= Math.Max(0, consumer.Position(new TopicPartition(topic, end.Index)).Value));
 
     private long[] Ends(IConsumer<Null, byte[]> consumer) =>
         [

@@ -64,6 +64,8 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
 
     public IOffsetRequests Offsets => broker.Api.Offsets;
 
+    public ILocalReplicas LocalReplicas => broker.Api.LocalReplicas;
+
     public IProducerRequests Producers => broker;
 
     public IGroupRequests Groups => broker.Api.Groups;

@@ -99,6 +99,10 @@ internal static class KafkaCalls
                 new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Time = -1 }] }] }
             )
             .Read(),
+        Api<DescribeProducersRequest, DescribeProducersResponse>(Consumers, s =>
+                new() { Topics = [new() { Name = s("topic"), Partitions = [0] }] }
+            )
+            .Read(),
         Api<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(AnyRole, s =>
                 new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Epoch = 0 }] }] }
             )

@@ -1,0 +1,16 @@
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Operations;
+
+/// <summary>Queries on this node's replicas that are never forwarded to another node.</summary>
+public interface ILocalReplicas
+{
+    /// <summary>Like <see cref="IPartitionRequests.WaitForMessagesAsync"/>, but messages of open transactions also end the wait.</summary>
+    ValueTask WaitForUncommittedAsync(TopicPartition partition, Offset from, TimeSpan timeout, CancellationToken cancellationToken);
+
+    /// <summary>Returns the leader epoch of an offset, the current epoch at the log end, or None if it is unknown.</summary>
+    LeaderEpoch EpochAt(TopicPartition partition, Offset offset);
+
+    /// <summary>Lists the producers that the replica has state for. Errors: UnknownPartition, NotLeader, StorageFailure.</summary>
+    ValueTask<Result<ActiveProducer[]>> ListProducersAsync(TopicPartition partition);
+}
