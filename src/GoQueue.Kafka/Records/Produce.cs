@@ -142,7 +142,7 @@ internal readonly record struct ProducedBatch(string Topic, int Partition, Share
     public bool IsTransactional => Records.Length >= RecordBatchLayout.HeaderSize && new RecordBatchHeader(Records.Span).IsTransactional;
 }
 
-internal sealed class ProduceApi(IKafkaBroker broker)
+internal sealed class ProduceApi(IKafkaBroker broker, TimeProvider time)
 {
     /// <summary>Handles a Produce request. Submits all batches before the first await.</summary>
     public async ValueTask HandleAsync(ProduceRequest request, ResponseWriter to, ClientNames names)
@@ -177,11 +177,8 @@ internal sealed class ProduceApi(IKafkaBroker broker)
             }
 
             TopicPartition partition = new(topic!.Id, new PartitionIndex(batch.Partition));
-            stored[i] = new Stored(
-                KafkaError.None,
-                partition,
-                broker.Partitions.PublishAsync(new PublishRequest(partition, batch.Records, acks!.Value) { Since = batch.Since })
-            )
+            PublishRequest publish = new(partition, batch.Records, acks!.Value) { Since = batch.Since };
+            stored[i] = Submit(publish, topic.Settings, to.Version) with
             {
                 HasAppendTime = topic.Settings.TimestampType == TimestampType.Append,
             };
@@ -192,6 +189,49 @@ internal sealed class ProduceApi(IKafkaBroker broker)
         {
             throw new IOException("a produce request with acks=0 failed; closing the connection to notify the client");
         }
+    }
+
+    /// <summary>Validates and submits a batch, taking ownership of it.</summary>
+    private Stored Submit(PublishRequest request, TopicSettings topic, short version)
+    {
+        using SharedBuffer batch = request.Batch;
+        if (BatchValidation.CheckHeader(batch.Span, version) is { } malformed)
+        {
+            return new(malformed.Error, default, default) { Rejection = malformed };
+        }
+
+        PublishReceipt? rejected = null;
+        if (!BatchValidation.NeedsRecordCheck(batch.Span, topic))
+        {
+            ValueTask<PublishReceipt> pending = broker.Partitions.PublishAsync(request with { Batch = batch.Retain() });
+            if (!pending.IsCompletedSuccessfully)
+            {
+                return new(KafkaError.None, request.Partition, pending);
+            }
+
+            // No later batch has been submitted yet, so a corrected copy keeps its position.
+            PublishReceipt receipt = pending.Result;
+            if (receipt.Error.Code != ErrorCode.CorruptBatch)
+            {
+                return new(KafkaError.None, request.Partition, new(receipt));
+            }
+
+            rejected = receipt;
+        }
+
+        UnixMillis now = UnixMillis.From(time);
+        if (BatchValidation.CheckRecords(batch.Span, topic, now, out bool needsRebuild) is { } invalid)
+        {
+            return new(invalid.Error, default, default) { Rejection = invalid };
+        }
+
+        if (rejected is { } corrupt && !needsRebuild)
+        {
+            return new(KafkaError.None, request.Partition, new(corrupt));
+        }
+
+        request = request with { Batch = needsRebuild ? BatchValidation.Rebuild(batch.Span, now) : batch.Retain() };
+        return new(KafkaError.None, request.Partition, broker.Partitions.PublishAsync(request));
     }
 
     private async ValueTask WriteAsync(ProduceRequest request, ResponseWriter to, Stored[] stored, ClientNames names)
@@ -238,8 +278,11 @@ internal sealed class ProduceApi(IKafkaBroker broker)
             Offset = stored.Error == KafkaError.None ? receipt.BaseOffset.Value : -1,
             Time = stored is { HasAppendTime: true, Error: KafkaError.None } ? receipt.Timestamp.Value : -1,
             LogStart = start.IsOk ? start.Value.Value : -1,
+            Refused = stored.Rejection?.Records ?? [],
             Why =
-                stored.Error == KafkaError.None || receipt.Error.Detail is not { Length: > 0 } reason ? null : names.ToExternalText(reason),
+                stored.Error == KafkaError.None || (stored.Rejection?.Message ?? receipt.Error.Detail) is not { Length: > 0 } reason
+                    ? null
+                    : names.ToExternalText(reason),
         };
     }
 
@@ -248,5 +291,7 @@ internal sealed class ProduceApi(IKafkaBroker broker)
     {
         /// <summary>Whether the messages use LogAppendTime, which the response reports.</summary>
         public bool HasAppendTime { get; init; }
+
+        public BatchRejection? Rejection { get; init; }
     }
 }

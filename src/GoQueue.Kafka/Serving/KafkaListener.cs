@@ -52,7 +52,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             case MetadataRequest metadata:
                 return new MetadataApi(broker, client, nodes, time).HandleAsync(metadata, to, names);
             case ProduceRequest produce:
-                return new ProduceApi(broker).HandleAsync(produce, to, names);
+                return new ProduceApi(broker, time).HandleAsync(produce, to, names);
             case InitProducerIdRequest init:
                 return init.HandleAsync(to, broker, names, client, transactions, gone);
             case AddPartitionsToTxnRequest partitions:
