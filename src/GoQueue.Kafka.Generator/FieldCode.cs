@@ -14,6 +14,7 @@ internal static class FieldCode
             "int16" => ("short", "Int16"),
             "int32" => ("int", "Int32"),
             "int64" => ("long", "Int64"),
+            "float64" => ("double", "Float64"),
             "uuid" => ("System.Guid", "Uuid"),
             "error" => ("KafkaError", "Error"),
             "text" => ("string", "Text"),

@@ -65,7 +65,7 @@ public sealed class ClusterQuotas : IQuotas
     {
         MetadataImage image = metadata.Image;
         TimeSpan longest = default;
-        foreach (QuotaSubject subject in subjects)
+        foreach (QuotaSubject subject in image.Quotas.WithEntity(subjects, rate))
         {
             if (image.Quotas.Of(subject).LimitOf(rate) is not (> 0 and long limit))
             {
@@ -103,7 +103,7 @@ public sealed class ClusterQuotas : IQuotas
     {
         MetadataImage image = metadata.Image;
         TimeSpan longest = default;
-        foreach (QuotaSubject subject in subjects)
+        foreach (QuotaSubject subject in image.Quotas.WithEntity(subjects, rate))
         {
             if (image.Quotas.Of(subject).LimitOf(rate) is > 0 and long limit)
             {

@@ -242,7 +242,9 @@ internal static class AclCommands
             .Column("EFFECT", static rule => rule.HasGrantedRole ? "has role"
                 : rule.Deny ? "deny"
                 : "allow")
-            .Column("ACTIONS", static rule => rule.HasGrantedRole ? rule.GrantedRole : string.Join(',', rule.Actions))
+            .Column("ACTIONS", static rule => rule.HasGrantedRole ? rule.GrantedRole
+                : rule.HasKafkaOperation ? $"Kafka {rule.KafkaOperation}{(rule.HasHost ? " from " : null)}{rule.Host}"
+                : string.Join(',', rule.Actions))
             .Column("RESOURCE", static rule => rule.Resource.Length > 0 ? rule.Resource : "-")
             .Column("NAME", static rule => rule.Name.Length > 0 ? rule.Name : "-")
             .ToTable();

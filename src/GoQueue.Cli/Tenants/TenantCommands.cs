@@ -88,6 +88,7 @@ internal static class TenantCommands
                         (string who, string name) =
                             quota.HasTenant ? ("tenant", quota.Tenant)
                             : quota.HasUser ? ("user", quota.User)
+                            : quota.HasEntity ? ("entity", quota.Entity)
                             : ("client", quota.Client);
                         foreach (QuotaLimit limit in QuotaLimit.All().Where(limit => limit.Get(quota) > 0))
                         {

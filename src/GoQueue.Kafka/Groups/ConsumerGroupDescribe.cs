@@ -42,7 +42,15 @@ internal sealed partial class ConsumerGroupDescribeRequest
                     };
         }
 
-        new ConsumerGroupDescribeResponse { Groups = groups }.Write(to);
+        new ConsumerGroupDescribeResponse
+        {
+            Groups = Array.ConvertAll(groups, group =>
+                group with
+                {
+                    Rights = names.GroupOperations(WithRights && group.Error == KafkaError.None, group.Name),
+                }
+            ),
+        }.Write(to);
     }
 
     private static ConsumerGroupDescribeResponse.Member Show(MemberDescription member, ClientNames names)

@@ -37,7 +37,15 @@ internal sealed partial class DescribeGroupsRequest
             };
         }
 
-        new DescribeGroupsResponse { Groups = groups }.Write(to);
+        new DescribeGroupsResponse
+        {
+            Groups = Array.ConvertAll(groups, group =>
+                group with
+                {
+                    Rights = names.GroupOperations(WithRights && group.Error == KafkaError.None, group.Name),
+                }
+            ),
+        }.Write(to);
     }
 
     /// <summary>

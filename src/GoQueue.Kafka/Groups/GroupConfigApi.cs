@@ -34,7 +34,8 @@ internal static class GroupConfigApi
     {
         KafkaError error = requested.Name.Length == 0 ? KafkaError.InvalidRequest : KafkaError.None;
         string group = string.Empty;
-        error = error == KafkaError.None ? names.Group(requested.Name, AccessActions.Describe, out group) : error;
+        error =
+            error == KafkaError.None ? names.Group(requested.Name, AccessActions.Describe, AclOperation.DescribeConfigs, out group) : error;
         GroupImage? image = error == KafkaError.None && broker.Image.TryGetGroup(group, out GroupImage? found) ? found : null;
         return new DescribeConfigsResponse.Resource
         {
@@ -73,7 +74,7 @@ internal static class GroupConfigApi
             return (KafkaError.InvalidRequest, "the group id is empty, or a config appears more than once");
         }
 
-        if (names.Group(name, AccessActions.Alter, out string group) is not KafkaError.None and var denied)
+        if (names.Group(name, AccessActions.Alter, AclOperation.AlterConfigs, out string group) is not KafkaError.None and var denied)
         {
             return (denied, null);
         }

@@ -10,7 +10,7 @@ internal sealed partial class OffsetDeleteRequest
 {
     public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
     {
-        KafkaError denial = names.Group(Group, AccessActions.Alter, out string group);
+        KafkaError denial = names.Group(Group, AccessActions.Alter, AclOperation.Delete, out string group);
         if (denial != KafkaError.None)
         {
             new OffsetDeleteResponse { Error = denial }.Write(to);

@@ -47,6 +47,8 @@ internal ref struct BodyReader(ReadOnlySequence<byte> bytes, short version, bool
 
     public long Int64() => from.TryReadBigEndian(out long value) ? value : Break<long>();
 
+    public double Float64() => BitConverter.Int64BitsToDouble(Int64());
+
     public Guid Uuid()
     {
         Span<byte> value = stackalloc byte[16];

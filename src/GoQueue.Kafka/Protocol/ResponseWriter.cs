@@ -81,6 +81,8 @@ internal sealed class ResponseWriter : IDisposable
 
     public void Int64(long value) => BinaryPrimitives.WriteInt64BigEndian(bytes.Extend(sizeof(long)), value);
 
+    public void Float64(double value) => Int64(BitConverter.DoubleToInt64Bits(value));
+
     public void Uuid(Guid value) => value.TryWriteBytes(bytes.Extend(16), bigEndian: true, out _);
 
     public void Error(KafkaError error) => Int16((short)error);

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
+using GoQueue.Kafka.Security;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
@@ -18,11 +19,13 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     public Creator Creator => client.Creator;
 
     /// <summary>Resolves and authorizes a topic by its client-facing name.</summary>
-    public KafkaError Find(string name, AccessActions action, out TopicImage? topic)
+    public KafkaError Find(string name, AccessActions action, out TopicImage? topic) => Find(name, action.ToOperation(), out topic);
+
+    public KafkaError Find(string name, AclOperation operation, out TopicImage? topic)
     {
         string inner = client.ToInternal(name);
         topic = null;
-        return client.Authorize(action, ResourceKind.Topic, inner) is not null ? KafkaError.TopicAuthorizationFailed
+        return client.Authorize(operation, ResourceKind.Topic, inner) is not null ? KafkaError.TopicAuthorizationFailed
             : broker.Image.TryGetTopic(inner, out topic) ? KafkaError.None
             : TopicName.ValidateQualified(inner) is not null ? KafkaError.InvalidTopic
             : KafkaError.UnknownTopicOrPartition;
@@ -74,6 +77,17 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
         return KafkaError.None;
     }
 
+    /// <summary>Returns the bit field of the operations that the client may perform on a resource (KIP-430).</summary>
+    /// <param name="name">The internal name.</param>
+    public int AuthorizedOperations(bool isRequested, ResourceKind kind, string name = "") =>
+        isRequested ? ResourceOperations.AllowedFor(client, kind, name) : int.MinValue;
+
+    /// <summary>Like <see cref="AuthorizedOperations"/>, for a client-facing group name.</summary>
+    public int GroupOperations(bool isRequested, string name) =>
+        isRequested && Group(name, AccessActions.Describe, out string group) == KafkaError.None
+            ? ResourceOperations.AllowedFor(client, ResourceKind.Group, group)
+            : int.MinValue;
+
     /// <summary>Returns all topics visible to the client.</summary>
     public IEnumerable<TopicImage> Topics() => broker.Image.Topics.Where(topic => client.IsVisible(ResourceKind.Topic, topic.Name));
 
@@ -93,10 +107,14 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
 
     /// <summary>Resolves and authorizes a group name. The group need not exist.</summary>
     /// <param name="group">The internal name.</param>
-    public KafkaError Group(string name, AccessActions action, out string group)
+    public KafkaError Group(string name, AccessActions action, out string group) => Group(name, action, action.ToOperation(), out group);
+
+    public KafkaError Group(string name, AccessActions action, AclOperation operation, out string group)
     {
         group = EscapedGroupName.Of(name, broker.Image, client.ToInternal);
-        return client.Authorize(action, ResourceKind.Group, group) is null ? KafkaError.None : KafkaError.GroupAuthorizationFailed;
+        return client.Authorize(action, operation, ResourceKind.Group, group) is null
+            ? KafkaError.None
+            : KafkaError.GroupAuthorizationFailed;
     }
 
     /// <summary>Converts an internal group name to the client-facing group ID.</summary>

@@ -68,6 +68,24 @@ public interface IKafkaClient
     /// <summary>Authorizes an action. Returns null if it is allowed. Code: PermissionDenied.</summary>
     Error? Authorize(AccessActions action, ResourceKind kind, string name = "");
 
+    /// <summary>Authorizes an operation that Kafka ACLs distinguish from the native actions, such as AlterConfigs.</summary>
+    Error? Authorize(AclOperation operation, ResourceKind kind, string name = "");
+
+    /// <summary>Authorizes a request for which roles and native ACLs need the action, and Kafka ACLs need the operation.</summary>
+    Error? Authorize(AccessActions action, AclOperation operation, ResourceKind kind, string name);
+
+    /// <summary>Authorizes the management of ACLs, passwords or quotas, which needs the admin role or a Kafka ACL on the cluster.</summary>
+    Error? AuthorizeSecurityAdmin(AclOperation operation);
+
+    /// <summary>Whether the client is a cluster admin, or authentication is off.</summary>
+    bool IsAdmin { get; }
+
+    /// <summary>Checks a permission without recording a denial.</summary>
+    bool IsAllowed(AclOperation operation, ResourceKind kind, string name);
+
+    /// <summary>Adds an applied change to the audit record of the current request.</summary>
+    void AuditChange(string change);
+
     /// <summary>Returns whether listings may show the resource to the client.</summary>
     bool IsVisible(ResourceKind kind, string name);
 

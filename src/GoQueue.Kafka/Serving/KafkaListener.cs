@@ -4,6 +4,7 @@ using GoQueue.Broker.Transactions;
 using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
+using GoQueue.Kafka.Security;
 using GoQueue.Kafka.Shares;
 using GoQueue.Kafka.Topics;
 using GoQueue.Kafka.Transactions;
@@ -140,11 +141,16 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
                 return new TransactionAdminApi(broker, client, names, time).ListAsync(list, to, nodes, gone);
             case DescribeTransactionsRequest describe:
                 return new TransactionAdminApi(broker, client, names, time).DescribeAsync(describe, to, gone);
-            case DescribeAclsRequest:
-                DescribeAclsRequest.Refuse(to);
-                return default;
+            case DescribeAclsRequest
+            or CreateAclsRequest
+            or DeleteAclsRequest
+            or DescribeClientQuotasRequest
+            or AlterClientQuotasRequest
+            or DescribeUserScramCredentialsRequest
+            or AlterUserScramCredentialsRequest:
+                return SecurityRequests.HandleAsync(request, to, broker, client, time, gone);
             case DescribeClusterRequest cluster:
-                cluster.Write(to, broker, nodes);
+                cluster.Write(to, broker, names, nodes);
                 return default;
             default:
                 throw new GoQueue.Core.InvariantViolationException($"request {request.GetType().Name} has no handler");

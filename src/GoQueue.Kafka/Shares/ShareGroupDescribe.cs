@@ -34,7 +34,15 @@ internal sealed partial class ShareGroupDescribeRequest
                 };
         }
 
-        new ShareGroupDescribeResponse { Groups = groups }.Write(to);
+        new ShareGroupDescribeResponse
+        {
+            Groups = Array.ConvertAll(groups, group =>
+                group with
+                {
+                    Rights = names.GroupOperations(WithRights && group.Error == KafkaError.None, group.Name),
+                }
+            ),
+        }.Write(to);
     }
 
     private static ShareGroupDescribeResponse.Member Show(MemberDescription member, ClientNames names) =>

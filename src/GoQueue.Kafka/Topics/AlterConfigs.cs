@@ -108,7 +108,7 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
 
         for (int attempt = 1; ; attempt++)
         {
-            KafkaError error = names.Find(name, AccessActions.Alter, out TopicImage? topic);
+            KafkaError error = names.Find(name, AclOperation.AlterConfigs, out TopicImage? topic);
             if (error != KafkaError.None)
             {
                 return (error, null);

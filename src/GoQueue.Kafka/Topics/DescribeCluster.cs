@@ -1,14 +1,16 @@
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
+using GoQueue.Metadata.Access;
 
 namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class DescribeClusterRequest
 {
-    public void Write(ResponseWriter to, IKafkaBroker broker, ClusterNodes nodes) =>
+    public void Write(ResponseWriter to, IKafkaBroker broker, ClientNames names, ClusterNodes nodes) =>
         new DescribeClusterResponse
         {
             Endpoints = Endpoints,
+            Rights = names.AuthorizedOperations(WithRights, ResourceKind.Cluster),
             Cluster = broker.Image.ClusterId ?? string.Empty,
             Controller = nodes.Controller(nodes.Reachable()),
             Nodes =

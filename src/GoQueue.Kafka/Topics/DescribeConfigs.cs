@@ -39,8 +39,8 @@ internal sealed partial class DescribeConfigsRequest
         TopicImage? topic = null;
         KafkaError error = asked.Kind switch
         {
-            OfTopic => names.Find(asked.Name, AccessActions.Describe, out topic),
-            OfNode => client.Authorize(AccessActions.Describe, ResourceKind.Cluster) is null
+            OfTopic => names.Find(asked.Name, AclOperation.DescribeConfigs, out topic),
+            OfNode => client.Authorize(AclOperation.DescribeConfigs, ResourceKind.Cluster) is null
                 ? KafkaError.None
                 : KafkaError.ClusterAuthorizationFailed,
             _ => KafkaError.InvalidRequest,

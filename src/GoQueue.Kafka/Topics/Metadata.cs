@@ -27,10 +27,11 @@ internal sealed class MetadataApi(IKafkaBroker broker, IKafkaClient client, Clus
                 }),
             ],
             Cluster = broker.Image.ClusterId,
+            ClusterRights = names.AuthorizedOperations(request.WithClusterRights, ResourceKind.Cluster),
             Controller = nodes.Controller(reachable),
             Topics = isAboutAll
-                ? [.. names.Topics().Select(topic => Show(topic, names, reachable))]
-                : [.. lookups.Select(lookup => Show(lookup, names, reachable))],
+                ? [.. names.Topics().Select(topic => Show(topic, names, reachable, request.WithTopicRights))]
+                : [.. lookups.Select(lookup => Show(lookup, names, reachable, request.WithTopicRights))],
         }.Write(to);
     }
 
@@ -56,9 +57,9 @@ internal sealed class MetadataApi(IKafkaBroker broker, IKafkaClient client, Clus
         return lookups;
     }
 
-    private MetadataResponse.Topic Show(Lookup lookup, ClientNames names, IReadOnlyList<ReachableNode> reachable) =>
+    private MetadataResponse.Topic Show(Lookup lookup, ClientNames names, IReadOnlyList<ReachableNode> reachable, bool withOperations) =>
         lookup.Topic is { } topic
-            ? Show(topic, names, reachable)
+            ? Show(topic, names, reachable, withOperations)
             : new MetadataResponse.Topic
             {
                 Error = lookup.Error,
@@ -66,11 +67,12 @@ internal sealed class MetadataApi(IKafkaBroker broker, IKafkaClient client, Clus
                 Id = lookup.Requested.Id,
             };
 
-    private MetadataResponse.Topic Show(TopicImage topic, ClientNames names, IReadOnlyList<ReachableNode> reachable) =>
+    private MetadataResponse.Topic Show(TopicImage topic, ClientNames names, IReadOnlyList<ReachableNode> reachable, bool withOperations) =>
         new()
         {
             Name = names.ToExternal(topic.Name),
             Id = topic.Id.Value,
+            Rights = names.AuthorizedOperations(withOperations, ResourceKind.Topic, topic.Name),
             Partitions = [.. topic.Partitions.Select(partition => Show(partition, reachable))],
         };
 

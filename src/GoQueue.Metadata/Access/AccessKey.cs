@@ -51,6 +51,9 @@ public sealed record AccessKey
     /// </summary>
     public string Certificate { get; init; } = string.Empty;
 
+    /// <summary>The password that replaces the secret; the salt and the hash are then empty. Needs format level 2.</summary>
+    public ScramPassword? Password { get; init; }
+
     /// <summary>True for a cluster admin. Outside the default tenant, the admin role covers only that tenant's resources.</summary>
     public bool IsAdmin => Tenant == DefaultTenant && Roles.Contains(AccessRoles.Admin, StringComparer.Ordinal);
 
@@ -65,8 +68,11 @@ public sealed record AccessKey
     {
         bool isFine =
             ValidateId(Id) is null
-            && Salt.Length == SaltLength
-            && Hash.Length == HashLength
+            && (
+                Password is null
+                    ? Salt.Length == SaltLength && Hash.Length == HashLength
+                    : Password.IsValid && Salt.Length + Hash.Length + Scram.Length + Certificate.Length == 0
+            )
             && (Scram.Length is 0 or ScramLength)
             && !Created.IsNone
             && (Expires.IsNone || Expires.Value >= 0)

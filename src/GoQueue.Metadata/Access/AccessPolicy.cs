@@ -40,7 +40,8 @@ public sealed class AccessPolicy
         string tenant,
         AccessActions action,
         ResourceKind kind,
-        string name
+        string name,
+        AccessContext context = default
     )
     {
         // The brokers' own transactions move the dead letters of every tenant, although their ids have no tenant prefix.
@@ -65,22 +66,36 @@ public sealed class AccessPolicy
             }
         }
 
-        if (kind != ResourceKind.Group || !EscapedGroupName.IsEscaped(name))
+        if (kind == ResourceKind.Group && EscapedGroupName.IsEscaped(name))
         {
-            return Match(own, roles, new Search(action, kind, name));
+            return MatchEscapedGroup(own, roles, context, action, name);
         }
 
-        return MatchEscapedGroup(own, roles, action, name);
+        AccessDecision decision = Match(own, roles, new Search(context, action, kind, name));
+        if (decision.Rule is not null || action != AccessActions.Create || kind != ResourceKind.Topic)
+        {
+            return decision;
+        }
+
+        // As in Kafka, Create on the cluster allows creating any topic.
+        AccessDecision onCluster = Decide(user, roles, tenant, action, ResourceKind.Cluster, "", context with { IsKafkaOnly = true });
+        return onCluster.IsAllowed ? onCluster : decision;
     }
 
     /// <summary>An ACL can name a group by its Kafka group id, unless the id looks like the name of another tenant's group.</summary>
-    private AccessDecision MatchEscapedGroup(SubjectRules? own, IReadOnlyList<string> roles, AccessActions action, string name)
+    private AccessDecision MatchEscapedGroup(
+        SubjectRules? own,
+        IReadOnlyList<string> roles,
+        AccessContext context,
+        AccessActions action,
+        string name
+    )
     {
         string[] spellings = [name, EscapedGroupName.WithoutSuffix(name), EscapedGroupName.ToId(name)];
         AccessDecision result = new(false, null);
         foreach (string spelling in spellings.Where(spelling => tenants.OwnerOf(spelling) == tenants.OwnerOf(name)))
         {
-            AccessDecision decision = Match(own, roles, new Search(action, ResourceKind.Group, spelling));
+            AccessDecision decision = Match(own, roles, new Search(context, action, ResourceKind.Group, spelling));
             if (decision.Rule is { IsDenied: true })
             {
                 return decision;
@@ -117,7 +132,7 @@ public sealed class AccessPolicy
         roles.Contains(AccessRoles.Admin, StringComparer.Ordinal)
         || bySubject.GetValueOrDefault(AccessSubject.User(user))?.Admin is not null;
 
-    private ref struct Search(AccessActions action, ResourceKind kind, string name)
+    private ref struct Search(AccessContext context, AccessActions action, ResourceKind kind, string name)
     {
         private readonly string? source = kind == ResourceKind.Topic ? DeadLetterTopic.SourceOf(name) : null;
 
@@ -180,6 +195,20 @@ public sealed class AccessPolicy
 
         private void Take(AccessRule rule)
         {
+            if (rule.IsKafka)
+            {
+                // A literal name allows neither the dead-letter topic nor a topic pattern.
+                bool isMatch = context.Matches(rule, action) && (rule.IsDenied || rule.IsPrefix || (head is null && rule.Name != source));
+                denying ??= isMatch && rule.IsDenied ? rule : null;
+                allowing ??= isMatch && !rule.IsDenied ? rule : null;
+                return;
+            }
+
+            if (context.IsKafkaOnly)
+            {
+                return;
+            }
+
             if (rule.IsDenied)
             {
                 denying ??= (rule.Actions & action) != 0 ? rule : null;

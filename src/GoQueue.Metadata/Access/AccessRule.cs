@@ -27,11 +27,27 @@ public sealed record AccessRule
     /// <summary>The role to assign; null for an ordinary ACL.</summary>
     public string? GrantedRole { get; init; }
 
+    /// <summary>The operation of an ACL that follows Kafka's rules; None for a native ACL. Needs format level 2.</summary>
+    public AclOperation KafkaOperation { get; init; }
+
+    /// <summary>The client IP address that a Kafka ACL applies to; empty for all hosts.</summary>
+    public string Host { get; init; } = string.Empty;
+
+    public bool IsKafka => KafkaOperation != AclOperation.None;
+
     public Error? Validate()
     {
         string? fault = this switch
         {
             { Subject.IsValid: false } => AccessSubject.CheckName(Subject.Name) ?? "an ACL for everyone must not have a name",
+            { IsKafka: true }
+                when Actions != KafkaOperation.ToAction()
+                    || GrantedRole is not null
+                    || Subject.Kind == SubjectKind.Role
+                    || Resource is ResourceKind.Any or ResourceKind.Schema =>
+                "a Kafka ACL applies one operation to a user or to all users, on topics, groups, transactional ids or the cluster",
+            { Host.Length: > 0 } when !IsKafka || AccessSubject.CheckName(Host) is not null =>
+                $"a host requires a Kafka operation, and can have up to {AccessSubject.MaxLength} printable characters",
             { GrantedRole: { } role } => AccessSubject.CheckName(role)
                 ?? (
                     Subject.Kind == SubjectKind.User
@@ -70,7 +86,8 @@ public sealed record AccessRule
             ResourceKind.Cluster => "the cluster",
             _ => $"{NameOf(Resource)} {Name}{(IsPrefix ? "*" : string.Empty)}",
         };
-        return $"{Subject} {(IsDenied ? "must not" : "may")} {NameOf(Actions)} {what}";
+        string operation = IsKafka ? KafkaOperation.ToString() : NameOf(Actions);
+        return $"{Subject} {(IsDenied ? "must not" : "may")} {operation} {what}{(Host.Length > 0 ? " from " : null)}{Host}";
     }
 
     public static string NameOf(AccessActions actions) =>

@@ -6,6 +6,9 @@ public readonly record struct AccessSubject(SubjectKind Kind, string Name)
 {
     public const int MaxLength = 249;
 
+    /// <summary>The user name of an unauthenticated client in Kafka ACLs and quotas.</summary>
+    public const string AnonymousUser = "ANONYMOUS";
+
     public static readonly AccessSubject Everyone = new(SubjectKind.Everyone, string.Empty);
 
     public static AccessSubject User(string name) => new(SubjectKind.User, name);

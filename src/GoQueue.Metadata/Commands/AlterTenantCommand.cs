@@ -47,6 +47,13 @@ public abstract record TenantChange
     /// <param name="Quota">The limits. A quota without limits removes the existing quota.</param>
     public sealed record SetQuota(QuotaSubject Subject, Quota Quota) : TenantChange
     {
-        internal override Error? Validate() => Subject.Validate() ?? Quota.Validate();
+        internal override Error? Validate() =>
+            Subject.Validate()
+            ?? Quota.Validate()
+            ?? (
+                Subject.Kind == QuotaKind.Entity && Quota.Limits.Any(static limit => limit.Key > QuotaResource.ReadRate)
+                    ? new Error(ErrorCode.InvalidArgument, "a quota entity can limit only the publish and read rates")
+                    : null
+            );
     }
 }

@@ -2,6 +2,7 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Encoding;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Settings;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
@@ -30,7 +31,7 @@ public static class CommandLevel
             return FormatLevel.Two;
         }
 
-        if (command is DeclareGroupCommand)
+        if (command is DeclareGroupCommand || IsKafkaAdministration(command))
         {
             return FormatLevel.Two;
         }
@@ -100,6 +101,17 @@ public static class CommandLevel
                 + $"goqueue-server{(old.Length > 0 ? $"; upgrade {string.Join(", ", old)}" : string.Empty)}"
         );
     }
+
+    private static bool IsKafkaAdministration(MetadataCommand command) =>
+        command switch
+        {
+            AlterAccessCommand access => access.Changes.Any(static change =>
+                change is AccessChange.AddRule { Rule.IsKafka: true } or AccessChange.AddKey { Key.Password: not null }
+            ),
+            AlterTenantCommand tenant => tenant.Change is TenantChange.SetQuota { Subject.Kind: QuotaKind.Entity },
+            AlterSettingsCommand settings => settings.Changes.Any(static change => StoredSetting.IsKafkaConfig(change.Key)),
+            _ => false,
+        };
 
     /// <summary>Returns true if all settings introduced in level 1 have their defaults.</summary>
     private static bool IsOld(TopicSettings settings) =>

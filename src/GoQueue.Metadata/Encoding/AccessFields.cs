@@ -12,6 +12,9 @@ internal static class AccessFields
     private const int SmallestKey = 2 + AccessKey.IdLength + 4 + 4 + 2 + 8 + 8 + 4 + AccessKey.SaltLength + 4 + AccessKey.HashLength + 4;
     private const int SmallestRule = 8 + 1 + 4 + 1 + 2 + 1 + 2 + 1 + 4;
 
+    private const int DeniedFlag = 1;
+    private const int KafkaFlag = 2;
+
     private enum ChangeKind : byte
     {
         AddKey = 1,
@@ -142,6 +145,14 @@ internal static class AccessFields
         to.WriteBlob(key.Salt);
         to.WriteBlob([.. key.Hash, .. key.Scram]); // One field, so that keys without SCRAM credentials remain readable.
         to.WriteText(key.Certificate);
+        if (key.Password is { } password)
+        {
+            to.WriteBoolean(password.IsSha512);
+            to.WriteInt32(password.Iterations);
+            to.WriteBlob(password.Salt);
+            to.WriteBlob(password.StoredKey);
+            to.WriteBlob(password.ServerKey);
+        }
     }
 
     private static AccessKey ReadKey(ref FieldReader from)
@@ -172,32 +183,61 @@ internal static class AccessFields
             Hash = proofs[..hash],
             Scram = proofs[hash..],
             Certificate = from.ReadText(AccessSubject.MaxLength),
+            Password = proofs.Length > 0 ? null : ReadPassword(ref from),
         };
     }
+
+    private static ScramPassword ReadPassword(ref FieldReader from) =>
+        new(
+            from.ReadBoolean(),
+            from.ReadInt32(),
+            from.ReadBlob(ScramPassword.MaxSaltLength).ToArray(),
+            from.ReadBlob(ScramPassword.MaxKeyLength).ToArray(),
+            from.ReadBlob(ScramPassword.MaxKeyLength).ToArray()
+        );
 
     private static void WriteRule(this IBufferWriter<byte> to, AccessRule rule)
     {
         to.WriteInt64(rule.Id);
         to.WriteByte((byte)rule.Subject.Kind);
         to.WriteText(rule.Subject.Name);
-        to.WriteBoolean(rule.IsDenied);
+        to.WriteByte((byte)((rule.IsDenied ? DeniedFlag : 0) | (rule.IsKafka ? KafkaFlag : 0)));
         to.WriteInt16((short)rule.Actions);
         to.WriteByte((byte)rule.Resource);
         to.WriteName(rule.Name);
         to.WriteBoolean(rule.IsPrefix);
         to.WriteText(rule.GrantedRole ?? string.Empty);
+        if (rule.IsKafka)
+        {
+            to.WriteByte((byte)rule.KafkaOperation);
+            to.WriteText(rule.Host);
+        }
     }
 
-    private static AccessRule ReadRule(ref FieldReader from) =>
-        new()
+    private static AccessRule ReadRule(ref FieldReader from)
+    {
+        long id = from.ReadInt64();
+        AccessSubject subject = new((SubjectKind)from.ReadByte(), from.ReadText(AccessSubject.MaxLength));
+        int flags = from.ReadByte();
+        bool isKafka = (flags & KafkaFlag) != 0;
+        AccessRule rule = new()
         {
-            Id = from.ReadInt64(),
-            Subject = new AccessSubject((SubjectKind)from.ReadByte(), from.ReadText(AccessSubject.MaxLength)),
-            IsDenied = from.ReadBoolean(),
+            Id = id,
+            Subject = subject,
+            IsDenied = (flags & DeniedFlag) != 0,
             Actions = (AccessActions)from.ReadInt16(),
             Resource = (ResourceKind)from.ReadByte(),
             Name = from.ReadName(AccessSubject.MaxLength),
             IsPrefix = from.ReadBoolean(),
             GrantedRole = from.ReadText(AccessSubject.MaxLength) is { Length: > 0 } role ? role : null,
+            KafkaOperation = isKafka ? (AclOperation)from.ReadByte() : AclOperation.None,
+            Host = isKafka ? from.ReadText(AccessSubject.MaxLength) : string.Empty,
         };
+        if (flags > (DeniedFlag | KafkaFlag) || rule.IsKafka != isKafka)
+        {
+            from.Break();
+        }
+
+        return rule;
+    }
 }

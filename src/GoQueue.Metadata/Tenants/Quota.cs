@@ -59,6 +59,12 @@ public readonly record struct QuotaSubject(QuotaKind Kind, string Name) : ICompa
     /// <summary>Returns null if the name is valid, or else the error.</summary>
     public Error? Validate() =>
         Kind == QuotaKind.Tenant ? TenantName.Validate(Name)
+        : Kind == QuotaKind.Entity && (Name.Length > QuotaEntity.MaxPathLength || QuotaEntity.Of(this)?.ToSubject() != this)
+            ? new Error(
+                ErrorCode.InvalidArgument,
+                "a quota entity must be users/<default>, clients/<default> or users/USER/clients/CLIENT, "
+                    + $"with percent-encoded names and at most {QuotaEntity.MaxPathLength} characters"
+            )
         : Enum.IsDefined(Kind) && Name.Length is > 0 and <= MaxLength && Name.AsSpan().IndexOfAnyExceptInRange(' ', '~') < 0 ? null
         : new Error(
             ErrorCode.InvalidArgument,
@@ -72,4 +78,7 @@ public enum QuotaKind : byte
     Tenant = 1,
     User = 2,
     Client = 3,
+
+    /// <summary>A default, or a combination of a user and a client id (<see cref="QuotaEntity"/>). Needs format level 2.</summary>
+    Entity = 4,
 }

@@ -46,7 +46,28 @@ internal sealed class Authorizer(
     }
 
     public AccessDecision Decide(Caller caller, AccessActions action, ResourceKind kind, string name) =>
-        IsOn ? Policy.Decide(caller.User, caller.Roles, caller.Tenant, action, kind, name) : new AccessDecision(IsAllowed: true, null);
+        IsOn
+            ? Policy.Decide(caller.User, caller.Roles, caller.Tenant, action, kind, name, new AccessContext(AclOperation.None, caller))
+            : new AccessDecision(IsAllowed: true, null);
+
+    /// <summary>Decides a Kafka request. Without authentication, only Kafka's deny ACLs apply, and the user is ANONYMOUS.</summary>
+    public bool Allows(Caller caller, AccessActions action, ResourceKind kind, string name, AccessContext context)
+    {
+        context = context with { Host = caller, IsKafkaOnly = context.IsKafkaOnly || !IsOn };
+        MetadataImage image = metadata.Image;
+        return IsOn
+            ? Policy.Decide(caller.User, caller.Roles, caller.Tenant, action, kind, name, context).IsAllowed
+            : image.Access.RuleCount == 0
+                || Policy.Decide(AccessSubject.AnonymousUser, [], image.Tenants.OwnerOf(name), action, kind, name, context).Rule
+                    is not { IsDenied: true };
+    }
+
+    /// <summary>Authorizes a Kafka request; see <see cref="Allows"/>. Returns null if it is allowed. Code: PermissionDenied.</summary>
+    public Error? Authorize(HttpContext http, AccessActions action, ResourceKind kind, string name, AccessContext context)
+    {
+        Audit(http, action, kind, name);
+        return Allows(http.Caller(), action, kind, name, context) ? null : Denied(http.Caller(), action, kind, name);
+    }
 
     /// <summary>Returns whether listings may show the resource to the caller.</summary>
     public bool IsVisible(HttpContext http, ResourceKind kind, string name) =>
@@ -54,6 +75,12 @@ internal sealed class Authorizer(
 
     /// <summary>Authorizes an action. Returns null if it is allowed. Code: PermissionDenied.</summary>
     public Error? Authorize(HttpContext http, AccessActions action, ResourceKind kind, string name = "")
+    {
+        Audit(http, action, kind, name);
+        return !IsOn || Decide(http.Caller(), action, kind, name).IsAllowed ? null : Denied(http.Caller(), action, kind, name);
+    }
+
+    private void Audit(HttpContext http, AccessActions action, ResourceKind kind, string name)
     {
         AuditTrail? act = http.Features.Get<AuditTrail>();
         act?.Add(kind, name);
@@ -67,14 +94,6 @@ internal sealed class Authorizer(
         {
             audit.RecordAggregated(http.Caller(), "redrive", name, "ok"); // a redrive consumes as a group named after the dead-letter topic
         }
-
-        if (!IsOn)
-        {
-            return null;
-        }
-
-        Caller caller = http.Caller();
-        return Decide(caller, action, kind, name).IsAllowed ? null : Denied(caller, action, kind, name);
     }
 
     /// <inheritdoc cref="CredentialCheck.Check"/>

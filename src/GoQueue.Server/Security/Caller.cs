@@ -11,7 +11,7 @@ namespace GoQueue.Server.Security;
 /// <summary>
 /// The identity that sends a request. Established once per request, or once for all requests with the same credential on a connection.
 /// </summary>
-internal sealed record Caller
+internal sealed record Caller : IClientHost
 {
     /// <summary>The header with the self-reported client ID. It is used for display and quotas, never for authorization.</summary>
     public const string ClientIdHeader = "goqueue-client-id";
@@ -99,6 +99,8 @@ internal sealed record Caller
             : http.Request.Headers.UserAgent.ToString();
         return said.Length is 0 or > MaxClientId || said.AsSpan().IndexOfAnyExceptInRange('!', '~') >= 0 ? string.Empty : said;
     }
+
+    public bool HasAddress(string address) => IPAddress.TryParse(address, out IPAddress? parsed) && parsed.Equals(Address);
 
     public override string ToString() =>
         User.Length == 0 ? "anonymous"

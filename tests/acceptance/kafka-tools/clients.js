@@ -15,7 +15,12 @@ async function main() {
     const [one] = (await admin.fetchTopicOffsets(topic)).filter(({ partition }) => partition === 1)
     assert.equal(one.low, mechanism === 'scram-sha-256' ? '7' : '10')
     const any = 1
-    await assert.rejects(admin.describeAcls({ resourceType: any, resourcePatternType: any, operation: any, permissionType: any }), { type: 'SECURITY_DISABLED' }) // rules are told elsewhere
+    const entry = { principal: 'User:bob', host: '*', operation: 3, permissionType: 3 }
+    const filter = { resourceType: any, resourcePatternType: any, principal: entry.principal, operation: any, permissionType: any }
+    await admin.createAcls({ acl: [{ resourceType: 2, resourceName: topic, resourcePatternType: 3, ...entry }] })
+    assert.deepEqual((await admin.describeAcls(filter)).resources[0].acls, [entry])
+    await admin.deleteAcls({ filters: [filter] })
+    assert.deepEqual((await admin.describeAcls(filter)).resources, [])
     await admin.disconnect()
   }
   const wrong = new Kafka({ brokers: brokers.split(','), sasl: { mechanism: 'scram-sha-256', username, password: password.slice(0, -1) }, logLevel: logLevel.NOTHING, retry: { retries: 0 } }).admin()

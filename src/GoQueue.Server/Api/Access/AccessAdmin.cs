@@ -64,6 +64,11 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
             return new Error(ErrorCode.InvalidArgument, $"key {request.Id} does not exist; list the keys with `goqueue key list`");
         }
 
+        if (old.Password is not null)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"key {old.Id} is a SCRAM password; change it with a Kafka admin client");
+        }
+
         if (old.Certificate.Length > 0)
         {
             return new Error(

@@ -27,6 +27,11 @@ internal static class AccessMapping
             wire.Certificate = key.Certificate;
         }
 
+        if (key.Password is { } password)
+        {
+            wire.ScramMechanism = password.IsSha512 ? "SCRAM-SHA-512" : "SCRAM-SHA-256";
+        }
+
         return wire;
     }
 
@@ -46,6 +51,21 @@ internal static class AccessMapping
         {
             wire.GrantedRole = role;
             return wire;
+        }
+
+        if (rule.IsKafka)
+        {
+            wire.KafkaOperation = rule.KafkaOperation.ToString();
+        }
+
+        if (rule.Host.Length > 0)
+        {
+            wire.Host = rule.Host;
+        }
+
+        if (!rule.IsPrefix && rule.Name.EndsWith('*'))
+        {
+            wire.Literal = true;
         }
 
         wire.Actions.Add(AccessRule.NameOf(rule.Actions).Split(','));
@@ -69,7 +89,18 @@ internal static class AccessMapping
             wire.HasUser ? AccessSubject.User(wire.User)
             : wire.HasRole ? AccessSubject.Role(wire.Role)
             : AccessSubject.Everyone;
-        AccessRule rule = new() { Subject = subject, IsDenied = wire.Deny };
+        if (!TryParse(wire.KafkaOperation, out AclOperation operation) && wire.HasKafkaOperation)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"'{wire.KafkaOperation}' is not a Kafka operation, such as Read or AlterConfigs");
+        }
+
+        AccessRule rule = new()
+        {
+            Subject = subject,
+            IsDenied = wire.Deny,
+            KafkaOperation = operation,
+            Host = wire.Host,
+        };
         if (wire.HasGrantedRole)
         {
             rule = rule with
@@ -90,13 +121,14 @@ internal static class AccessMapping
             }
 
             bool isNameless = kind is ResourceKind.Any or ResourceKind.Cluster;
-            bool isPrefix = wire.Name.EndsWith('*') || (isNameless && wire.Name.Length == 0);
+            bool hasWildcard = wire.Name.EndsWith('*') && !wire.Literal;
+            bool isPrefix = hasWildcard || (isNameless && wire.Name.Length == 0);
             rule = rule with
             {
-                Actions = actions,
+                Actions = actions == AccessActions.None ? operation.ToAction() : actions,
                 Resource = kind,
                 IsPrefix = isPrefix,
-                Name = wire.Name.EndsWith('*') ? wire.Name[..^1] : wire.Name,
+                Name = hasWildcard ? wire.Name[..^1] : wire.Name,
             };
         }
 

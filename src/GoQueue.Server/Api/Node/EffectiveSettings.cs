@@ -19,6 +19,7 @@ internal sealed record EffectiveSettings(EffectiveConfiguration Values, IReadOnl
         foreach (
             StoredSetting setting in stored
                 .Where(setting => setting.Node is null || setting.Node == self)
+                .Where(static setting => !StoredSetting.IsKafkaConfig(setting.Key))
                 .OrderBy(static setting => setting.Node is not null)
         )
         {

@@ -76,11 +76,12 @@ internal static class QuotaMapping
         _ =
             subject.Kind == QuotaKind.Tenant ? wire.Tenant = subject.Name
             : subject.Kind == QuotaKind.User ? wire.User = subject.Name
+            : subject.Kind == QuotaKind.Entity ? wire.Entity = subject.Name
             : wire.Client = subject.Name;
         foreach (Field field in Fields)
         {
             field.Limit(wire, quota.LimitOf(field.Resource));
-            if (usedBy is not null && quota.LimitOf(field.Resource) > 0)
+            if (usedBy is not null && subject.Kind != QuotaKind.Entity && quota.LimitOf(field.Resource) > 0)
             {
                 field.Used(used, usedBy(field.Resource));
             }

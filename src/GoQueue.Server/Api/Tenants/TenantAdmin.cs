@@ -49,6 +49,7 @@ internal sealed class TenantAdmin(BrokerPorts broker, PlanRunner plans, TimeProv
             .. asked.HasTenant ? [new QuotaSubject(QuotaKind.Tenant, asked.Tenant)] : Array.Empty<QuotaSubject>(),
             .. asked.HasUser ? [new QuotaSubject(QuotaKind.User, asked.User)] : Array.Empty<QuotaSubject>(),
             .. asked.HasClient ? [new QuotaSubject(QuotaKind.Client, asked.Client)] : Array.Empty<QuotaSubject>(),
+            .. asked.HasEntity ? [new QuotaSubject(QuotaKind.Entity, asked.Entity)] : Array.Empty<QuotaSubject>(),
         ];
         if (named is not [var subject])
         {

@@ -36,7 +36,7 @@ internal sealed class KafkaCaller : IKafkaClient
     private readonly QuotaGate quotas;
     private readonly AuditLog audit;
     private readonly CredentialCheck credentials;
-    private readonly HashSet<(AccessActions Action, ResourceKind Kind, string Name)> allowed = [];
+    private readonly HashSet<(AccessActions Action, AclOperation Operation, ResourceKind Kind, string Name)> allowed = [];
     private AccessPolicy? seen;
     private bool isAuthenticated;
     private Caller? principal; // of the first SASL authentication
@@ -147,7 +147,9 @@ internal sealed class KafkaCaller : IKafkaClient
         AccessKey? key = null;
         (ScramLogin? begun, scram) = (scram, null);
         ScramLogin login = begun ?? new ScramLogin(isLong ? HashAlgorithmName.SHA512 : HashAlgorithmName.SHA256);
-        Result<string> response = begun is null ? login.Begin(message) : login.Finish(message, authentication.KeysInForce(), out key);
+        Result<string> response = begun is null
+            ? login.Begin(message, authentication.KeysInForce())
+            : login.Finish(message, authentication.KeysInForce(), out key);
         if (!response.IsOk)
         {
             SetCaller(null);
@@ -173,11 +175,17 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public string ToExternalText(string text) => http.Caller().Names.ToExternalText(text);
 
-    public Error? Authorize(AccessActions action, ResourceKind kind, string name = "")
+    public Error? Authorize(AccessActions action, ResourceKind kind, string name = "") =>
+        Authorize(action, action.ToOperation(), kind, name);
+
+    public Error? Authorize(AclOperation operation, ResourceKind kind, string name = "") =>
+        Authorize(operation.ToAction(), operation, kind, name);
+
+    public Error? Authorize(AccessActions action, AclOperation operation, ResourceKind kind, string name)
     {
-        if (!authorizer.IsOn || http.Features.Get<AuditTrail>() is not null)
+        if (http.Features.Get<AuditTrail>() is not null)
         {
-            return authorizer.Authorize(http, action, kind, name);
+            return authorizer.Authorize(http, action, kind, name, new(operation));
         }
 
         AccessPolicy now = authorizer.Policy;
@@ -187,21 +195,31 @@ internal sealed class KafkaCaller : IKafkaClient
             allowed.Clear();
         }
 
-        if (allowed.Contains((action, kind, name)))
+        if (allowed.Contains((action, operation, kind, name)))
         {
             return null;
         }
 
-        Error? rejection = authorizer.Authorize(http, action, kind, name); // denials are not cached, so each is counted
+        Error? rejection = authorizer.Authorize(http, action, kind, name, new(operation)); // denials are not cached, so each is counted
         if (rejection is null && allowed.Count < MaxAllowed)
         {
-            allowed.Add((action, kind, name));
+            allowed.Add((action, operation, kind, name));
         }
 
         return rejection;
     }
 
-    public bool IsVisible(ResourceKind kind, string name) => authorizer.IsVisible(http, kind, name);
+    public bool IsVisible(ResourceKind kind, string name) => IsAllowed(AclOperation.Describe, kind, name);
+
+    public bool IsAllowed(AclOperation operation, ResourceKind kind, string name) =>
+        authorizer.Allows(http.Caller(), operation.ToAction(), kind, name, new(operation));
+
+    public Error? AuthorizeSecurityAdmin(AclOperation operation) =>
+        authorizer.Authorize(http, operation.ToAction(), ResourceKind.Cluster, string.Empty, new(operation) { IsKafkaOnly = true });
+
+    public bool IsAdmin => !authorizer.IsOn || authorizer.Policy.IsAdmin(http.Caller().User, http.Caller().Roles, http.Caller().Tenant);
+
+    public void AuditChange(string change) => http.Features.Get<AuditTrail>()?.Add(change);
 
     public async ValueTask<Error?> AdmitAsync(string? clientId, CancellationToken cancellationToken)
     {

@@ -6,7 +6,7 @@ using GoQueue.Metadata.Access;
 namespace GoQueue.Server.Security.Authentication;
 
 /// <summary>
-/// The server side of one SCRAM exchange (RFC 5802), which has two client messages. Responses do not reveal whether a user exists.
+/// The server side of one SCRAM exchange (RFC 5802), which has two client messages. Responses do not reveal whether a user has API keys.
 /// </summary>
 internal sealed class ScramLogin(HashAlgorithmName hash)
 {
@@ -18,7 +18,8 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
     private string authMessage = string.Empty; // the messages so far, which the proof covers
 
     /// <summary>Processes the client-first message and returns the server-first message with the salt. Codes: Unauthenticated.</summary>
-    public Result<string> Begin(string message)
+    /// <param name="keys">The keys to search for a password of the user, which has its own salt.</param>
+    public Result<string> Begin(string message, IEnumerable<AccessKey>? keys = null)
     {
         int bare = message.IndexOf(',') is var first and >= 0 ? message.IndexOf(',', first + 1) + 1 : 0;
         string[] fields = message[bare..].Split(',');
@@ -36,7 +37,9 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
         user = name.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
         channel = Convert.ToBase64String(Encoding.UTF8.GetBytes(message[..bare]));
         nonce = drawn + Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes));
-        string response = $"r={nonce},s={Convert.ToBase64String(ScramSecret.SaltOf(user))},i={ScramSecret.Iterations}";
+        ScramPassword? password = keys?.FirstOrDefault(key => key.User == user && HasPassword(key))?.Password;
+        string salt = Convert.ToBase64String(password?.Salt ?? ScramSecret.SaltOf(user));
+        string response = $"r={nonce},s={salt},i={password?.Iterations ?? ScramSecret.Iterations}";
         authMessage = $"{message[bare..]},{response}";
         return response;
     }
@@ -64,7 +67,7 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
         byte[] all = Encoding.UTF8.GetBytes($"{authMessage},{message[..proofAt]}");
         foreach (AccessKey key in keys)
         {
-            if (key.User == user && key.Scram.Length > 0 && Fits(key, all, proof.AsSpan(0, length)))
+            if (key.User == user && (key.Scram.Length > 0 || HasPassword(key)) && Fits(key, all, proof.AsSpan(0, length)))
             {
                 found = key;
                 return $"v={Convert.ToBase64String(CryptographicOperations.HmacData(hash, ScramSecret.Of(key, hash).ServerKey.Span, all))}";
@@ -77,6 +80,8 @@ internal sealed class ScramLogin(HashAlgorithmName hash)
                 + "or used with PLAIN"
         );
     }
+
+    private bool HasPassword(AccessKey key) => key.Password?.IsSha512 == (hash == HashAlgorithmName.SHA512);
 
     private bool Fits(AccessKey key, byte[] all, ReadOnlySpan<byte> proof)
     {

@@ -25,6 +25,11 @@ internal static class ScramSecret
     /// <summary>Returns the keys for one hash algorithm. StoredKey verifies the client, and ServerKey authenticates the server.</summary>
     public static (ReadOnlyMemory<byte> StoredKey, ReadOnlyMemory<byte> ServerKey) Of(AccessKey key, HashAlgorithmName hash)
     {
+        if (key.Password is { } password)
+        {
+            return (password.StoredKey, password.ServerKey);
+        }
+
         (int at, int length) =
             hash == HashAlgorithmName.SHA256 ? (0, SHA256.HashSizeInBytes) : (2 * SHA256.HashSizeInBytes, SHA512.HashSizeInBytes);
         return (key.Scram.AsMemory(at, length), key.Scram.AsMemory(at + length, length));

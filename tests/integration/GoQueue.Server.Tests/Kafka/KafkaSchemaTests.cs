@@ -109,6 +109,7 @@ public sealed class KafkaSchemaTests
         : type == typeof(short) ? (short)random.Next(1, short.MaxValue)
         : type == typeof(int) ? random.Next(1, int.MaxValue)
         : type == typeof(long) ? random.NextInt64(1, long.MaxValue)
+        : type == typeof(double) ? random.NextDouble() + 1
         : type == typeof(Guid) ? Guid.NewGuid()
         : type == typeof(KafkaError) ? KafkaError.InvalidRequest
         : type == typeof(string) ? new string('x', random.Next(1, 300))

@@ -4,6 +4,7 @@ using GoQueue.Core.Records;
 using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
+using GoQueue.Kafka.Security;
 using GoQueue.Kafka.Serving;
 using GoQueue.Kafka.Shares;
 using GoQueue.Kafka.Topics;
@@ -31,7 +32,6 @@ internal static class KafkaCalls
         Api<SaslHandshakeRequest, SaslHandshakeResponse>(Public, _ => new() { Mechanism = "PLAIN" }),
         Api<SaslAuthenticateRequest, SaslAuthenticateResponse>(Authenticated, _ => new()),
         Api<DescribeClusterRequest, DescribeClusterResponse>(Authenticated, _ => new()),
-        Api<DescribeAclsRequest, DescribeAclsResponse>(Authenticated, _ => new()).Fails("SecurityDisabled"),
         Api<FindCoordinatorRequest, FindCoordinatorResponse>(Authenticated, _ => new() { Keys = ["any"] }),
         Api<MetadataRequest, MetadataResponse>(Authenticated, _ => new() { Topics = null }).Read().With("topic"),
         Api<MetadataRequest, MetadataResponse>(AnyRole, s => new() { Topics = [new() { Name = s("topic") }], MayCreate = false }).Read(),
@@ -210,19 +210,40 @@ internal static class KafkaCalls
                 new() { TransactionalIds = [s("transactionalId")] }
             )
             .Read(),
-        .. Call.OnCluster(
-            Api<ElectLeadersRequest, ElectLeadersResponse>(Operators, _ => new()).With("topic"),
-            Api<ElectLeadersRequest, ElectLeadersResponse>(Operators, s =>
-                    new() { Topics = [new() { Name = s("topic"), Partitions = [0] }] }
-                )
-                .Fails("ElectionNotNeeded"),
-            Api<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(Operators, s =>
-                new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Replicas = [1] }] }] }
-            ),
-            Api<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(ClusterReaders, _ => new()).Read().With("topic"),
-            Api<DescribeLogDirsRequest, DescribeLogDirsResponse>(ClusterReaders, _ => new()).Read().With("topic"),
-            Api<DescribeConfigsRequest, DescribeConfigsResponse>(ClusterReaders, _ => new() { Resources = [new() { Kind = 4 }] })
-        ),
+        .. Call.OnCluster(Api<DescribeAclsRequest, DescribeAclsResponse>(Admin, _ => new()
+                {
+                    Kind = 1,
+                    Operation = 1,
+                    Permission = 1,
+                }), Api<CreateAclsRequest, CreateAclsResponse>(Admin, _ => new()
+                {
+                    Acls =
+                    [
+                        new()
+                        {
+                            Kind = 2,
+                            Name = "unused",
+                            Match = 3,
+                            Principal = "User:unused",
+                            Host = "*",
+                            Operation = 3,
+                            Permission = 3,
+                        },
+                    ],
+                }), Api<DeleteAclsRequest, DeleteAclsResponse>(Admin, _ => new()
+                {
+                    Filters =
+                    [
+                        new()
+                        {
+                            Kind = 2,
+                            Name = "unused",
+                            Match = 3,
+                            Operation = 1,
+                            Permission = 1,
+                        },
+                    ],
+                }), Api<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(Admin, _ => new()), Api<AlterClientQuotasRequest, AlterClientQuotasResponse>(Admin, _ => new() { Entries = [new() { Entity = [new() { Type = "user", Name = "unused" }] }], IsDryRun = true }), Api<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(Admin, _ => new()), Api<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(Admin, _ => new() { Deletions = [new() { Name = "unused", Mechanism = 1 }] }).Fails("ResourceNotFound"), Api<ElectLeadersRequest, ElectLeadersResponse>(Operators, _ => new()).With("topic"), Api<ElectLeadersRequest, ElectLeadersResponse>(Operators, s => new() { Topics = [new() { Name = s("topic"), Partitions = [0] }] }).Fails("ElectionNotNeeded"), Api<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(Operators, s => new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Replicas = [1] }] }] }), Api<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(ClusterReaders, _ => new()).Read().With("topic"), Api<DescribeLogDirsRequest, DescribeLogDirsResponse>(ClusterReaders, _ => new()).Read().With("topic"), Api<DescribeConfigsRequest, DescribeConfigsResponse>(ClusterReaders, _ => new() { Resources = [new() { Kind = 4 }] })),
     ];
 
     /// <summary>A record batch with one message; with a producer id, it is transactional.</summary>

@@ -1,0 +1,63 @@
+using GoQueue.Core;
+using GoQueue.Kafka.Protocol;
+using GoQueue.Kafka.Serving;
+using GoQueue.Kafka.Topics;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+
+namespace GoQueue.Kafka.Security;
+
+/// <summary>Dispatches the requests for ACLs, quotas and SCRAM credentials, and holds their common steps.</summary>
+internal static class SecurityRequests
+{
+    public static ValueTask HandleAsync(
+        KafkaRequest request,
+        ResponseWriter to,
+        IKafkaBroker broker,
+        IKafkaClient client,
+        TimeProvider time,
+        CancellationToken gone
+    ) =>
+        request switch
+        {
+            DescribeAclsRequest describe => new AclApi(broker, client).DescribeAsync(describe, to, gone),
+            CreateAclsRequest create => new AclApi(broker, client).CreateAsync(create, to, gone),
+            DeleteAclsRequest delete => new AclApi(broker, client).DeleteAsync(delete, to, gone),
+            DescribeClientQuotasRequest describe => new QuotaApi(broker, client).DescribeAsync(describe, to, gone),
+            AlterClientQuotasRequest alter => new QuotaApi(broker, client).AlterAsync(alter, to, gone),
+            DescribeUserScramCredentialsRequest describe => new ScramApi(broker, client).DescribeAsync(describe, to, gone),
+            AlterUserScramCredentialsRequest alter => new ScramApi(broker, client).AlterAsync(alter, to, UnixMillis.From(time), gone),
+            _ => throw new InvariantViolationException($"request {request.GetType().Name} has no handler"),
+        };
+
+    /// <summary>Authorizes the request, and waits until this node's metadata is current.</summary>
+    public static async ValueTask<AdminOutcome> BeginAsync(
+        IKafkaBroker broker,
+        IKafkaClient client,
+        AclOperation operation,
+        CancellationToken gone
+    ) =>
+        client.AuthorizeSecurityAdmin(operation) is null
+            ? AdminOutcome.Of(await broker.Planner.CatchUpAsync(gone))
+            : new(
+                KafkaError.ClusterAuthorizationFailed,
+                $"this request needs the admin role, or a Kafka ACL for {operation} on the cluster"
+            );
+
+    /// <summary>Only cluster admins can manage the ACLs and quotas of other tenants' names.</summary>
+    public static bool MayManage(IKafkaBroker broker, IKafkaClient client, string name) =>
+        broker.Image.Tenants.OwnerOf(name) == TenantName.Default || client.IsAdmin;
+}
+
+/// <summary>The outcome of an admin request or of one of its entries. The default value is success.</summary>
+internal readonly record struct AdminOutcome(KafkaError Error, string? Message)
+{
+    public static readonly AdminOutcome NeedsAdmin = new(KafkaError.ClusterAuthorizationFailed, "this change needs the admin role");
+
+    public bool IsOk => Error == KafkaError.None;
+
+    public static AdminOutcome Invalid(string message) => new(KafkaError.InvalidRequest, message);
+
+    public static AdminOutcome Of(Error? error) =>
+        error is { Code: not ErrorCode.None } failed ? new(failed.Code.ToAdminError(), failed.Detail) : default;
+}
