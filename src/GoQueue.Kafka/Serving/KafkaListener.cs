@@ -128,9 +128,9 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
                 configs.Write(to, broker, names, client, nodes);
                 return default;
             case AlterConfigsRequest alter:
-                return alter.HandleAsync(to, broker, names, gone);
+                return alter.HandleAsync(to, broker, names, new DynamicBrokerConfigs(broker, client, nodes), gone);
             case IncrementalAlterConfigsRequest alter:
-                return alter.HandleAsync(to, broker, names, gone);
+                return alter.HandleAsync(to, broker, names, new DynamicBrokerConfigs(broker, client, nodes), gone);
             case ElectLeadersRequest elect:
                 return new ElectLeadersApi(broker, client, names).HandleAsync(elect, to, gone);
             case AlterPartitionReassignmentsRequest alter:

@@ -9,7 +9,13 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class AlterConfigsRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        IKafkaBroker broker,
+        ClientNames names,
+        DynamicBrokerConfigs brokerConfigs,
+        CancellationToken gone
+    )
     {
         AlterConfigsResponse.Resource[] resources = new AlterConfigsResponse.Resource[Resources.Length];
         for (int i = 0; i < resources.Length; i++)
@@ -36,7 +42,9 @@ internal sealed partial class AlterConfigsRequest
                         names,
                         gone
                     )
-                    : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
+                : asked.Kind == DescribeConfigsRequest.OfNode
+                    ? await brokerConfigs.AlterAsync(asked.Name, changes[^asked.Configs.Length..], replacesAll: true, IsDryRun, gone)
+                : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
             resources[i] = new AlterConfigsResponse.Resource
             {
                 Error = error,
@@ -52,7 +60,13 @@ internal sealed partial class AlterConfigsRequest
 
 internal sealed partial class IncrementalAlterConfigsRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        IKafkaBroker broker,
+        ClientNames names,
+        DynamicBrokerConfigs brokerConfigs,
+        CancellationToken gone
+    )
     {
         IncrementalAlterConfigsResponse.Resource[] resources = new IncrementalAlterConfigsResponse.Resource[Resources.Length];
         for (int i = 0; i < resources.Length; i++)
@@ -62,7 +76,9 @@ internal sealed partial class IncrementalAlterConfigsRequest
             (KafkaError error, string? reason) =
                 asked.Kind == GroupConfigApi.ResourceType
                     ? await GroupConfigApi.AlterAsync(asked.Name, changes, replacesAll: false, IsDryRun, broker, names, gone)
-                    : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
+                : asked.Kind == DescribeConfigsRequest.OfNode
+                    ? await brokerConfigs.AlterAsync(asked.Name, changes, replacesAll: false, IsDryRun, gone)
+                : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
             resources[i] = new IncrementalAlterConfigsResponse.Resource
             {
                 Error = error,
@@ -82,7 +98,7 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
     public const byte Set = 0;
     public const byte Unset = 1;
     private const byte Append = 2;
-    private const byte Subtract = 3;
+    public const byte Subtract = 3;
 
     /// <summary>Maximum attempts for a list operation that conflicts with concurrent changes.</summary>
     private const int MaxAttempts = 100;
@@ -100,10 +116,7 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
     {
         if (kind != DescribeConfigsRequest.OfTopic)
         {
-            return (
-                KafkaError.InvalidRequest,
-                "only topic settings can be changed through the Kafka protocol; use goqueue config for node settings"
-            );
+            return (KafkaError.InvalidRequest, "this resource type has no configs that can be changed");
         }
 
         for (int attempt = 1; ; attempt++)
@@ -173,12 +186,18 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
             return $"{Name} is not a list, so it does not support APPEND or SUBTRACT";
         }
 
-        string[] stored = Items(config.Read(current));
+        return TopicConfig.Set(ref patch, Name, ApplyToList(config.Read(current)));
+    }
+
+    /// <summary>Returns the result of appending the value to a list, or subtracting it.</summary>
+    public string ApplyToList(string current)
+    {
+        string[] stored = Items(current);
         IEnumerable<string> items =
             Operation == Append
                 ? stored.Union(Items(Value!), StringComparer.Ordinal)
                 : stored.Except(Items(Value!), StringComparer.Ordinal);
-        return TopicConfig.Set(ref patch, Name, string.Join(',', items));
+        return string.Join(',', items);
 
         static string[] Items(string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
     }

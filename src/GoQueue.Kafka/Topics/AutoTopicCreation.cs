@@ -51,7 +51,11 @@ internal sealed class AutoTopicCreation(IKafkaBroker broker, IKafkaClient client
     private CreateTopic RequestFor(string name) =>
         DeadLetterTopic.SourceOf(name) is { } sourceName && broker.Image.TryGetTopic(sourceName, out TopicImage? source)
             ? CreateTopic.ForDeadLettersOf(source)
-            : new CreateTopic(name, null, new TopicSettingsPatch { Partitioner = Partitioner.Murmur2 });
+            : new CreateTopic(
+                name,
+                null,
+                DynamicBrokerConfigs.WithDefaults(broker, new TopicSettingsPatch { Partitioner = Partitioner.Murmur2 })
+            );
 
     private async ValueTask<ErrorCode> TryCreateAsync(CreateTopic request, bool isDryRun)
     {

@@ -4,7 +4,7 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Topics;
 
-/// <summary>The node's settings under Kafka's names. They are read-only here; <c>goqueue config</c> changes node settings.</summary>
+/// <summary>The node's settings under Kafka's names. <see cref="DynamicBrokerConfigs"/> can override them.</summary>
 internal static class BrokerConfigs
 {
     private const long MillisPerHour = 3_600_000;

@@ -71,6 +71,7 @@ internal sealed partial class CreateTopicsRequest
             ReplicationFactor = wanted.Replicas < 0 ? null : wanted.Replicas,
             Partitioner = Partitioner.Murmur2,
         };
+        patch = DynamicBrokerConfigs.WithDefaults(broker, patch);
         foreach (Config config in wanted.Configs)
         {
             if (TopicConfig.Set(ref patch, config.Name, config.Value) is { } wrong)

@@ -11,7 +11,7 @@ internal sealed partial class DescribeConfigsRequest
     public const byte OfTopic = 2;
     public const byte SetForNode = 4;
     public const byte Unset = 5;
-    private const byte OfNode = 4;
+    public const byte OfNode = 4;
     private const byte SetForTopic = 1;
 
     /// <summary>Returns the config source. Unchanged settings must be reported as defaults, or tools detect configuration drift.</summary>
@@ -48,7 +48,7 @@ internal sealed partial class DescribeConfigsRequest
         TopicSettings defaults = broker.Topics.Defaults;
         IEnumerable<DescribeConfigsResponse.Config> all =
             error != KafkaError.None ? []
-            : topic is null ? BrokerConfigs.Describe(asked.Name, broker, nodes, WithPlaces)
+            : topic is null ? new DynamicBrokerConfigs(broker, client, nodes).Describe(asked.Name, WithPlaces)
             : TopicConfig
                 .All.Where(config => config.IsListed || asked.Keys is { Length: > 0 })
                 .Select(config => new DescribeConfigsResponse.Config

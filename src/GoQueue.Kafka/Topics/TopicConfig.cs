@@ -18,7 +18,7 @@ internal sealed record TopicConfig(
     public const byte Text = 2;
     public const byte Int32 = 3;
     public const byte List = 7;
-    private const byte Int64 = 5;
+    public const byte Int64 = 5;
     private const byte Float64 = 6;
 
     public static IReadOnlyList<TopicConfig> All { get; } =

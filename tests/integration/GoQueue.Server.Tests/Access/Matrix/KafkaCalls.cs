@@ -210,12 +210,15 @@ internal static class KafkaCalls
                 new() { TransactionalIds = [s("transactionalId")] }
             )
             .Read(),
-        .. Call.OnCluster(Api<DescribeAclsRequest, DescribeAclsResponse>(Admin, _ => new()
+        .. Call.OnCluster(
+            Api<AlterConfigsRequest, AlterConfigsResponse>(Operators, _ => new() { Resources = [new() { Kind = 4 }] }),
+            Api<DescribeAclsRequest, DescribeAclsResponse>(Admin, _ => new()
                 {
                     Kind = 1,
                     Operation = 1,
                     Permission = 1,
-                }), Api<CreateAclsRequest, CreateAclsResponse>(Admin, _ => new()
+                }),
+            Api<CreateAclsRequest, CreateAclsResponse>(Admin, _ => new()
                 {
                     Acls =
                     [
@@ -230,7 +233,8 @@ internal static class KafkaCalls
                             Permission = 3,
                         },
                     ],
-                }), Api<DeleteAclsRequest, DeleteAclsResponse>(Admin, _ => new()
+                }),
+            Api<DeleteAclsRequest, DeleteAclsResponse>(Admin, _ => new()
                 {
                     Filters =
                     [
@@ -243,7 +247,28 @@ internal static class KafkaCalls
                             Permission = 1,
                         },
                     ],
-                }), Api<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(Admin, _ => new()), Api<AlterClientQuotasRequest, AlterClientQuotasResponse>(Admin, _ => new() { Entries = [new() { Entity = [new() { Type = "user", Name = "unused" }] }], IsDryRun = true }), Api<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(Admin, _ => new()), Api<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(Admin, _ => new() { Deletions = [new() { Name = "unused", Mechanism = 1 }] }).Fails("ResourceNotFound"), Api<ElectLeadersRequest, ElectLeadersResponse>(Operators, _ => new()).With("topic"), Api<ElectLeadersRequest, ElectLeadersResponse>(Operators, s => new() { Topics = [new() { Name = s("topic"), Partitions = [0] }] }).Fails("ElectionNotNeeded"), Api<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(Operators, s => new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Replicas = [1] }] }] }), Api<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(ClusterReaders, _ => new()).Read().With("topic"), Api<DescribeLogDirsRequest, DescribeLogDirsResponse>(ClusterReaders, _ => new()).Read().With("topic"), Api<DescribeConfigsRequest, DescribeConfigsResponse>(ClusterReaders, _ => new() { Resources = [new() { Kind = 4 }] })),
+                }),
+            Api<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(Admin, _ => new()),
+            Api<AlterClientQuotasRequest, AlterClientQuotasResponse>(Admin, _ =>
+                new() { Entries = [new() { Entity = [new() { Type = "user", Name = "unused" }] }], IsDryRun = true }
+            ),
+            Api<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(Admin, _ => new()),
+            Api<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(Admin, _ =>
+                    new() { Deletions = [new() { Name = "unused", Mechanism = 1 }] }
+                )
+                .Fails("ResourceNotFound"),
+            Api<ElectLeadersRequest, ElectLeadersResponse>(Operators, _ => new()).With("topic"),
+            Api<ElectLeadersRequest, ElectLeadersResponse>(Operators, s =>
+                    new() { Topics = [new() { Name = s("topic"), Partitions = [0] }] }
+                )
+                .Fails("ElectionNotNeeded"),
+            Api<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(Operators, s =>
+                new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Replicas = [1] }] }] }
+            ),
+            Api<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(ClusterReaders, _ => new()).Read().With("topic"),
+            Api<DescribeLogDirsRequest, DescribeLogDirsResponse>(ClusterReaders, _ => new()).Read().With("topic"),
+            Api<DescribeConfigsRequest, DescribeConfigsResponse>(ClusterReaders, _ => new() { Resources = [new() { Kind = 4 }] })
+        ),
     ];
 
     /// <summary>A record batch with one message; with a producer id, it is transactional.</summary>
