@@ -12,9 +12,6 @@ namespace GoQueue.Kafka.Records;
 internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition asked, KafkaError error, TopicPartition partition)
     : IDisposable
 {
-    /// <summary>After this many reads without a message, the client gets an empty response and fetches again.</summary>
-    private const int MaxRounds = 64;
-
     /// <summary>The minimum size of a read that follows a read of only state records.</summary>
     private const int SkipBytes = 1 << 20;
 
@@ -62,7 +59,7 @@ internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition
         int before = Length;
         int most = Math.Min(room, Math.Max(0, asked.MaxBytes) - Length);
         IsFull |= (most <= 0 && !isResponseEmpty) || PreferredReplica is not null;
-        for (int round = 0; round < MaxRounds && Error == KafkaError.None && Length == before && (!IsFull || HighWatermark.IsNone); round++)
+        for (int round = 0; Error == KafkaError.None && Length == before && (!IsFull || HighWatermark.IsNone); round++)
         {
             int bytes =
                 IsFull ? 1
@@ -108,6 +105,7 @@ internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition
             }
 
             next = read.NextOffset;
+            cancellationToken.ThrowIfCancellationRequested();
         }
 
         // Compaction could remove the abort marker before a further read, and the client would then discard committed messages.

@@ -147,8 +147,8 @@ public sealed class KafkaListenerTests
         await node.SendAsync("POST", "/v1/transactions/abort", $$"""{{{transaction}}}""");
 
         await Eventually.TrueAsync(
-            async () => await PositionAsync() is var position && position > 1 && position == await EndAsync(),
-            "the group has nothing left to read"
+            async () => await PositionAsync() is var position && position > 1 && position + 1 == await EndAsync(),
+            "only the abort marker follows the position, as in Kafka"
         );
         JsonElement partition = Assert.Single(
             (await node.SendAsync("GET", "/v1/groups/billing")).Json.GetProperty("partitions").EnumerateArray()
