@@ -114,7 +114,7 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
     }
 
     /// <summary>Below the ephemeral range, so that no outgoing connection takes a port while its node restarts.</summary>
-    private static int[] FreePorts(int count) => [.. Enumerable.Range(Random.Shared.Next(12_000, 19_000), 1000).Where(IsFree).Take(count)];
+    internal static int[] FreePorts(int count) => [.. Enumerable.Range(Random.Shared.Next(12_000, 19_000), 1000).Where(IsFree).Take(count)];
 
     private static bool IsFree(int port)
     {
