@@ -43,6 +43,8 @@ public abstract record MetadataOutcome
 
     public sealed record MissedMarkersForgotten : MetadataOutcome;
 
+    public sealed record Imported : MetadataOutcome;
+
     /// <summary>The ids <c>[First, First + Count)</c> are permanently allocated to the proposer.</summary>
     public sealed record ProducerIdsAllocated(ProducerId First, int Count) : MetadataOutcome;
 

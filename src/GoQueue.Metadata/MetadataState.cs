@@ -1,6 +1,7 @@
 using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Metadata.Backups;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
@@ -111,6 +112,7 @@ public sealed partial class MetadataState
             AlterAccessCommand alter => AlterAccess(alter, version),
             AlterTenantCommand alter => AlterTenant(alter.Change, version),
             AlterJobCommand alter => AlterJob(alter, version),
+            ImportCommand import => Adopt(new MetadataImport(Image, version).Apply(import)),
             RaiseLevelCommand raise => RaiseLevel(raise, version),
             _ => throw new InvariantViolationException($"command {command.GetType().Name} has no rule"),
         };

@@ -81,6 +81,9 @@ public sealed class AccessRegistry
             _ => throw new InvariantViolationException($"change {change.GetType().Name} has no rule"),
         };
 
+    /// <summary>Returns the registry in which the next ACL gets at least this id.</summary>
+    internal AccessRegistry SkipRuleIdsBelow(long id) => id > NextRule ? new AccessRegistry(keys, rules, id) : this;
+
     /// <summary>Builds the registry from a snapshot. Returns null if entries are invalid, unsorted or duplicated.</summary>
     internal static AccessRegistry? Of(IReadOnlyList<AccessKey> keys, IReadOnlyList<AccessRule> rules, long nextRule)
     {

@@ -26,7 +26,7 @@ public static class CommandLevel
             return FormatLevel.Two;
         }
 
-        if (command is RegisterSchemaCommand { BypassesIdCounter: true } or AlterJobCommand { Evicts: > 0 })
+        if (command is RegisterSchemaCommand { BypassesIdCounter: true } or AlterJobCommand { Evicts: > 0 } or ImportCommand)
         {
             return FormatLevel.Two;
         }

@@ -31,6 +31,7 @@ public static partial class MetadataCommandCodec
         DeleteSchemas = 46,
         SetSchemaSetting = 47,
         AlterTenant = 60,
+        Import = 70,
         RestoreTopic = 87,
         ForgetMissedMarkers = 88,
         AlterJob = 96,

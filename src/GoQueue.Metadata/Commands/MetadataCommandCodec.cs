@@ -209,6 +209,10 @@ public static partial class MetadataCommandCodec
                 );
                 to.WriteTenantChange(alter.Change);
                 break;
+            case ImportCommand import:
+                WriteHead(to, CommandType.Import);
+                to.WriteImport(import);
+                break;
             case AlterJobCommand alter:
                 WriteHead(to, CommandType.AlterJob);
                 to.WriteJob(alter.Evicts > 0 ? -alter.Evicts : alter.Id, alter.ExpectedVersion, alter.IsActive, alter.Document);
@@ -374,6 +378,8 @@ public static partial class MetadataCommandCodec
                 );
             case CommandType.AlterTenant:
                 return new AlterTenantCommand(from.ReadTenantChange(version));
+            case CommandType.Import:
+                return from.ReadImport();
             case CommandType.AlterJob:
                 return from.ReadJobCommand();
             case CommandType.RaiseLevel:
