@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
@@ -57,6 +58,10 @@ public record BrokerApi
     public required IQuotas Quotas { get; init; }
 
     public required IMonitoringRequests Monitoring { get; init; }
+
+    public required BackupRequests Backups { get; init; }
+
+    public required RestoreRequests Restores { get; init; }
 
     /// <summary>The progress of replicas that are being reassigned.</summary>
     public required ICatchUpRequests CatchUps { get; init; }

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups;
 using GoQueue.Broker.Composition;
 using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.PartitionLoops;
@@ -19,6 +20,7 @@ namespace GoQueue.Broker;
 public sealed class BrokerNode : IAsyncDisposable
 {
     private readonly PartitionTable partitions;
+    private readonly RestoreStaging staging;
     private readonly BrokerReplication replication;
     private readonly CancellationTokenSource stopping = new();
     private readonly BackgroundWork background;
@@ -30,6 +32,7 @@ public sealed class BrokerNode : IAsyncDisposable
         BrokerOptions options,
         BrokerEnvironment environment,
         IMetadataLog metadata,
+        ILogDirectory directory,
         PartitionTable partitions,
         BrokerReplication replication,
         TraceWriter? traces
@@ -38,7 +41,8 @@ public sealed class BrokerNode : IAsyncDisposable
         this.partitions = partitions;
         this.replication = replication;
         this.traces = traces;
-        Services = new BrokerServices(options, environment, metadata, partitions, traces);
+        staging = new RestoreStaging(directory, environment, metadata);
+        Services = new BrokerServices(options, environment, metadata, partitions, staging, traces);
         background = new BackgroundWork(environment.Time, environment.Logger, stopping.Token);
         Services.StartLoops(background);
         BrokerGauges.Register(environment, metadata, partitions, Services.Leader.Deliveries);
@@ -101,7 +105,7 @@ public sealed class BrokerNode : IAsyncDisposable
         TraceWriter? traces = environment.Traces is { } buffer
             ? new TraceWriter(options.Node, options.Tracing, buffer, data.Subdirectory("traces"), partitions, metadata, environment)
             : null;
-        BrokerNode node = new(options, environment, metadata, partitions, replication, traces);
+        BrokerNode node = new(options, environment, metadata, directory, partitions, replication, traces);
         Log.BrokerOpened(
             environment.Logger,
             options.Node,
@@ -137,6 +141,7 @@ public sealed class BrokerNode : IAsyncDisposable
         background.Add("replication", replication.StopAsync());
         hasWorkEnded &= await background.EndAsync(hurry);
         await partitions.CloseAsync(hurry);
+        staging.Close();
         if (hasWorkEnded)
         {
             traces?.Dispose();

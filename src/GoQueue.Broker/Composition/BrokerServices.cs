@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delayed.Recurring;
@@ -35,6 +36,7 @@ internal sealed class BrokerServices
         BrokerEnvironment environment,
         IMetadataLog metadata,
         PartitionTable partitions,
+        RestoreStaging staging,
         TraceWriter? traces
     )
     {
@@ -69,6 +71,8 @@ internal sealed class BrokerServices
             Transactions = Leader.Coordinator,
             Quotas = Quotas,
             Monitoring = Monitor,
+            Backups = new BackupRequests(environment, metadata, Leader.Routes),
+            Restores = new RestoreRequests(options, environment, metadata, partitions, staging),
             Schemas = new SchemaRequests(environment, metadata, Leader.Documents),
             Acts = CreatePlanner(topicQuotas),
             CatchUps = new CatchUpRequests(options.Node, partitions, metadata, environment.Peers),

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Forwarding;
@@ -48,6 +49,7 @@ internal sealed class LeaderServices
         Offsets = new OffsetLog(metadata);
         new StoredOffsetTable(environment, metadata, Offsets, Operations).AddOperations();
         PartitionRequests.AddOperations(Operations);
+        BackupRequests.AddOperations(Operations, environment, metadata);
         FormatGate formats = new(metadata, environment.Peers);
         Partitions = new PartitionRequests(partitions, environment, Operations, Transactions, schemas, OverQuota, formats);
         Routes = PartitionRouter.Start(options, environment, Partitions, metadata);

@@ -72,6 +72,12 @@ public enum OperationKind
     /// <summary>Makes another operation part of a transaction.</summary>
     Enlist = 31,
 
+    /// <summary>Returns a chunk of the group cursors for a backup.</summary>
+    ExportCursors = 120,
+
+    /// <summary>Returns a chunk of the log and its state for a backup.</summary>
+    ExportLog = 121,
+
     /// <summary>Advances the log start offset.</summary>
     DeleteMessages = 107,
 

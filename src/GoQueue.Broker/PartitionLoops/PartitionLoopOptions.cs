@@ -92,8 +92,7 @@ internal sealed record PartitionLoopOptions
         new()
         {
             FirstOffset = FirstOffset,
-            SegmentBytes = (int)
-                Math.Min(PerSegment(Topic, Topic.SegmentBytes, Topic.RetentionBytes, SmallestSegmentBytes), MaxSegmentBytes),
+            SegmentBytes = SegmentBytesOf(Topic, MaxSegmentBytes),
             SegmentMillis = Math.Min(
                 PerSegment(Topic, Topic.SegmentMillis, Topic.RetentionMillis, SmallestSegmentMillis),
                 Topic.CleanupPolicy.Compacts() ? OrUnlimited(Topic.MaxCompactionLagMillis) : long.MaxValue
@@ -103,6 +102,9 @@ internal sealed record PartitionLoopOptions
             Disk = Disk,
             WriteThrough = Topic.FlushMode == TopicFlushMode.Flush,
         };
+
+    public static int SegmentBytesOf(TopicSettings topic, int maxSegmentBytes) =>
+        (int)Math.Min(PerSegment(topic, topic.SegmentBytes, topic.RetentionBytes, SmallestSegmentBytes), maxSegmentBytes);
 
     public static LogCleanerOptions ToCleanerOptions(TopicSettings topic) =>
         new()

@@ -29,6 +29,7 @@ public enum PeerMessageKind : ushort
     ReplicaFetch = 200,
     SegmentFetch = 201,
     CatchUp = 202,
+    RestoreStaging = 210,
 
     // Client requests forwarded to the responsible node: 300-399.
     ForwardedPublish = 300,

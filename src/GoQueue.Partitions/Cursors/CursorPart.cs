@@ -91,7 +91,8 @@ public sealed class CursorPart : IStatePart
             && new GroupId(from.ReadGuid()) == group;
     }
 
-    bool IStatePart.Takes(short recordType) => recordType is >= StateRecordTypes.CursorOpened and <= StateRecordTypes.CursorClosed;
+    bool IStatePart.Takes(short recordType) =>
+        recordType is (>= StateRecordTypes.CursorOpened and <= StateRecordTypes.CursorClosed) or StateRecordTypes.CursorRestored;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
@@ -109,6 +110,7 @@ public sealed class CursorPart : IStatePart
         GroupCursor? changed = record.Type switch
         {
             StateRecordTypes.CursorOpened => Open(ref from, known),
+            StateRecordTypes.CursorRestored => SavedCursor.Read(ref from, hidden),
             StateRecordTypes.CursorCommitted => Commit(ref from, known),
             StateRecordTypes.MessagesSettled => Settle(ref from, known),
             StateRecordTypes.MessagesFailed => Fail(ref from, known, record.Time),

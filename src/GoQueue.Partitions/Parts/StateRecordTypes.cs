@@ -10,6 +10,7 @@ internal static class StateRecordTypes
     public const short MessagesSettled = 112;
     public const short MessagesFailed = 113;
     public const short CursorClosed = 114;
+    public const short CursorRestored = 119;
 
     public const short MessageScheduled = 120;
     public const short MessageMoved = 121;

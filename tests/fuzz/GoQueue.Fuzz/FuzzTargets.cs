@@ -27,6 +27,7 @@ public static class FuzzTargets
         new SegmentIndexTarget(),
         new SegmentHeaderTarget(),
         new PendingFileTarget(),
+        new BackupTarget(),
         new LogRecoveryTarget(),
         new RaftMessageTarget(),
         new RaftFileTarget(),

@@ -1,0 +1,264 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+using GoQueue.Core.Records;
+using GoQueue.Partitions;
+using GoQueue.Partitions.Backups;
+using GoQueue.Partitions.Cursors;
+using GoQueue.Storage;
+using GoQueue.Storage.Directories;
+using GoQueue.Storage.Pending;
+using Microsoft.Extensions.Logging;
+
+namespace GoQueue.Broker.Backups;
+
+/// <summary>
+/// Builds a partition's directory from exported frames. Checks their structure and checksums, but not the rules for publishing. Blocks on
+/// the disk and is not thread-safe. After an exception, dispose it and delete the directory.
+/// </summary>
+internal sealed class PartitionImport(
+    TopicPartition partition,
+    ILogDirectory directory,
+    ImportOptions options,
+    TimeProvider time,
+    ILogger logger
+) : IDisposable
+{
+    private const int MaxStateBytes = 256 << 20;
+
+    /// <summary>Leaves room for the leader changes of the restored partition.</summary>
+    private const int MaxEpoch = int.MaxValue / 4 * 3;
+
+    private readonly ArrayBufferWriter<byte> frame = new();
+    private readonly ArrayBufferWriter<byte> state = new();
+    private readonly SortedDictionary<GroupId, byte[]> cursors = [];
+    private ExportHead? head;
+    private IncomingPendingFile? file;
+    private PendingFileDescription described;
+    private PartitionLog? log;
+
+    /// <summary>The number of bytes received.</summary>
+    public long Position { get; private set; }
+
+    /// <summary>True once the directory holds a complete, cleanly closed log.</summary>
+    public bool IsComplete { get; private set; }
+
+    /// <summary>The highest leader epoch in the log.</summary>
+    public LeaderEpoch Epoch { get; private set; } = LeaderEpoch.Zero;
+
+    private LogIdentity Identity => LogIdentity.Of(partition);
+
+    /// <summary>Takes the next bytes, which need not end at a frame boundary.</summary>
+    /// <exception cref="InvalidDataException">The bytes are not a valid export.</exception>
+    /// <exception cref="IOException">The disk failed or is full.</exception>
+    public void Write(ReadOnlySpan<byte> bytes)
+    {
+        Position += bytes.Length;
+        while (!bytes.IsEmpty)
+        {
+            Require(!IsComplete, "data follows the last frame");
+            int taken = Math.Min(bytes.Length, CountMissing());
+            frame.Write(bytes[..taken]);
+            bytes = bytes[taken..];
+            if (CountMissing() == 0)
+            {
+                Apply((FrameType)frame.WrittenSpan[0], frame.WrittenSpan[BackupFrames.HeaderSize..]);
+                frame.ResetWrittenCount();
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        log?.Dispose();
+        file?.Dispose();
+    }
+
+    /// <summary>Returns the bytes that the current frame's header, or else its payload, still lacks.</summary>
+    private int CountMissing()
+    {
+        int payload = frame.WrittenCount < BackupFrames.HeaderSize ? 0 : BinaryPrimitives.ReadInt32BigEndian(frame.WrittenSpan[1..]);
+        Require(payload is >= 0 and <= BackupFrames.MaxPayloadBytes, "a frame has an invalid length");
+        return BackupFrames.HeaderSize + payload - frame.WrittenCount;
+    }
+
+    private void Apply(FrameType type, ReadOnlySpan<byte> payload)
+    {
+        FieldReader from = new(payload);
+        switch (type)
+        {
+            case FrameType.Cursor when head is null:
+                AddCursor(from.ReadName(short.MaxValue), from.ReadRest());
+                break;
+            case FrameType.Head when head is null:
+                head = from.ReadHead();
+                Require(head.Source.Partition == partition.Partition, "it belongs to another partition");
+                break;
+            case FrameType.State when log is null && state.WrittenCount + payload.Length <= MaxStateBytes:
+                state.Write(from.ReadRest());
+                break;
+            case FrameType.PendingFile when head is not null && file is null && log is null:
+                described = from.ReadFile();
+                file = new IncomingPendingFile(directory, LogIdentity.Of(head.Source), described);
+                break;
+            case FrameType.PendingData when file is not null:
+                WriteFile(file, from.ReadRest());
+                break;
+            case FrameType.Batches when head is not null && file is null && !payload.IsEmpty:
+                Append(log ??= OpenLog(head), from.ReadRest());
+                break;
+            case FrameType.End when head is not null && file is null:
+                Finish(log ??= OpenLog(head), head, new Offset(from.ReadNumber()));
+                break;
+            default:
+                throw new InvalidDataException($"a frame of type {(int)type} is out of order or was written by a newer release");
+        }
+
+        Require(from.IsAtEnd, "a frame is malformed");
+    }
+
+    private void AddCursor(string group, ReadOnlySpan<byte> cursor)
+    {
+        Require(SavedCursor.IsValid(cursor), "the state of a group is malformed or was written by a newer release");
+        if (options.Groups.TryGetValue(group, out GroupId id))
+        {
+            cursors[id] = cursor.ToArray();
+        }
+    }
+
+    private void WriteFile(IncomingPendingFile incoming, ReadOnlySpan<byte> bytes)
+    {
+        incoming.Write(bytes);
+        if (incoming.Position >= described.SizeBytes)
+        {
+            Require(incoming.TryComplete() && PendingFileOwner.TryChange(directory, described, Identity), "a state file is corrupt");
+            incoming.Dispose();
+            file = null;
+        }
+    }
+
+    private PartitionLog OpenLog(ExportHead source)
+    {
+        Require(
+            source.StateAt.IsNone ? source.First == Offset.Zero : source.StateAt >= source.First,
+            "no state snapshot covers the start of the log"
+        );
+        if (!source.StateAt.IsNone)
+        {
+            Require(
+                PartitionState.ReadSnapshot(state.WrittenSpan, source.StateAt).IsOk,
+                "the state snapshot is corrupt or was written by a newer release"
+            );
+            PartitionLog.KeepIncomingState(directory, Identity, source.StateAt, state.WrittenSpan);
+        }
+
+        if (source.Before.Epoch != LeaderEpoch.None)
+        {
+            Require(
+                source.Before.StartOffset >= Offset.Zero && source.Before.StartOffset <= source.First,
+                "the first leader epoch is invalid"
+            );
+            AdvanceEpoch(source.Before.Epoch);
+            PartitionLog.KeepEpochBefore(directory, Identity, source.Before);
+        }
+
+        PartitionLogOptions logOptions = new()
+        {
+            FirstOffset = source.First,
+            SegmentBytes = options.SegmentBytes,
+            TailCacheBytes = 0,
+            WriteThrough = false,
+        };
+        return PartitionLog.Open(directory, Identity, logOptions, UnixMillis.From(time));
+    }
+
+    private void Append(PartitionLog target, ReadOnlySpan<byte> batches)
+    {
+        Offset next = target.EndOffset;
+        for (ReadOnlySpan<byte> rest = batches; !rest.IsEmpty; )
+        {
+            Require(rest.Length >= RecordBatchLayout.HeaderSize, "a batch is truncated");
+            RecordBatchHeader header = new(rest);
+            Require(header.TotalSize >= RecordBatchLayout.HeaderSize && header.TotalSize <= rest.Length, "a batch is truncated");
+            Require(RecordBatchValidator.ValidateStored(rest[..(int)header.TotalSize]) is null, "a batch is corrupt");
+            Require(header.BaseOffset >= next && header.BaseOffset - next < int.MaxValue, "the batches are out of order");
+            AdvanceEpoch(header.LeaderEpoch);
+            next = header.NextOffset;
+            rest = rest[(int)header.TotalSize..];
+        }
+
+        using SharedBuffer copy = SharedBuffer.CopyOf(batches);
+        target.AppendReplicated(new BufferSlice(copy, 0, copy.Length), UnixMillis.From(time));
+    }
+
+    private void AdvanceEpoch(LeaderEpoch epoch)
+    {
+        Require(epoch >= Epoch && epoch.Value <= MaxEpoch, "the leader epochs are out of order");
+        Epoch = epoch;
+    }
+
+    private void Finish(PartitionLog target, ExportHead source, Offset end)
+    {
+        if (target.EndOffset < end)
+        {
+            // Compaction removed the last batches. A record without effect keeps their offsets from being used again.
+            using SharedBuffer padding = CursorRecords.Closed(default, source.Time);
+            RecordBatchHeader.Stamp(padding.Span, new Offset(end.Value - 1), Epoch);
+            Append(target, padding.Span);
+        }
+
+        Require(target.EndOffset == end && source.StateAt <= end && source.LogStart <= end, "the log is incomplete");
+        target.Flush();
+        PartitionFold fold = new(partition, target, logger);
+        using (fold.Files)
+        {
+            AppendRecords(
+                target,
+                RestoreRecords.Build(
+                    fold.State,
+                    end,
+                    cursors.Select(static one => (one.Key, one.Value)),
+                    options.KeepsSchedules,
+                    source.Time
+                )
+            );
+            fold.Adopted(end);
+            target.Flush();
+            fold.Save(target.EndOffset);
+            target.PersistCommitted(target.EndOffset);
+            target.PersistStart(source.LogStart, source.LogStart);
+            target.Close();
+        }
+
+        IsComplete = true;
+    }
+
+    private void AppendRecords(PartitionLog target, IReadOnlyList<SharedBuffer> records)
+    {
+        SharedBuffer[] batches = [.. records];
+        try
+        {
+            for (int i = 0; i < batches.Length; i++)
+            {
+                RecordBatchHeader.Stamp(batches[i].Span, target.EndOffset + i, Epoch);
+            }
+
+            target.Append(batches, UnixMillis.From(time));
+        }
+        finally
+        {
+            Array.ForEach(batches, static batch => batch.Release());
+        }
+    }
+
+    private static void Require([DoesNotReturnIf(false)] bool condition, string problem)
+    {
+        if (!condition)
+        {
+            throw new InvalidDataException(problem);
+        }
+    }
+}

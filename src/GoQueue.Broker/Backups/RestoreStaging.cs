@@ -1,0 +1,254 @@
+using System.Buffers.Binary;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Storage;
+using GoQueue.Storage.Directories;
+
+namespace GoQueue.Broker.Backups;
+
+/// <summary>
+/// Holds this node's replicas of topics that are being restored and are not in the metadata yet. Thread-safe; blocks on the disk.
+/// </summary>
+/// <remarks>
+/// <code>
+/// directory                     state                   after a restart of the node
+/// {partition}.restore.incoming  being uploaded          deleted, like every directory that ends in .incoming
+/// {partition}.restored          complete                kept
+/// {partition}                   ready for the commit    kept; opened when the metadata has the topic
+/// </code>
+/// </remarks>
+internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment environment, IMetadataLog metadata)
+{
+    /// <summary>The position of a complete upload.</summary>
+    public const long Complete = long.MaxValue;
+
+    private const string UploadSuffix = ".restore.incoming";
+    private const string CompleteSuffix = ".restored";
+
+    /// <summary>A file with the checksum of the import options and the highest leader epoch.</summary>
+    private const string MarkerName = "restored";
+
+    private const int StripeCount = 8;
+
+    /// <summary>Bounds the memory and open files of abandoned uploads. A further upload replaces the oldest.</summary>
+    private const int UploadsPerStripe = 4;
+
+    /// <summary>Each list is also the lock for the directories of its partitions.</summary>
+    private readonly List<Upload>[] stripes = [.. Enumerable.Range(0, StripeCount).Select(static _ => new List<Upload>())];
+
+    private volatile bool isClosed;
+
+    /// <summary>Errors: InvalidArgument, PreconditionFailed (open the upload again), DiskFull, StorageFailure, ShuttingDown.</summary>
+    public Result<long> Handle(StagingCall call)
+    {
+        try
+        {
+            if (call.Step == StagingStep.Discard)
+            {
+                Discard(call.Partition.Topic);
+                return 0L;
+            }
+
+            List<Upload> uploads = stripes[(uint)call.Partition.Partition.Value % StripeCount];
+            lock (uploads)
+            {
+                return call.Step switch
+                {
+                    _ when isClosed => new Error(ErrorCode.ShuttingDown, "this node is shutting down"),
+                    _ when IsKnown(call.Partition.Topic) => new Error(
+                        ErrorCode.TopicAlreadyExists,
+                        $"the topic id {call.Partition.Topic} has already been used"
+                    ),
+                    StagingStep.Open when ImportOptions.Read(call.Data.Span) is { } options => Open(
+                        uploads,
+                        call.Partition,
+                        options,
+                        Crc32C.Compute(call.Data.Span)
+                    ),
+                    StagingStep.Write => Write(uploads, call),
+                    StagingStep.Install => Install(call.Partition),
+                    _ => new Error(ErrorCode.InvalidArgument, "the restore request is malformed"),
+                };
+            }
+        }
+        catch (InvalidDataException corrupt)
+        {
+            return new Error(
+                ErrorCode.InvalidArgument,
+                $"the backup of partition {call.Partition.Partition} is invalid: {corrupt.Message}"
+            );
+        }
+        catch (IOException failure)
+        {
+            return new Error(failure is DiskFullException ? ErrorCode.DiskFull : ErrorCode.StorageFailure, failure.Message);
+        }
+    }
+
+    /// <summary>Closes the files of unfinished uploads.</summary>
+    public void Close()
+    {
+        isClosed = true;
+        Abandon(static _ => true);
+    }
+
+    private Result<long> Open(List<Upload> uploads, TopicPartition partition, ImportOptions options, uint checksum)
+    {
+        if (directory.Exists(partition.ToString()))
+        {
+            // Never replace it: the command that commits the topic may be in flight.
+            return ReadMarker(partition.ToString())?.Checksum == checksum
+                ? Complete
+                : new Error(
+                    ErrorCode.InvalidArgument,
+                    $"partition {partition} was uploaded for different groups; cancel the restore and start it again"
+                );
+        }
+
+        if (ReadMarker(partition + CompleteSuffix)?.Checksum == checksum)
+        {
+            return Complete;
+        }
+
+        Upload? known = uploads.Find(upload => upload.Partition == partition);
+        if (known?.Checksum == checksum)
+        {
+            return known.Import.Position;
+        }
+
+        if (known is not null || uploads.Count == UploadsPerStripe)
+        {
+            Remove(uploads, known ?? uploads[0]);
+        }
+
+        PartitionLog.Delete(directory, partition + CompleteSuffix);
+        PartitionLog.Delete(directory, partition + UploadSuffix);
+        ILogDirectory own = directory.Subdirectory(partition + UploadSuffix);
+        uploads.Add(new Upload(partition, checksum, new PartitionImport(partition, own, options, environment.Time, environment.Logger)));
+        return 0L;
+    }
+
+    private Result<long> Write(List<Upload> uploads, StagingCall call)
+    {
+        if (uploads.Find(one => one.Partition == call.Partition) is not { } upload || call.Position > upload.Import.Position)
+        {
+            return directory.Exists(call.Partition + CompleteSuffix) || directory.Exists(call.Partition.ToString())
+                ? Complete
+                : Missing(call.Partition);
+        }
+
+        if (!environment.Disk.TryAcquire(call.Data.Length))
+        {
+            return new Error(ErrorCode.DiskFull, "its disk is full; free disk space and resume the restore, or cancel the restore");
+        }
+
+        bool continues = false;
+        try
+        {
+            // This replica may be ahead of the others, or the request may be a retry.
+            upload.Import.Write(call.Data.Span[(int)Math.Min(upload.Import.Position - call.Position, call.Data.Length)..]);
+            continues = !upload.Import.IsComplete;
+            return continues ? upload.Import.Position : Seal(upload);
+        }
+        finally
+        {
+            environment.Disk.Release(call.Data.Length);
+            if (!continues)
+            {
+                Remove(uploads, upload);
+            }
+        }
+    }
+
+    private long Seal(Upload upload)
+    {
+        Span<byte> marker = stackalloc byte[2 * sizeof(int)];
+        BinaryPrimitives.WriteUInt32BigEndian(marker, upload.Checksum);
+        BinaryPrimitives.WriteInt32BigEndian(marker[sizeof(int)..], upload.Import.Epoch.Value);
+        ILogDirectory own = directory.Subdirectory(upload.Partition + UploadSuffix);
+        using (ILogFile file = own.Create(MarkerName))
+        {
+            file.Write(0, marker);
+            file.Flush();
+        }
+
+        own.Sync();
+        directory.Rename(upload.Partition + UploadSuffix, upload.Partition + CompleteSuffix);
+        directory.Sync();
+        return Complete;
+    }
+
+    private Result<long> Install(TopicPartition partition)
+    {
+        string name = partition.ToString();
+        if (!directory.Exists(name) && directory.Exists(name + CompleteSuffix))
+        {
+            directory.Rename(name + CompleteSuffix, name);
+        }
+
+        directory.Sync();
+        return ReadMarker(name) is { } marker ? (long)marker.Epoch : Missing(partition);
+    }
+
+    /// <summary>Also deletes what earlier restores left here while this node was unreachable.</summary>
+    private void Discard(TopicId ended)
+    {
+        Abandon(upload => IsKnown(upload.Partition.Topic));
+        foreach (string name in directory.List().Select(static entry => entry.Name))
+        {
+            if (
+                TopicId.TryParse(name.Split('-')[0], out TopicId topic)
+                && (
+                    name.EndsWith(CompleteSuffix, StringComparison.Ordinal)
+                        ? IsKnown(topic)
+                        : topic == ended && metadata.Image.IsRemoved(topic)
+                )
+            )
+            {
+                PartitionLog.Delete(directory, name);
+            }
+        }
+    }
+
+    private void Abandon(Predicate<Upload> selects)
+    {
+        foreach (List<Upload> uploads in stripes)
+        {
+            lock (uploads)
+            {
+                uploads.FindAll(selects).ForEach(upload => Remove(uploads, upload));
+            }
+        }
+    }
+
+    private void Remove(List<Upload> uploads, Upload upload)
+    {
+        uploads.Remove(upload);
+        upload.Import.Dispose();
+        if (!isClosed)
+        {
+            PartitionLog.Delete(directory, upload.Partition + UploadSuffix);
+        }
+    }
+
+    private (uint Checksum, int Epoch)? ReadMarker(string name)
+    {
+        if (!directory.Exists(name) || !directory.Subdirectory(name).Exists(MarkerName))
+        {
+            return null;
+        }
+
+        Span<byte> marker = stackalloc byte[2 * sizeof(int)];
+        using ILogFile file = directory.Subdirectory(name).Open(MarkerName, writable: false);
+        return file.Read(0, marker) == marker.Length
+            ? (BinaryPrimitives.ReadUInt32BigEndian(marker), BinaryPrimitives.ReadInt32BigEndian(marker[sizeof(int)..]))
+            : null;
+    }
+
+    private bool IsKnown(TopicId topic) => metadata.Image.TryGetTopic(topic, out _) || metadata.Image.IsDeleted(topic);
+
+    private static Error Missing(TopicPartition partition) =>
+        new(ErrorCode.PreconditionFailed, $"uploaded data of partition {partition} is missing; resume the restore");
+
+    /// <param name="Checksum">Of the import options. Replicas with different options would build different logs.</param>
+    private sealed record Upload(TopicPartition Partition, uint Checksum, PartitionImport Import);
+}
