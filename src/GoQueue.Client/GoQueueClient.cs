@@ -26,6 +26,7 @@ public sealed class GoQueueClient : IAsyncDisposable
         Access = new GoQueueAccessAdmin(caller);
         Tenants = new GoQueueTenantAdmin(caller);
         Monitoring = new GoQueueMonitoring(caller);
+        Backups = new GoQueueBackups(caller);
         Groups = new GoQueueGroupAdmin(caller);
         Messages = new GoQueueMessages(caller);
         DeadLetters = new GoQueueDeadLetters(this, options);
@@ -55,6 +56,9 @@ public sealed class GoQueueClient : IAsyncDisposable
 
     /// <summary>Consumer activity, partition statistics and the history of the last hour.</summary>
     public GoQueueMonitoring Monitoring { get; }
+
+    /// <summary>Exports and imports the stored state of the cluster. Requires the admin role.</summary>
+    public GoQueueBackups Backups { get; }
 
     /// <summary>Describes consumer groups and manages their offsets.</summary>
     public GoQueueGroupAdmin Groups { get; }

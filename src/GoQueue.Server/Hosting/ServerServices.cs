@@ -1,4 +1,5 @@
 using GoQueue.Server.Api.Access;
+using GoQueue.Server.Api.Backups;
 using GoQueue.Server.Api.Browsing;
 using GoQueue.Server.Api.Cluster;
 using GoQueue.Server.Api.DeadLetters;
@@ -53,6 +54,7 @@ internal static class ServerServices
         services.AddFeature<TraceCalls>();
         services.AddFeature<MonitoringCalls>();
         services.AddFeature<TenantCalls>();
+        services.AddFeature<BackupCalls>();
         services.AddFeature<ClusterCalls>();
         services.AddFeature<NodeCalls>();
         services.AddFeature<SchemaCalls>();

@@ -21,7 +21,7 @@ internal sealed class AccessInterceptor(Authorizer authorizer) : Interceptor
     )
     {
         HttpContext http = context.GetHttpContext();
-        http.Features.Get<AuditTrail>()?.SetRequest(request.ToString() ?? string.Empty); // protobuf messages print as JSON
+        http.Features.Get<AuditTrail>()?.SetRequest(AuditedRequest.Format(request));
         AuditTrail.MakeCurrent(http);
         try
         {

@@ -1,0 +1,35 @@
+using GoQueue.Server.Protocols.Calls;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Backups;
+
+/// <summary>The calls behind <c>goqueue snapshot</c>. They bypass ACLs, quotas and validation, so they require the admin role.</summary>
+internal sealed class BackupCalls(BackupService backups, RestoreService restores) : IFeature
+{
+    public static void AddServices(IServiceCollection services)
+    {
+        services.AddSingleton<BackupService>();
+        services.AddSingleton<RestoreService>();
+    }
+
+    public void Declare(CallTable calls)
+    {
+        calls.Unary<V1.BackupsExportMetadataRequest, V1.BackupsExportMetadataResponse>(backups.ExportMetadataAsync).NeedsAdmin();
+        calls
+            .Unary<V1.BackupsExportPartitionRequest, V1.BackupsExportPartitionResponse>(backups.ExportPartitionAsync)
+            .NeedsAdmin()
+            .Audited(isFrequent: true);
+        calls.Unary<V1.BackupsImportMetadataRequest, V1.BackupsImportMetadataResponse>(restores.ImportMetadataAsync).NeedsAdmin();
+        calls.Unary<V1.BackupsPlanTopicRequest, V1.BackupsPlanTopicResponse>(restores.PlanAsync).NeedsAdmin();
+        calls
+            .Unary<V1.BackupsOpenPartitionRequest, V1.BackupsOpenPartitionResponse>(restores.OpenAsync)
+            .NeedsAdmin()
+            .Audited(isFrequent: true);
+        calls
+            .Unary<V1.BackupsImportPartitionRequest, V1.BackupsImportPartitionResponse>(restores.WriteAsync)
+            .NeedsAdmin()
+            .Audited(isFrequent: true);
+        calls.Unary<V1.BackupsCommitTopicRequest, V1.BackupsCommitTopicResponse>(restores.CommitAsync).NeedsAdmin();
+        calls.Unary<V1.BackupsCancelTopicRequest, V1.BackupsCancelTopicResponse>(restores.CancelAsync).NeedsAdmin();
+    }
+}
