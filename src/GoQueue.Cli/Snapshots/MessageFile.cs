@@ -110,7 +110,7 @@ internal sealed class MessageFile : IDisposable
         }
     }
 
-    private static CommandFailure Damaged(string what, string reason, Exception? cause) =>
+    public static CommandFailure Damaged(string what, string reason, Exception? cause) =>
         new(
             ExitCode.Refused,
             $"{what} is corrupt: {reason}",

@@ -2,18 +2,22 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using GoQueue.Cli.Failures;
 using GoQueue.Client;
+using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Snapshots;
 
 /// <summary>
-/// What a snapshot holds: <c>snapshot.json</c> in its folder, written last, so that a folder without it is no snapshot. Messages are beside
-/// it, in <c>TOPIC/PARTITION.jsonl.gz</c>, a line each as <c>goqueue consume -o json</c> prints them.
+/// The file <c>snapshot.json</c> (docs/internals/formats/backup.md). It is written last, so a directory without it is incomplete.
 /// </summary>
 internal sealed record SnapshotManifest
 {
     public const string FileName = "snapshot.json";
 
-    private const int CurrentFormat = 1;
+    /// <summary>Messages as JSON lines, which a restore publishes again.</summary>
+    public const int JsonFormat = 1;
+
+    /// <summary>The stored state of the partitions and the metadata.</summary>
+    public const int NativeFormat = 2;
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {
@@ -22,7 +26,13 @@ internal sealed record SnapshotManifest
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
     };
 
-    public int Format { get; init; } = CurrentFormat;
+    public int Format { get; init; } = JsonFormat;
+
+    /// <summary>Identifies a native snapshot.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>The state that the snapshot does not contain.</summary>
+    public IReadOnlyList<string> Omitted { get; init; } = [];
 
     public required DateTimeOffset Created { get; init; }
 
@@ -35,6 +45,9 @@ internal sealed record SnapshotManifest
     /// <summary>Cluster-wide resources; null in a snapshot of selected topics.</summary>
     public SnapshotRegistry? Registry { get; init; }
 
+    /// <summary>The metadata of a native snapshot, other than its topics.</summary>
+    public IReadOnlyList<SnapshotEntry> Entries { get; init; } = [];
+
     /// <exception cref="CommandFailure">There is no complete snapshot there.</exception>
     public static async Task<SnapshotManifest> ReadAsync(string folder, CancellationToken cancel)
     {
@@ -43,10 +56,10 @@ internal sealed record SnapshotManifest
         {
             await using FileStream file = File.OpenRead(path);
             SnapshotManifest? manifest = await JsonSerializer.DeserializeAsync<SnapshotManifest>(file, Json, cancel);
-            return manifest is { Format: CurrentFormat }
+            return manifest is { Format: JsonFormat or NativeFormat }
                 ? manifest
                 : throw CommandFailure.Refused(
-                    $"{path} has format {manifest?.Format}, but this version reads format {CurrentFormat}",
+                    $"{path} has format {manifest?.Format}, but this version reads formats {JsonFormat} and {NativeFormat}",
                     "restore it with the version of goqueue that created it, or a later one"
                 );
         }
@@ -64,7 +77,13 @@ internal sealed record SnapshotManifest
     public async Task WriteAsync(string folder, CancellationToken cancel)
     {
         string path = Path.Combine(folder, FileName);
-        await using (FileStream file = File.Create(path + ".new"))
+        FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows() && Entries.Any(static entry => entry.Kind == BackupEntryKind.Credential))
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        await using (FileStream file = new(path + ".new", options))
         {
             await JsonSerializer.SerializeAsync(file, this, Json, cancel);
             file.Flush(flushToDisk: true);
@@ -85,14 +104,34 @@ internal sealed record SnapshotTopic(
     long Schedules = 0
 )
 {
-    public string FileOf(string folder, int partition) => Path.Combine(folder, Name, $"{partition}.jsonl.gz");
+    /// <summary>Null in the JSON format.</summary>
+    public NativeTopic? Native { get; init; }
 
-    public string DelayedFile(string folder) => Path.Combine(folder, Name, "delayed.jsonl.gz");
+    /// <summary>Returns a topic's directory. No topic name contains a tilde.</summary>
+    public static string DirectoryOf(string folder, string name) =>
+        Path.Combine(folder, name is SnapshotManifest.FileName or SnapshotManifest.FileName + ".new" ? name + "~" : name);
 
-    public string SchedulesFile(string folder) => Path.Combine(folder, Name, "schedules.jsonl.gz");
+    public string Summarize() =>
+        $"{Name}: {Messages.Sum()} messages"
+        + (Delayed > 0 ? $", {Delayed} delayed" : string.Empty)
+        + (Schedules > 0 ? $", {Schedules} scheduled" : string.Empty);
+
+    public string FileOf(string folder, int partition) => Path.Combine(DirectoryOf(folder, Name), $"{partition}.jsonl.gz");
+
+    public string DelayedFile(string folder) => Path.Combine(DirectoryOf(folder, Name), "delayed.jsonl.gz");
+
+    public string SchedulesFile(string folder) => Path.Combine(DirectoryOf(folder, Name), "schedules.jsonl.gz");
 }
 
 internal sealed record SnapshotGroup(string Name, ConsumerGroupType Type, IReadOnlyList<SnapshotPosition> Positions);
 
 /// <param name="Offset">The committed offset in the original topic.</param>
 internal sealed record SnapshotPosition(string Topic, int Partition, long Offset);
+
+/// <param name="Entry">The topic's metadata.</param>
+/// <param name="Sha256">The checksum of each partition's file.</param>
+/// <param name="Groups">The groups that have state in the topic.</param>
+/// <param name="Offsets">The offsets that Kafka clients have committed in the topic.</param>
+internal sealed record NativeTopic(byte[] Entry, IReadOnlyList<string> Sha256, IReadOnlyList<string> Groups, IReadOnlyList<byte[]> Offsets);
+
+internal sealed record SnapshotEntry(BackupEntryKind Kind, string Name, byte[] Data);

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using GoQueue.Cli.Cluster;
-using GoQueue.Cli.Failures;
 using GoQueue.Client;
 using GoQueue.Contracts.Json;
 using GoQueue.Contracts.V1;
@@ -86,11 +85,7 @@ internal sealed record SnapshotRegistry(
         }
         catch (GoQueueException clash) when (clash.Code is ErrorCode.SchemaIdMismatch or ErrorCode.SchemaReadOnly)
         {
-            throw CommandFailure.Refused(
-                $"the snapshot's schemas conflict with those of this cluster: {clash.Detail}",
-                "restore into an empty cluster, or skip the schemas by selecting topics with --topic",
-                clash
-            );
+            throw RestoreCommand.SchemaConflict(clash);
         }
 
         foreach (string subject in missing.Select(static schema => schema.Subject).Distinct(StringComparer.Ordinal))

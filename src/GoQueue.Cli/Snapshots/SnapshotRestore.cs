@@ -9,8 +9,8 @@ using ScheduleRule = GoQueue.Client.ScheduleRule;
 namespace GoQueue.Cli.Snapshots;
 
 /// <summary>
-/// Re-creates a snapshot's topics. Messages keep their partitions and order but get new offsets, and committed offsets are translated to
-/// match.
+/// Restores a snapshot in the JSON format by publishing its messages. They keep their partitions and order but get new offsets, and
+/// committed offsets are translated to match.
 /// </summary>
 internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeProvider time, CancellationToken cancel)
 {
@@ -19,39 +19,106 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
     private const int ChunkBytes = 8 << 20;
     private const int DelayedPerRequest = 1000;
     private const int DelayedBytes = 1 << 20;
+    private const int LargestMessageBytes = 64 << 20;
+    private const int BatchOverhead = 400; // includes the longest message id
+    private const int HeaderOverhead = 10;
 
     // The committed offset of each group and partition in the restored topic.
     private readonly Dictionary<(SnapshotGroup Group, PartitionName Partition), long> committedOffsets = [];
 
-    /// <summary>Reads all files to detect corruption before anything is created.</summary>
-    public async Task CheckAsync(IReadOnlyList<SnapshotTopic> topics)
+    // The size of the largest message of each topic.
+    private readonly Dictionary<string, long> largestMessages = new(StringComparer.Ordinal);
+
+    /// <param name="prefix">Prepended to the names of topics and groups.</param>
+    /// <param name="registry">Null restores only the topics and their groups.</param>
+    public async Task RunAsync(
+        IReadOnlyList<SnapshotTopic> topics,
+        IReadOnlyList<SnapshotGroup> groups,
+        string prefix,
+        SnapshotRegistry? registry,
+        Action<string> say
+    )
     {
+        RestoreProgress progress = new(folder, say);
+        HashSet<string> names = [.. topics.Select(topic => prefix + topic.Name)];
+        TopicDescription[] existing = [.. (await client.Admin.ListTopicsAsync(cancel)).Where(topic => names.Contains(topic.Name))];
+        RestoreCommand.RejectExisting([.. existing.Where(topic => !progress.IsStarted(topic)).Select(static topic => topic.Name)]);
         foreach (SnapshotTopic topic in topics)
         {
-            for (int partition = 0; partition < topic.Messages.Count; partition++)
+            await CheckAsync(topic);
+        }
+
+        await (registry?.RestoreAsync(client, say, cancel) ?? Task.CompletedTask);
+        SnapshotGroup[] renamed = [.. groups.Select(group => group with { Name = prefix + group.Name })];
+        foreach (SnapshotTopic topic in topics)
+        {
+            string name = prefix + topic.Name;
+            TopicDescription? earlier = Array.Find(existing, one => one.Name == name);
+            if (earlier is not null && progress.IsFinished(earlier))
             {
-                await ReadAsync(topic.FileOf(folder, partition), topic.Messages[partition]);
+                say($"{name}: already restored");
+                continue;
             }
 
-            await ReadAsync(topic.DelayedFile(folder), topic.Delayed);
-            await ReadAsync(topic.SchedulesFile(folder), topic.Schedules);
+            await (earlier is null ? Task.CompletedTask : DeleteIncompleteAsync(earlier, say));
+            await RestoreAsync(topic, name, renamed, progress);
+            say($"{name}: {topic.Messages.Sum()} messages");
         }
+
+        await (registry?.RestoreLimitsAsync(client, say, cancel) ?? Task.CompletedTask);
+        progress.Clear();
+        say(RestoreCommand.GroupsRestored(groups.Count(group => group.Positions.Any(position => names.Contains(prefix + position.Topic)))));
     }
 
-    private async Task ReadAsync(string path, long expected)
+    /// <summary>Reads all files to detect corruption before anything is created.</summary>
+    private async Task CheckAsync(SnapshotTopic topic)
     {
-        if (expected > 0 || File.Exists(path)) // --no-delayed writes none
+        (string Path, long Count)[] files =
+        [
+            .. topic.Messages.Select((count, partition) => (topic.FileOf(folder, partition), count)),
+            (topic.DelayedFile(folder), topic.Delayed),
+            (topic.SchedulesFile(folder), topic.Schedules),
+        ];
+        long largest = 0;
+        foreach ((string path, long count) in files.Where(static file => file.Count > 0 || File.Exists(file.Path)))
         {
-            await foreach (SavedMessage _ in MessageFile.ReadAsync(path, expected, time.GetUtcNow(), cancel)) { }
+            await foreach (SavedMessage saved in MessageFile.ReadAsync(path, count, time.GetUtcNow(), cancel))
+            {
+                long headers = saved.Message.Headers?.Sum(static header => header.Key.Length + header.Value.Length + HeaderOverhead) ?? 0;
+                largest = Math.Max(
+                    largest,
+                    (saved.Message.Key?.Length ?? 0) + (saved.Message.Value?.Length ?? 0) + headers + BatchOverhead
+                );
+            }
         }
+
+        largestMessages[topic.Name] = largest;
     }
 
-    public async Task RestoreAsync(SnapshotTopic topic, string name, IReadOnlyList<SnapshotGroup> groups)
+    /// <summary>Deletes the topic at which an earlier run was interrupted, unless it has received new messages.</summary>
+    private async Task DeleteIncompleteAsync(TopicDescription topic, Action<string> say)
     {
-        TopicConfiguration settings = await FittingAsync(topic.Settings);
+        foreach (PartitionDescription partition in topic.Partitions)
+        {
+            if ((await client.Admin.GetOffsetsAsync(topic.Name, partition.Index, topic.Created, cancel)).ForTime is not null)
+            {
+                throw CommandFailure.Refused(
+                    $"the restore of {topic.Name} was interrupted, and the topic has messages that are newer than the restore",
+                    $"save those messages, run `goqueue topic delete {topic.Name}`, and run this command again"
+                );
+            }
+        }
 
-        // Messages keep their original timestamps and IDs, so timestamp checks and deduplication are off during the restore.
-        TopicConfiguration whileRestoring = settings with
+        await client.Admin.DeleteTopicAsync(topic.Name, cancel);
+        say($"{topic.Name}: deleted the incomplete copy of an interrupted restore");
+    }
+
+    private async Task RestoreAsync(SnapshotTopic topic, string name, IReadOnlyList<SnapshotGroup> groups, RestoreProgress progress)
+    {
+        // The messages may predate the topic's limits, so those take effect at the end.
+        TopicConfiguration settings = await FittingAsync(topic.Settings);
+        bool isOversized = largestMessages[topic.Name] > settings.MaxMessageBytes;
+        TopicConfiguration relaxed = settings with
         {
             Timestamps = TopicTimestamps.Create,
             TimestampDifference = Timeout.InfiniteTimeSpan,
@@ -59,8 +126,44 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             TimestampAfterMax = Timeout.InfiniteTimeSpan,
             DeduplicationWindow = TimeSpan.Zero,
             SchemaValidation = TopicSchemaValidation.Off,
+            MaxMessageBytes = isOversized ? LargestMessageBytes : settings.MaxMessageBytes,
+            SegmentBytes = isOversized ? LargestMessageBytes : settings.SegmentBytes,
         };
-        await client.Admin.CreateTopicWithKafkaBoundsAsync(name, topic.Messages.Count, whileRestoring, cancel);
+        TopicConfiguration limits = new()
+        {
+            Timestamps = settings.Timestamps,
+            TimestampDifference = settings.TimestampDifference,
+            TimestampBeforeMax = settings.TimestampBeforeMax,
+            TimestampAfterMax = settings.TimestampAfterMax,
+            DeduplicationWindow = settings.DeduplicationWindow,
+            SchemaValidation = settings.SchemaValidation,
+            MaxMessageBytes = isOversized ? settings.MaxMessageBytes : null,
+            SegmentBytes = isOversized ? settings.SegmentBytes : null,
+        };
+        TopicDescription created = await client.Admin.CreateTopicWithKafkaBoundsAsync(
+            name,
+            topic.Messages.Count,
+            relaxed,
+            CancellationToken.None
+        );
+        progress.Start(created);
+        try
+        {
+            await RestoreMessagesAsync(topic, name, groups);
+            await RestoreGroupsAsync();
+            await RestoreDelayedAsync(topic, name);
+            await (name == topic.Name ? RestoreSchedulesAsync(topic) : Task.CompletedTask);
+        }
+        finally
+        {
+            await client.Admin.AlterTopicAsync(name, limits, null, CancellationToken.None);
+        }
+
+        progress.Finish(created);
+    }
+
+    private async Task RestoreMessagesAsync(SnapshotTopic topic, string name, IReadOnlyList<SnapshotGroup> groups)
+    {
         ProducerOptions options = new() { MaxWaitingSends = MaxConcurrentPartitions * ChunkMessages };
         await using (GoQueueProducer producer = client.CreateProducer(options))
         {
@@ -77,36 +180,9 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
                 await RestoreAsync(producer, topic, name, partition, open);
             });
         }
-
-        await RestoreDelayedAsync(topic, name);
-        await client.Admin.AlterTopicAsync(
-            name,
-            new TopicConfiguration
-            {
-                Timestamps = settings.Timestamps,
-                TimestampDifference = settings.TimestampDifference,
-                TimestampBeforeMax = settings.TimestampBeforeMax,
-                TimestampAfterMax = settings.TimestampAfterMax,
-                DeduplicationWindow = settings.DeduplicationWindow,
-            },
-            null,
-            cancel
-        );
     }
 
-    /// <summary>
-    /// Enables schema validation. Call after the messages and schedules are restored: they can predate the setting, and a topic that is
-    /// restored under a new name can require a different subject.
-    /// </summary>
-    public async Task RestoreValidationAsync(SnapshotTopic topic, string name)
-    {
-        if (topic.Settings.SchemaValidation is { } validation and not TopicSchemaValidation.Off)
-        {
-            await client.Admin.AlterTopicAsync(name, new TopicConfiguration { SchemaValidation = validation }, null, cancel);
-        }
-    }
-
-    public async Task<int> RestoreGroupsAsync()
+    private async Task RestoreGroupsAsync()
     {
         SnapshotGroup[] groups = [.. committedOffsets.Keys.Select(place => place.Group).Distinct()];
         foreach (SnapshotGroup group in groups)
@@ -119,7 +195,7 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             );
         }
 
-        return groups.Length;
+        committedOffsets.Clear();
     }
 
     private async Task RestoreAsync(
@@ -223,7 +299,7 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
     }
 
     /// <summary>Restores the schedules. Call this last, because a due schedule publishes immediately.</summary>
-    public async Task RestoreSchedulesAsync(SnapshotTopic topic)
+    private async Task RestoreSchedulesAsync(SnapshotTopic topic)
     {
         if (topic.Schedules == 0)
         {

@@ -9,17 +9,30 @@ using GoQueue.Core.Records;
 namespace GoQueue.Cli.Snapshots;
 
 /// <summary>
-/// Backs up live topics to a directory. Reads committed offsets first, then delayed messages, then the log, so that concurrent changes
+/// Writes a snapshot in the JSON format. Reads committed offsets first, then delayed messages, then the log, so that concurrent changes
 /// cause duplicates rather than loss.
 /// </summary>
 internal sealed class SnapshotWriter(
     GoQueueClient client,
-    string folder,
+    SnapshotDirectory directory,
     TimeSpan transactionWait,
     TimeProvider time,
     CancellationToken cancel
 )
 {
+    private static readonly string[] Omitted =
+    [
+        "message offsets and the key ranges of added partitions",
+        "group settings, delivery attempts, acknowledgements above the committed offset and Kafka commit metadata",
+        "the target groups of redriven messages",
+        "deduplication state",
+        "deleted schemas and the settings of the schema registry",
+        "credentials and cluster-wide settings",
+        "everything that the native format omits",
+    ];
+
+    private readonly string folder = directory.Root;
+
     public async Task<SnapshotManifest> WriteAsync(
         IReadOnlyList<TopicDescription> topics,
         bool withDelayed,
@@ -32,10 +45,10 @@ internal sealed class SnapshotWriter(
         List<SnapshotTopic> written = [];
         foreach (TopicDescription topic in topics)
         {
-            Directory.CreateDirectory(Path.Combine(folder, topic.Name));
+            directory.Add(topic.Name);
             SnapshotTopic planned = new(topic.Name, topic.Configuration, []);
             long delayed = withDelayed ? await WriteDelayedAsync(planned, topic.Partitions.Count) : 0;
-            await WaitForTransactionsAsync(topic, topics, say);
+            await OpenTransactions.WaitAsync(client, topic, transactionWait, say, time, cancel);
             SnapshotTopic saved = planned with
             {
                 Delayed = delayed,
@@ -43,14 +56,13 @@ internal sealed class SnapshotWriter(
                 Messages = await WriteMessagesAsync(planned, topic.Partitions.Count),
             };
             written.Add(saved);
-            say(
-                $"{topic.Name}: {saved.Messages.Sum()} messages{(delayed > 0 ? $", {delayed} delayed" : string.Empty)}{(saved.Schedules > 0 ? $", {saved.Schedules} scheduled" : string.Empty)}"
-            );
+            say(saved.Summarize());
         }
 
         SnapshotRegistry? registry = isWhole ? await SnapshotRegistry.ReadAsync(client, say, cancel) : null;
         SnapshotManifest manifest = new()
         {
+            Omitted = [.. Omitted, .. withDelayed ? [] : new[] { "delayed messages" }, .. isWhole ? [] : new[] { NativeBackup.Unselected }],
             Registry = registry,
             Created = created,
             Cluster = (await client.Cluster.GetClusterAsync(cancel)).ClusterId,
@@ -59,32 +71,6 @@ internal sealed class SnapshotWriter(
         };
         await manifest.WriteAsync(folder, cancel);
         return manifest;
-    }
-
-    /// <summary>After a timeout the folder is emptied, so that the same command can be run again.</summary>
-    private async Task WaitForTransactionsAsync(TopicDescription topic, IReadOnlyList<TopicDescription> topics, Action<string> say)
-    {
-        try
-        {
-            await OpenTransactions.WaitAsync(client, topic, transactionWait, say, time, cancel);
-        }
-        catch (CommandFailure)
-        {
-            foreach (string written in topics.Select(one => Path.Combine(folder, one.Name)).Where(Directory.Exists))
-            {
-                Directory.Delete(written, recursive: true);
-                if (
-                    Path.GetDirectoryName(written) is { } tenant
-                    && Path.GetRelativePath(folder, tenant) != "."
-                    && !Directory.EnumerateFileSystemEntries(tenant).Any()
-                )
-                {
-                    Directory.Delete(tenant);
-                }
-            }
-
-            throw;
-        }
     }
 
     private async Task<List<SnapshotGroup>> GroupsAsync(HashSet<string> topics)

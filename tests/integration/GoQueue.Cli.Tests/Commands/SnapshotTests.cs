@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Tests.Running;
@@ -8,8 +9,10 @@ namespace GoQueue.Cli.Tests.Commands;
 
 public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningBroker>
 {
-    [Fact]
-    public async Task A_topic_comes_back_with_its_messages_delays_settings_and_groups()
+    [Theory]
+    [InlineData("native")]
+    [InlineData("json")]
+    public async Task A_topic_comes_back_with_its_messages_delays_settings_and_groups(string format)
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2", "--timestamps", "append");
 
@@ -40,7 +43,7 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
         using TempFolder folder = new();
         string backup = Path.Combine(folder.Path, "backup");
 
-        CommandOutcome created = await broker.RunAsync("snapshot", "create", backup, "--topic", topic);
+        CommandOutcome created = await broker.RunAsync("snapshot", "create", backup, "--topic", topic, "--format", format);
         CommandOutcome refused = await broker.RunAsync("snapshot", "restore", backup);
         CommandOutcome restored = await broker.RunAsync("snapshot", "restore", backup, "--prefix", "old-");
 
@@ -54,15 +57,17 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
         Assert.Equal(await LagAsync(group), await LagAsync("old-" + group));
     }
 
-    [Fact]
-    public async Task A_damaged_snapshot_is_refused_before_anything_is_made()
+    [Theory]
+    [InlineData("native")]
+    [InlineData("json")]
+    public async Task A_damaged_snapshot_is_refused_before_anything_is_made(string format)
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
         await broker.RunAsync("produce", topic, "-m", "hello", "--count", "500");
         using TempFolder folder = new();
         string backup = Path.Combine(folder.Path, "backup"),
-            file = Path.Combine(backup, topic, "0.jsonl.gz");
-        Assert.Equal(0, (await broker.RunAsync("snapshot", "create", backup, "--topic", topic)).Code);
+            file = Path.Combine(backup, topic, format == "json" ? "0.jsonl.gz" : "0.log.gz");
+        Assert.Equal(0, (await broker.RunAsync("snapshot", "create", backup, "--topic", topic, "--format", format)).Code);
         byte[] whole = await File.ReadAllBytesAsync(file);
         await File.WriteAllBytesAsync(file, whole[..(whole.Length / 2)]);
 
@@ -77,8 +82,10 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
     }
 
     /// <summary>Everything, into another cluster: also what belongs to no topic.</summary>
-    [Fact]
-    public async Task A_whole_cluster_comes_back_with_schemas_schedules_tenants_and_rules()
+    [Theory]
+    [InlineData("native")]
+    [InlineData("json")]
+    public async Task A_whole_cluster_comes_back_with_schemas_schedules_tenants_and_rules(string format)
     {
         using TempFolder folder = new();
         string backup = Path.Combine(folder.Path, "backup"),
@@ -89,11 +96,11 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
             string[] arguments in new string[][]
             {
                 ["schema", "register", "orders-value", schema],
-                ["tenant", "create", "acme"],
+                ["tenant", "create", "acme-" + format],
                 ["acl", "add", "--user", "ann", "--allow", "publish", "--topic", "orders"],
                 ["schedule", "create", topic, "nightly", "--cron", "0 3 * * *", "-m", "clean up"],
                 ["produce", topic, "-m", "later", "--count", "3", "--delay", "2h"],
-                ["snapshot", "create", backup],
+                ["snapshot", "create", backup, "--format", format],
             }
         )
         {
@@ -111,7 +118,7 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
             Assert.Equal((await broker.RunAsync(question)).Text, (await other.RunAsync(question)).Text);
         }
 
-        Assert.Contains("acme", (await other.RunAsync("tenant", "list")).Text, StringComparison.Ordinal);
+        Assert.Contains("acme-" + format, (await other.RunAsync("tenant", "list")).Text, StringComparison.Ordinal);
         // and the next run of the schedule
         Assert.Equal(
             3 + 1,
@@ -132,7 +139,7 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
         string[] options = ["--cron", "0 6 1 * 2", "--start-at", "2040-01-02", "-m", "x", "--header", "goqueue-ttl-ms=777"];
         await RunAsync(["schedule", "create", topic, "new", .. options]);
         await RunAsync(["schedule", "create", topic, "old", "--legacy-cron", .. options]);
-        await RunAsync("snapshot", "create", backup, "--topic", topic);
+        await RunAsync("snapshot", "create", backup, "--topic", topic, "--format", "json");
 
         // Earlier releases wrote no legacyCron field, and stored unreadable TTL headers.
         string path = Path.Combine(backup, topic, "schedules.jsonl.gz");
@@ -161,6 +168,78 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
             Assert.True(outcome.Code == 0, outcome.Error);
             return outcome.Text;
         }
+    }
+
+    [Theory]
+    [InlineData("native")]
+    [InlineData("json")]
+    public async Task A_restore_keeps_messages_that_exceed_a_later_size_limit(string format)
+    {
+        string topic = await broker.CreateTopicAsync("--partitions", "1");
+        using TempFolder folder = new();
+        await SucceedAsync("produce", topic, "-m", Convert.ToHexString(RandomNumberGenerator.GetBytes(4000)));
+        await SucceedAsync("topic", "alter", topic, "--max-message-bytes", "1KiB", "--schema-validation", "enforce");
+
+        string notices = await SucceedAsync("snapshot", "create", folder.Path, "--topic", topic, "--format", format);
+        await SucceedAsync("snapshot", "restore", folder.Path, "--prefix", "old-");
+
+        Assert.Contains("not in the snapshot: ", notices, StringComparison.Ordinal);
+        Assert.Equal(await MessagesAsync(topic), await MessagesAsync("old-" + topic));
+        Assert.Equal(await SettingsAsync(topic), await SettingsAsync("old-" + topic));
+    }
+
+    /// <summary>The restore stops at its second topic, whose tenant is missing.</summary>
+    [Theory]
+    [InlineData("native")]
+    [InlineData("json")]
+    public async Task The_same_command_resumes_an_interrupted_restore(string format)
+    {
+        string tenant = "zeta-" + format;
+        string[] topics = [await broker.CreateTopicAsync("--partitions", "1"), tenant + "/jobs"];
+        using TempFolder folder = new();
+        await SucceedAsync("tenant", "create", tenant);
+        await SucceedAsync("topic", "create", topics[1], "--partitions", "1");
+        await Task.WhenAll(topics.Select(topic => SucceedAsync("produce", topic, "-m", "once")));
+        await SucceedAsync("snapshot", "create", folder.Path, "--topic", topics[0], "--topic", topics[1], "--format", format);
+        await Task.WhenAll(topics.Select(topic => SucceedAsync("topic", "delete", topic)));
+        await SucceedAsync("tenant", "delete", tenant);
+
+        Assert.NotEqual(0, (await broker.RunAsync("snapshot", "restore", folder.Path)).Code);
+        await SucceedAsync("tenant", "create", tenant);
+        string notices = await SucceedAsync("snapshot", "restore", folder.Path);
+
+        Assert.Contains($"{topics[0]}: already restored", notices, StringComparison.Ordinal);
+        Assert.All(await Task.WhenAll(topics.Select(MessagesAsync)), static messages => Assert.Single(messages));
+        Assert.Contains("already exist", (await broker.RunAsync("snapshot", "restore", folder.Path)).Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>The restore stops after the messages, because a different group differs from the restored one only in case.</summary>
+    [Fact]
+    public async Task A_failed_JSON_restore_enables_validation_and_is_replaced_by_the_next_run()
+    {
+        string topic = await broker.CreateTopicAsync("--partitions", "1");
+        using TempFolder folder = new();
+        await SucceedAsync("produce", topic, "-m", "once");
+        await SucceedAsync("consume", topic, "--group", "readers", "--max", "1");
+        await SucceedAsync("topic", "alter", topic, "--schema-validation", "enforce");
+        await SucceedAsync("snapshot", "create", folder.Path, "--topic", topic, "--format", "json");
+        await SucceedAsync("consume", topic, "--group", "OLD-readers", "--max", "1");
+
+        Assert.NotEqual(0, (await broker.RunAsync("snapshot", "restore", folder.Path, "--prefix", "old-")).Code);
+        Assert.Equal(await SettingsAsync(topic), await SettingsAsync("old-" + topic));
+        await SucceedAsync("group", "delete", "OLD-readers");
+        await SucceedAsync("snapshot", "restore", folder.Path, "--prefix", "old-");
+
+        Assert.Single(await MessagesAsync("old-" + topic));
+        Assert.Equal(0, await LagAsync("old-readers"));
+    }
+
+    /// <summary>Returns the command's notices.</summary>
+    private async Task<string> SucceedAsync(params string[] arguments)
+    {
+        CommandOutcome outcome = await broker.RunAsync(arguments);
+        Assert.True(outcome.Code == 0, outcome.Error);
+        return outcome.Error;
     }
 
     private async Task<string[]> MessagesAsync(string topic)
