@@ -91,6 +91,8 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public IMetadataLog Metadata => metadata;
 
+    public BrokerApi Api => node.Api;
+
     public LeaderServices Leader => node.Services.Leader;
 
     public BrokerMetrics Metrics => metrics;

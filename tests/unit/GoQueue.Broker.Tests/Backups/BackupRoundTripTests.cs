@@ -1,0 +1,131 @@
+using System.Collections;
+using System.Globalization;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+using GoQueue.Storage.Directories;
+using static GoQueue.Broker.Tests.Backups.TestBackup;
+
+namespace GoQueue.Broker.Tests.Backups;
+
+/// <summary>
+/// Builds a random state, backs it up, and restores it with interruptions and restarts. Then compares the state of both brokers, and their
+/// responses to the same requests. The variable GOQUEUE_BACKUP_SEEDS sets the number of seeds.
+/// </summary>
+public sealed class BackupRoundTripTests
+{
+    public static TheoryData<int> Seeds =>
+        [
+            .. Enumerable.Range(
+                1,
+                int.Parse(Environment.GetEnvironmentVariable("GOQUEUE_BACKUP_SEEDS") ?? "12", CultureInfo.InvariantCulture)
+            ),
+        ];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task A_restored_broker_behaves_like_the_original(int seed)
+    {
+        Random random = new(seed);
+        VirtualDisk originalDisk = new();
+        TestBackup backup;
+        await using (TestBroker source = TestBroker.Open(originalDisk))
+        {
+            await new RandomState(source, random).BuildAsync(random.Next(20, 250));
+            backup = await CreateAsync(source.Api);
+        }
+
+        VirtualDisk restoredDisk = new();
+        for (int maxWrites = 1; ; maxWrites *= 3)
+        {
+            await using TestBroker target = TestBroker.Open(restoredDisk);
+            Ok(await backup.RestoreAsync(target.Api, random.Next(100, 3000), maxWrites));
+            if (Ok(await backup.RestoreAsync(target.Api, random.Next(100, 3000), maxWrites)))
+            {
+                break;
+            }
+        }
+
+        List<string> original = await ObserveAsync(originalDisk);
+        List<string> restored = await ObserveAsync(restoredDisk);
+        Assert.All(original.Zip(restored), static pair => Assert.Equal(pair.First, pair.Second));
+        Assert.Equal(original.Count, restored.Count);
+    }
+
+    private static async Task<List<string>> ObserveAsync(VirtualDisk disk)
+    {
+        await using TestBroker broker = TestBroker.Open(disk);
+        MetadataImage image = broker.Metadata.Image;
+        List<string> facts = [Format(image, image)];
+        foreach (TopicImage topic in image.Topics)
+        {
+            facts.Add(Format(Ok(await broker.Schedules.ListAsync(topic, default)), image));
+            facts.Add(Format(Ok(await broker.Delayed.ListAsync(topic, 1000, default)), image));
+            foreach (TopicPartition partition in PartitionsOf(topic))
+            {
+                Offset start = (await broker.OffsetsAsync(partition)).LogStart;
+                List<string> messages = await broker.ReadAllAsync(partition, start.Value);
+                facts.Add($"{topic.Name}/{partition.Partition} from {start}: {string.Join(' ', messages)}");
+                facts.Add(Ok(await broker.LoopOf(partition).InspectAsync(state => Format((state.Cursors.All, state.Transactions), image))));
+            }
+
+            foreach (GroupImage group in image.Groups.Where(group => group.Name == $"{topic.Name}-{group.Order}"))
+            {
+                facts.Add(
+                    $"{group.Name} receives {await DrainAsync(new Worker(broker.Groups, group.Name, topic.Name, order: group.Order))}"
+                );
+            }
+
+            foreach (TopicPartition partition in PartitionsOf(topic))
+            {
+                PublishReceipt retry = await broker.PublishAsync(
+                    partition,
+                    Batches.WithIds([.. Enumerable.Range(0, RandomState.MessageIds).Select(static id => $"id-{id}=retry")])
+                );
+                facts.Add($"{retry.Error.Code}, duplicates {Format(retry.Duplicates, image)}");
+            }
+        }
+
+        return facts;
+    }
+
+    private static async Task<string> DrainAsync(Worker worker)
+    {
+        List<string> received = [];
+
+        // A poll reads a limited number of segments, so it can be empty although messages remain.
+        for (int emptyPolls = 0; emptyPolls < 10; )
+        {
+            IReadOnlyList<Delivered> messages = await worker.PollAsync();
+            emptyPolls = messages.Count == 0 ? emptyPolls + 1 : 0;
+            received.AddRange(messages.Select(static one => $"{one.Partition.Partition}/{one.Offset} attempt {one.Attempt}"));
+            await (messages.Count > 0 ? worker.AckAsync(messages) : Task.CompletedTask);
+        }
+
+        return string.Join(", ", received.Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>Formats every field that is not declared as omitted or derived, with names instead of ids.</summary>
+    private static string Format(object? value, MetadataImage image) =>
+        value switch
+        {
+            null or IConvertible => Convert.ToString(value, CultureInfo.InvariantCulture)!,
+            TopicId id => image.TryGetTopic(id, out TopicImage? topic) ? topic.Name : id.ToString(),
+            GroupId id => image.TryGetGroup(id, out GroupImage? group) ? group.Name : id.ToString(),
+            ReadOnlyMemory<byte> bytes => Convert.ToHexString(bytes.Span),
+            byte[] bytes => Convert.ToHexString(bytes),
+            long[] numbers => string.Join(' ', numbers),
+            IEnumerable items =>
+                $"[{string.Join(", ", items.Cast<object>().Select(item => Format(item, image)).Order(StringComparer.Ordinal))}]",
+            _ => string.Join(
+                ' ',
+                from field in BackupDecisions.FieldsOf(value.GetType())
+                let name = BackupDecisions.NameOf(field)
+                where BackupDecisions.ByField.GetValueOrDefault(name, BackupDecisions.Restored) == BackupDecisions.Restored
+                select $"{name}={Format(field.GetValue(value), image)}"
+            ),
+        };
+}
