@@ -9,7 +9,7 @@ COPY . .
 # For the web console. Without it the image has everything else.
 RUN command -v npm >/dev/null || { apt-get update -q && apt-get install -y -q --no-install-recommends nodejs npm; } || echo "no Node.js: the image is built without the web console"
 # As `make build` does it.
-RUN dotnet msbuild .ci/programs.proj -restore -m -v:m -p:Configuration=Release -p:_IsPublishing=true -p:RunAnalyzers=false -p:WithChaos=false \
+RUN dotnet msbuild .ci/programs.proj -restore -m -v:m -p:Configuration=Release -p:_IsPublishing=true -p:RunAnalyzers=false -p:WithChaos=false -p:WithNet8=false \
  && mkdir -p /root-of-image/var/lib/goqueue
 
 FROM ${RUNTIME_IMAGE}

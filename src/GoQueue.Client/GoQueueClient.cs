@@ -9,7 +9,7 @@ namespace GoQueue.Client;
 /// The entry point to a cluster. Create one client per process and cluster, and share it; it is thread-safe. The client discovers the nodes
 /// and partition leaders and follows leader changes. Producers and consumers have their own connections. Dispose them before the client.
 /// </summary>
-public sealed class GoQueueClient : IAsyncDisposable
+public sealed class GoQueueClient : IGoQueueClient, IAsyncDisposable
 {
     private readonly GoQueueClientOptions options;
     private readonly ClusterCaller caller;
@@ -98,9 +98,10 @@ public sealed class GoQueueClient : IAsyncDisposable
     }
 
     /// <summary>
-    /// Creates a client with default options for <paramref name="address"/>; see <see cref="GoQueueClientOptions.Address"/>.
+    /// Creates a client from an address or a connection string; see <see cref="GoQueueClientOptions.Parse"/>.
     /// </summary>
-    public static GoQueueClient Connect(string address) => Connect(new GoQueueClientOptions { Address = address });
+    public static GoQueueClient Connect(string address) =>
+        Connect(address.Contains('=') ? GoQueueClientOptions.Parse(address) : new GoQueueClientOptions { Address = address });
 
     /// <summary>Creates a <see cref="GoQueueProducer"/>. Dispose it to send its buffered messages.</summary>
     /// <param name="producer">The options, or null for the defaults.</param>
@@ -146,4 +147,24 @@ public sealed class GoQueueClient : IAsyncDisposable
             caller.Dispose();
         }
     }
+
+    IGoQueueAdmin IGoQueueClient.Admin => Admin;
+
+    IGoQueueGroupAdmin IGoQueueClient.Groups => Groups;
+
+    IGoQueueDeadLetters IGoQueueClient.DeadLetters => DeadLetters;
+
+    IGoQueueDelayed IGoQueueClient.Delayed => Delayed;
+
+    IGoQueueSchedules IGoQueueClient.Schedules => Schedules;
+
+    IGoQueueSchemas IGoQueueClient.Schemas => Schemas;
+
+    IGoQueueTransactions IGoQueueClient.Transactions => Transactions;
+
+    IGoQueueProducer IGoQueueClient.CreateProducer(ProducerOptions? producer) => CreateProducer(producer);
+
+    IGoQueueConsumer IGoQueueClient.CreateConsumer(ConsumerOptions consumer) => CreateConsumer(consumer);
+
+    IGoQueueGroupConsumer IGoQueueClient.CreateGroupConsumer(GroupConsumerOptions consumer) => CreateGroupConsumer(consumer);
 }

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using GoQueue.Certificates;
 using GoQueue.Client.Transport.Tls;
+using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Client;
 
@@ -60,11 +61,38 @@ public sealed record GoQueueClientOptions
     /// <summary>The clock for all timers, deadlines and timestamps of this client. Default: the system clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>Receives log events for connection loss, retries, rebalances and handler failures. Default: no logging.</summary>
+    public ILoggerFactory? LoggerFactory { get; init; }
+
+    /// <summary>
+    /// Whether the client sends every request to <see cref="Address"/> and ignores the address that the broker advertises. Use it for a
+    /// single broker behind a mapped container port or a tunnel, not for a cluster. Default false.
+    /// </summary>
+    public bool DirectConnection { get; init; }
+
     /// <summary>
     /// Whether message traffic uses <see cref="HttpClient"/>, like all other calls, instead of the client's faster built-in HTTP/2. The
     /// <see cref="AppContext"/> switch <c>GoQueue.Client.UseHttpClient</c> enables this for the whole process.
     /// </summary>
     internal bool UsesHttpClient { get; init; } = AppContext.TryGetSwitch("GoQueue.Client.UseHttpClient", out bool isOn) && isOn;
+
+    /// <summary>
+    /// Parses an address, or a connection string such as <c>Address=https://n1:9000,https://n2:9000;ApiKeyFile=/run/secrets/key</c>.
+    /// </summary>
+    /// <exception cref="ArgumentException">The syntax, a key or a value is invalid. The message names the key.</exception>
+    public static GoQueueClientOptions Parse(string connectionString)
+    {
+        try
+        {
+            GoQueueClientOptions options = ConnectionSettings.Apply(new GoQueueClientOptions { Address = "" }, connectionString);
+            options.Validate();
+            return options;
+        }
+        catch (FormatException invalid)
+        {
+            throw new ArgumentException($"Invalid connection string: {invalid.Message}", invalid);
+        }
+    }
 
     /// <summary>Validates the options and returns the addresses as absolute URIs. All errors are reported together.</summary>
     /// <exception cref="ArgumentException">An option is outside its bounds.</exception>
@@ -87,6 +115,7 @@ public sealed record GoQueueClientOptions
             ClientId.Length > 0 && ClientId.All(c => c is > ' ' and <= '~'),
             $"ClientId '{ClientId}' must consist of printable ASCII characters without spaces"
         );
+        errors.Unless(!DirectConnection || addresses.Count <= 1, $"{nameof(DirectConnection)} requires a single address");
         errors.UnlessDuration(RequestTimeout, nameof(RequestTimeout));
         errors.UnlessDuration(ConnectTimeout, nameof(ConnectTimeout));
         errors.Unless(MetadataMaxAge > TimeSpan.Zero, $"{nameof(MetadataMaxAge)} must be greater than zero");

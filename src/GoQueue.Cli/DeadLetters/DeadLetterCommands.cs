@@ -85,6 +85,8 @@ internal static class DeadLetterCommands
             ),
             session => session.WithClientAsync(client => UnlessThereAreNoneAsync(session, client, session.Get(topic), async () =>
                     {
+                        // A missing dead-letter topic gets a notice instead of an empty table.
+                        await client.Admin.DescribeTopicAsync(GoQueueDeadLetters.TopicOf(session.Get(topic)), session.Cancel);
                         long left = session.Get(max) ?? 20;
                         ResultTable table = new ResultTable(
                             "SOURCE",

@@ -8,7 +8,7 @@ namespace GoQueue.Client;
 /// node, and to another node if the first is unreachable. This class is thread-safe. Failures throw <see cref="GoQueueException"/>. A
 /// cancelled token throws <see cref="OperationCanceledException"/>, and the call may still take effect.
 /// </summary>
-public sealed class GoQueueAdmin
+public sealed class GoQueueAdmin : IGoQueueAdmin
 {
     private readonly ClusterCaller caller;
 
@@ -28,6 +28,34 @@ public sealed class GoQueueAdmin
         TopicConfiguration? configuration = null,
         CancellationToken cancellationToken = default
     ) => CreateAsync(name, partitions, configuration, kafkaBounds: false, cancellationToken);
+
+    /// <summary>
+    /// Like <see cref="CreateTopicAsync"/>, but returns an existing topic unchanged, even if its partitions or settings differ. The create
+    /// permission is needed only if the topic is missing.
+    /// </summary>
+    public async Task<TopicDescription> CreateTopicIfNotExistsAsync(
+        string name,
+        int partitions = 0,
+        TopicConfiguration? configuration = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        try
+        {
+            return await DescribeTopicAsync(name, cancellationToken).ConfigureAwait(false);
+        }
+        catch (GoQueueException missing) when (missing.Code == Core.ErrorCode.UnknownTopic)
+        {
+            try
+            {
+                return await CreateTopicAsync(name, partitions, configuration, cancellationToken).ConfigureAwait(false);
+            }
+            catch (GoQueueException race) when (race.Code == Core.ErrorCode.TopicAlreadyExists)
+            {
+                return await DescribeTopicAsync(name, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
 
     /// <summary>
     /// Like <see cref="CreateTopicAsync"/>, but also accepts values that otherwise only Kafka clients can set, such as a retention below

@@ -10,7 +10,7 @@ namespace GoQueue.Client;
 /// thread-safe. Failures throw <see cref="GoQueueException"/>. A cancelled token throws <see cref="OperationCanceledException"/>, and the
 /// call may still take effect.
 /// </summary>
-public sealed class GoQueueGroupAdmin
+public sealed class GoQueueGroupAdmin : IGoQueueGroupAdmin
 {
     private const string Service = "/goqueue.v1.Groups/";
 

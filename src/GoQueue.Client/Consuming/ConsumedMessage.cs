@@ -21,6 +21,19 @@ public class ConsumedMessage
         Headers = HeadersOf(view);
     }
 
+    internal ConsumedMessage(string topic, in ProducerMessage content, long offset)
+    {
+        Topic = topic;
+        Partition = content.Partition ?? 0;
+        Offset = offset;
+        Timestamp = content.Timestamp ?? DateTimeOffset.UnixEpoch;
+        Priority = content.Priority;
+        Key = content.Key?.ToArray();
+        Value = content.Value?.ToArray();
+        RecordHeader[] headers = content.AllHeaders.ToArray();
+        Headers = content.MessageId is { } id ? (RecordHeader[])[.. headers, RecordHeader.OfText(RecordId.HeaderName, id)] : headers;
+    }
+
     /// <summary>The message's topic.</summary>
     public string Topic { get; }
 

@@ -80,6 +80,7 @@ public sealed partial class GoQueueConsumer
             catch (GoQueueException failure) when (failure.IsRetriable)
             {
                 ObjectDisposedException.ThrowIf(Volatile.Read(ref disposed) != 0, this);
+                context.Nodes.Log.Retrying("Reading topic", context.Options.Topic, failure);
                 await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time, cancellationToken).ConfigureAwait(false);
             }
         }

@@ -16,7 +16,7 @@ namespace GoQueue.Client;
 /// A new enumeration continues where the previous one stopped: after the last message returned by <see cref="ReadAsync"/>, or after the
 /// last batch returned by <see cref="ReadBatchesAsync"/>. Positions are kept only in memory.
 /// </remarks>
-public sealed partial class GoQueueConsumer : IAsyncDisposable
+public sealed partial class GoQueueConsumer : IGoQueueConsumer, IAsyncDisposable
 {
     private readonly ReaderContext context;
     private readonly Lock gate = new();

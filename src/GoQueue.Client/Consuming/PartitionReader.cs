@@ -146,6 +146,7 @@ internal sealed partial class PartitionReader
                 if (!await FollowAsync(failure).ConfigureAwait(false))
                 {
                     failures++;
+                    context.Nodes.Log.Retrying("Reading topic", Topic, failure);
                     await PauseAsync(failures).ConfigureAwait(false);
                 }
             }

@@ -9,7 +9,7 @@ namespace GoQueue.Client;
 /// <c>orders.dlq</c>. A consumer group with the same name tracks redrives, so a later run does not redrive a message twice. This class is
 /// thread-safe.
 /// </summary>
-public sealed class GoQueueDeadLetters
+public sealed class GoQueueDeadLetters : IGoQueueDeadLetters
 {
     private const string Suffix = ".dlq";
 
@@ -66,17 +66,7 @@ public sealed class GoQueueDeadLetters
     /// <summary>Counts the messages of a partition from which nothing has been redriven.</summary>
     private async Task<ConsumerGroupPosition> CountAllAsync(string letters, int partition, CancellationToken cancellationToken)
     {
-        PartitionOffsets offsets = await client
-            .Admin.GetOffsetsAsync(
-                new Contracts.V1.GetOffsetsRequest
-                {
-                    Topic = letters,
-                    Partition = partition,
-                    CountMessages = true,
-                },
-                cancellationToken
-            )
-            .ConfigureAwait(false);
+        PartitionOffsets offsets = await GetOffsetsAsync(letters, partition, cancellationToken).ConfigureAwait(false);
         DateTimeOffset? oldest =
             offsets.Messages > 0 ? await FindOldestAsync(letters, partition, cancellationToken).ConfigureAwait(false) : null;
         TimeSpan age = options.Time.GetUtcNow() - oldest is { Ticks: > 0 } known ? known : TimeSpan.Zero;
@@ -97,13 +87,28 @@ public sealed class GoQueueDeadLetters
     /// </summary>
     /// <param name="topic">The topic, or its dead-letter topic.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <exception cref="GoQueueException">UnknownTopic if no message was ever dead-lettered.</exception>
+    /// <exception cref="GoQueueException">UnknownTopic if the source topic is named and does not exist.</exception>
     public async IAsyncEnumerable<DeadLetter> PeekAsync(
         string topic,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        IReadOnlyList<ConsumerGroupPosition> positions = await CountAsync(topic, cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<ConsumerGroupPosition> positions;
+        try
+        {
+            positions = await CountAsync(topic, cancellationToken).ConfigureAwait(false);
+        }
+        catch (GoQueueException missing) when (missing.Code == ErrorCode.UnknownTopic)
+        {
+            // The first dead letter creates the dead-letter topic. A misspelled source topic is still an error.
+            if (!IsDeadLetterTopic(topic))
+            {
+                await client.Admin.DescribeTopicAsync(topic, cancellationToken).ConfigureAwait(false);
+            }
+
+            yield break;
+        }
+
         GoQueueConsumer reader = client.CreateConsumer(
             new ConsumerOptions
             {
@@ -146,6 +151,30 @@ public sealed class GoQueueDeadLetters
         await using (run.ConfigureAwait(false))
         {
             return await run.RunAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Waits for the partition's leader, because the broker may be creating the dead-letter topic at this moment.</summary>
+    private async Task<PartitionOffsets> GetOffsetsAsync(string topic, int partition, CancellationToken cancellationToken)
+    {
+        Contracts.V1.GetOffsetsRequest request = new()
+        {
+            Topic = topic,
+            Partition = partition,
+            CountMessages = true,
+        };
+        long started = options.Time.GetTimestamp();
+        for (int failures = 1; ; failures++)
+        {
+            try
+            {
+                return await client.Admin.GetOffsetsAsync(request, cancellationToken).ConfigureAwait(false);
+            }
+            catch (GoQueueException failure)
+                when (failure.Code == ErrorCode.NotLeader && options.Time.GetElapsedTime(started) < options.RequestTimeout)
+            {
+                await Task.Delay(Backoff.After(failures, options), options.Time, cancellationToken).ConfigureAwait(false);
+            }
         }
     }
 

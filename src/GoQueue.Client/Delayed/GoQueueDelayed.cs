@@ -16,7 +16,7 @@ namespace GoQueue.Client;
 /// It does retry messages that have a <see cref="ProducerMessage.MessageId"/>, because the broker deduplicates them within the topic's
 /// deduplication window.
 /// </remarks>
-public sealed class GoQueueDelayed
+public sealed class GoQueueDelayed : IGoQueueDelayed
 {
     private const string Service = "/goqueue.v1.Delayed/";
 

@@ -15,7 +15,7 @@ namespace GoQueue.Client;
 /// assigned to one member, which reads it in order. The consumer joins an exclusive group when it is first enumerated, and stays a member
 /// until it is disposed.
 /// </remarks>
-public sealed class GoQueueGroupConsumer : IAsyncDisposable
+public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposable
 {
     private readonly GroupContext context;
     private readonly GroupMembership? membership;
@@ -44,7 +44,7 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
     /// </exception>
     public async IAsyncEnumerable<GroupMessage> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        MessageSource source = Begin();
+        MessageSource source = Begin(hasHandler: false);
         try
         {
             while (await source.NextAsync(cancellationToken).ConfigureAwait(false) is { } message)
@@ -73,14 +73,14 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
     /// while it runs. Unless the handler settles the message itself, the message is acknowledged when the handler returns and nacked when
     /// it throws. The topic's settings limit the number of attempts. When <paramref name="stop"/> is cancelled, the consumer stops polling,
     /// releases the messages that it has not started, and waits up to <see cref="GroupConsumerOptions.StopTimeout"/> for running handlers.
-    /// In a generic host, call this method from <c>BackgroundService.ExecuteAsync</c>.
+    /// The run waits for topics that do not exist yet; see <see cref="GroupConsumerOptions.WaitForTopics"/>.
     /// </summary>
     /// <param name="handler">Processes a message. Its token is cancelled only if stopping times out.</param>
     /// <param name="stop">Stops the run gracefully, without an exception.</param>
     /// <exception cref="GoQueueException">See <see cref="ReadAsync"/>.</exception>
     public async Task RunAsync(Func<GroupMessage, CancellationToken, Task> handler, CancellationToken stop = default)
     {
-        MessageSource source = Begin();
+        MessageSource source = Begin(hasHandler: true);
         try
         {
             await new HandlerRunner(context, source, handler).RunAsync(stop).ConfigureAwait(false);
@@ -119,7 +119,7 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxMessages, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(maxMessages, 10_000);
-        MessageSource source = Begin();
+        MessageSource source = Begin(hasHandler: true);
         try
         {
             await new TransactionLoop(context, source, context.Transactions, transactionalId, maxMessages, handler)
@@ -181,7 +181,7 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
         }
     }
 
-    private MessageSource Begin()
+    private MessageSource Begin(bool hasHandler)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref disposed) != 0, this);
         if (Interlocked.Exchange(ref isReading, 1) != 0)
@@ -191,6 +191,7 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
             );
         }
 
+        context.WaitsForTopics = context.Options.WaitForTopics ?? hasHandler;
         membership?.Start();
         if (renewing.IsCompleted && membership is null)
         {
@@ -218,7 +219,21 @@ public sealed class GoQueueGroupConsumer : IAsyncDisposable
             {
                 (renewedAt, waited) = (context.Clock.Ticks, TimeSpan.Zero);
                 context.Leases.Renew(renewedAt, context.Visibility, context.Options.RenewFor);
+                if (
+                    context.Options.RenewFor is { Ticks: > 0 and var limit }
+                    && context.Leases.FindHeldSince(context.Clock.Ticks - limit) is { } overdue
+                )
+                {
+                    context.Log.RenewalStopped(context.Options.Group, overdue.Name);
+                }
             }
         }
     }
+
+    Task IGoQueueGroupConsumer.RunTransactionsAsync(
+        string transactionalId,
+        Func<IReadOnlyList<GroupMessage>, IGoQueueTransaction, CancellationToken, Task> handler,
+        int maxMessages,
+        CancellationToken stop
+    ) => RunTransactionsAsync(transactionalId, handler, maxMessages, stop);
 }

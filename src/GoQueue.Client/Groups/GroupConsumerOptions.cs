@@ -36,7 +36,8 @@ public enum HandlingOrder
 
     /// <summary>
     /// This consumer handles messages with the same key sequentially. It retries a failed message locally while later messages of that key
-    /// wait. For ordering across all consumers of a shared group, see <see cref="GroupConsumerOptions.KeepKeyOrder"/>.
+    /// wait. Each backoff is at most a minute.
+    /// For ordering across all consumers of a shared group, see <see cref="GroupConsumerOptions.KeepKeyOrder"/>.
     /// </summary>
     PerKey,
 }
@@ -54,6 +55,15 @@ public sealed record GroupConsumerOptions
     /// later. A pattern matches dead-letter topics only if it ends with <c>.dlq</c>.
     /// </summary>
     public required IReadOnlyList<string> Topics { get; init; }
+
+    /// <summary>
+    /// Whether the consumer waits until all of its named topics exist, instead of failing with UnknownTopic. Default null: a run with a
+    /// handler waits, and <see cref="GoQueueGroupConsumer.ReadAsync"/> fails.
+    /// </summary>
+    public bool? WaitForTopics { get; init; }
+
+    /// <summary>Whether the dead-letter reason for a handler's exception includes the top of its stack trace. Default false.</summary>
+    public bool IncludeStackTrace { get; init; }
 
     /// <summary>The group type, which must be the same for all consumers of the group. Default shared.</summary>
     public ConsumerGroupType Type { get; init; } = ConsumerGroupType.Shared;

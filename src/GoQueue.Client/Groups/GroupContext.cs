@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using GoQueue.Client.Telemetry;
 using GoQueue.Client.Topics;
 using GoQueue.Client.Transport;
 
@@ -25,6 +26,11 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     public required GoQueueTransactions Transactions { get; init; }
 
     public ClusterCaller Caller => caller;
+
+    public ClientLog Log => caller.Nodes.Log;
+
+    /// <summary>Whether the current enumeration or run waits for missing topics.</summary>
+    public bool WaitsForTopics { get; set; }
 
     public ClientClock Clock { get; } = new(client.Time);
 
@@ -82,6 +88,15 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
 
     /// <summary>Ends the enumeration with an exception, such as one from an application callback.</summary>
     public void Fault(Exception problem) => Source?.Fail(problem);
+
+    public bool ShouldRetry(GoQueueException failure) =>
+        failure.IsRetriable || (WaitsForTopics && failure.Code == Core.ErrorCode.UnknownTopic);
+
+    public void HandlerFailed(GroupMessage message, int attempt, Exception exception)
+    {
+        Log.HandlerFailed(exception, options.Group, message.Lease.Partition.Name, message.Offset, attempt);
+        options.OnHandlerFailed?.Invoke(message, exception);
+    }
 
     public void Close() => closing.Cancel();
 

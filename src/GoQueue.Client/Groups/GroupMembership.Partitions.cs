@@ -162,6 +162,11 @@ internal sealed partial class GroupMembership
 
     private async Task NotifyRebalanceAsync(RebalanceKind kind, HeldPartition[] partitions)
     {
+        if (partitions.Length > 0)
+        {
+            context.Log.Rebalanced(context.Options.Group, kind, partitions.Select(static partition => partition.Name));
+        }
+
         if (partitions.Length == 0 || context.Options.OnRebalance is not { } told)
         {
             return;

@@ -206,8 +206,9 @@ internal sealed partial class GroupMembership(GroupContext context)
             await LoseAsync().ConfigureAwait(false); // the partitions are or will soon be reassigned
         }
 
-        if (isOut || failure?.IsRetriable == true)
+        if (failure is not null && (isOut || context.ShouldRetry(failure)))
         {
+            context.Log.GroupRetrying(context.Options.Group, failure);
             return true;
         }
 

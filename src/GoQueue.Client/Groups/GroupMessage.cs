@@ -10,19 +10,28 @@ namespace GoQueue.Client;
 /// </summary>
 public sealed class GroupMessage : ConsumedMessage
 {
+    private readonly LeaseRun? lease;
+    private readonly DetachedLease? detached;
+
     internal GroupMessage(LeaseRun lease, in MessageView view)
         : base(lease.Partition.Name.Topic, lease.Partition.Name.Partition, view)
     {
-        Lease = lease;
+        this.lease = lease;
+    }
+
+    internal GroupMessage(string topic, in ProducerMessage content, long offset, DetachedLease detached)
+        : base(topic, content, offset)
+    {
+        this.detached = detached;
     }
 
     /// <summary>The delivery attempt: 1 for the first delivery to the group, incremented by each failed delivery.</summary>
-    public int Attempt => Lease.Attempt;
+    public int Attempt => detached?.Attempt ?? Lease.Attempt;
 
     /// <summary>Whether this consumer has acknowledged, nacked, released or rejected the message, or has lost its partition.</summary>
-    public bool IsSettled => !Lease.IsOpen(Offset);
+    public bool IsSettled => detached?.IsSettled ?? !Lease.IsOpen(Offset);
 
-    internal LeaseRun Lease { get; }
+    internal LeaseRun Lease => lease ?? throw new InvalidOperationException("a message from GoQueueModelFactory has no lease");
 
     /// <summary>Whether the consumer lost the lease before the application settled the message, which will be redelivered.</summary>
     internal bool IsTakenAway => Lease.IsLost(Offset);
@@ -37,7 +46,7 @@ public sealed class GroupMessage : ConsumedMessage
     /// Acknowledges the message, so that it is not redelivered to the group. Failures are reported to
     /// <see cref="GroupConsumerOptions.OnSettleFailed"/>.
     /// </summary>
-    public void Ack() => Lease.Settle(Offset, SettlementOperation.Ack);
+    public void Ack() => Settle(SettlementOperation.Ack);
 
     /// <summary>
     /// Acknowledges the message and waits for confirmation, after which the message is not redelivered to the group. There is one
@@ -49,6 +58,12 @@ public sealed class GroupMessage : ConsumedMessage
     /// </exception>
     public async Task AckAsync()
     {
+        if (detached is not null)
+        {
+            Ack();
+            return;
+        }
+
         SettleBatch batch = Lease.Settle(Offset, SettlementOperation.Ack)
             ?? throw new GoQueueException(
                 ErrorCode.UnknownReceipt,
@@ -84,7 +99,7 @@ public sealed class GroupMessage : ConsumedMessage
 
     /// <summary>Reports a permanent failure. The message is dead-lettered immediately.</summary>
     /// <param name="reason">Stored with the dead-lettered message, truncated to 1000 characters.</param>
-    public void Reject(string? reason = null) => Lease.Settle(Offset, SettlementOperation.Reject(reason));
+    public void Reject(string? reason = null) => Settle(SettlementOperation.Reject(reason));
 
     /// <summary>
     /// Sets the lease to expire after the given time from now, at most 12 hours, and stops automatic renewal
@@ -98,7 +113,7 @@ public sealed class GroupMessage : ConsumedMessage
         {
             Return(SettlementOperation.GiveBack);
         }
-        else if (Lease.IsOpen(Offset))
+        else if (lease?.IsOpen(Offset) == true)
         {
             Lease.Extend(Offset, visibility);
         }
@@ -106,11 +121,17 @@ public sealed class GroupMessage : ConsumedMessage
 
     private void Return(in SettlementOperation operation)
     {
-        if (Lease.IsOpen(Offset))
+        if (lease?.IsOpen(Offset) == true)
         {
             Lease.Returned?.Add(this);
         }
 
-        Lease.Settle(Offset, operation);
+        Settle(operation);
+    }
+
+    private void Settle(in SettlementOperation operation)
+    {
+        lease?.Settle(Offset, operation);
+        detached?.Settle(operation.Settlement);
     }
 }

@@ -9,6 +9,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(1);
 
     private readonly KeyOrder? order = context.Options.HandlesInOrder ? new KeyOrder() : null;
+    private readonly GroupSettingsCache settings = new(context);
     private readonly SemaphoreSlim taking = new(1, 1);
     private readonly CancellationTokenSource cutting = new(); // cancels handlers that exceed the stop timeout
 
@@ -30,6 +31,11 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         // Stop polling and immediately release the messages that have not been started.
         await source.StopAsync().ConfigureAwait(false);
         await Task.WhenAny(working, Task.Delay(context.Options.StopTimeout, context.Client.Time, cutting.Token)).ConfigureAwait(false);
+        if (!working.IsCompleted)
+        {
+            context.Log.StopTimedOut(context.Options.Group, context.Options.StopTimeout);
+        }
+
         await cutting.CancelAsync().ConfigureAwait(false);
         await working.ConfigureAwait(false);
     }
@@ -106,7 +112,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
                 failed = problem;
                 span.Failed(problem);
                 span?.Dispose(); // exclude failure handling from the span
-                context.Options.OnHandlerFailed?.Invoke(message, problem);
+                context.HandlerFailed(message, message.Attempt - 1 + failures, problem);
                 if (!await ShouldRetryAsync(message, problem, failures, stop).ConfigureAwait(false))
                 {
                     return;
@@ -122,22 +128,34 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
     /// <summary>Settles a failed message or, if key order requires a local retry, waits for the backoff and returns true.</summary>
     private async Task<bool> ShouldRetryAsync(GroupMessage message, Exception problem, int failures, CancellationToken stop)
     {
-        string reason = $"{problem.GetType().Name}: {problem.Message}";
+        string reason = FailureReason.Of(problem, context.Options);
         if (order is null || message.Key is null || message.IsSettled)
         {
             message.Nack(reason: reason);
             return false;
         }
 
+        ConsumerGroupSettings? group = await settings.GetAsync(stop).ConfigureAwait(false);
+        if (group is not null && context.Options.KeepKeyOrder)
+        {
+            message.Nack(reason: reason); // The broker applies the group's retry settings and holds back the key.
+            return false;
+        }
+
+        int attempt = message.Attempt - 1 + failures;
+        IReadOnlyList<TimeSpan> schedule = group?.RetrySchedule ?? [];
         Topics.TopicLayout? topic = context.Catalog.Find(message.Topic);
-        if (message.Attempt - 1 + failures >= (topic?.MaxAttempts ?? 1))
+        if (attempt >= (group?.MaxAttempts ?? (schedule.Count > 0 ? schedule.Count + 1 : topic?.MaxAttempts ?? 1)))
         {
             message.Reject(reason);
             return false;
         }
 
         TimeSpan rest =
-            (topic?.RetryBackoff ?? TimeSpan.Zero) * (topic?.IsBackoffLinear == true ? failures : Math.Pow(2, Math.Min(failures - 1, 20)));
+            schedule.Count > 0
+                ? schedule[Math.Min(attempt, schedule.Count) - 1]
+                : (topic?.RetryBackoff ?? TimeSpan.Zero)
+                    * (topic?.IsBackoffLinear == true ? failures : Math.Pow(2, Math.Min(failures - 1, 20)));
         await Task.Delay(rest < MaxBackoff ? rest : MaxBackoff, context.Client.Time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (stop.IsCancellationRequested)

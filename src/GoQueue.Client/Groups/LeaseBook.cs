@@ -50,6 +50,9 @@ internal sealed class LeaseBook
         }
     }
 
+    /// <summary>Returns a partition with an unsettled lease that was received before the given time, or null.</summary>
+    public HeldPartition? FindHeldSince(long ticks) => runs.Keys.FirstOrDefault(run => run.ReceivedAt < ticks)?.Partition;
+
     /// <summary>Renews leases of which less than two thirds are left; not those that were held for too long.</summary>
     /// <param name="now">Ticks of the client's clock.</param>
     public void Renew(long now, TimeSpan visibility, TimeSpan renewFor)

@@ -155,7 +155,11 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         {
             membership.HeartbeatNow(); // the heartbeat refreshes the membership
         }
-        else if (!failure.IsRetriable)
+        else if (context.ShouldRetry(failure))
+        {
+            context.Log.GroupRetrying(context.Options.Group, failure);
+        }
+        else
         {
             throw failure;
         }
@@ -180,8 +184,9 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
                 {
                     await context.Catalog.GetAsync(topic).WaitAsync(cutting.Token).ConfigureAwait(false);
                 }
-                catch (GoQueueException failure) when (failure.IsRetriable)
+                catch (GoQueueException failure) when (context.ShouldRetry(failure))
                 {
+                    context.Log.GroupRetrying(context.Options.Group, failure);
                     await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time, cutting.Token).ConfigureAwait(false);
                 }
             }

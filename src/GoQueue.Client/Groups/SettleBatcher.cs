@@ -213,6 +213,7 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
             return; // not reported, because the consumer issues these itself
         }
 
+        context.Log.SettleFailed(Group, part.Run.Partition.Name, part.First, failure);
         try
         {
             context.Options.OnSettleFailed?.Invoke(new SettleFailure(part.Run.Partition.Name, part.First, part.Count, failure));

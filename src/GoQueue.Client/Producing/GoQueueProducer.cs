@@ -17,7 +17,7 @@ namespace GoQueue.Client;
 /// The exceptions are <see cref="ProducerOptions.KeepOrderAcrossPriorities"/> set to false and, without idempotence,
 /// <see cref="ProducerOptions.MaxInFlightPerPartition"/> above 1.
 /// </remarks>
-public sealed class GoQueueProducer : IAsyncDisposable
+public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
 {
     /// <summary>
     /// The maximum number of topics per producer. It bounds memory if, for example, a bug uses a new topic name for each message.
@@ -403,4 +403,12 @@ public sealed class GoQueueProducer : IAsyncDisposable
 
         return size;
     }
+
+    ValueTask<DeliveryReport> IGoQueueProducer.SendAsync(string topic, ProducerMessage message, CancellationToken cancellationToken) =>
+        SendAsync(topic, message, cancellationToken);
+
+    bool IGoQueueProducer.TryEnqueue(string topic, ProducerMessage message, long tag) => TryEnqueue(topic, message, tag);
+
+    ValueTask IGoQueueProducer.EnqueueAsync(string topic, ProducerMessage message, long tag, CancellationToken cancellationToken) =>
+        EnqueueAsync(topic, message, tag, cancellationToken);
 }

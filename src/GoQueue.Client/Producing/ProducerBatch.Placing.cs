@@ -31,7 +31,7 @@ internal sealed partial class ProducerBatch
     /// <summary>Hands over all messages in order and ends the batch without reporting delivery; the receiving batches report it.</summary>
     /// <param name="place">Reroutes one message.</param>
     /// <param name="placed">Called after rerouting, before pending flushes are notified.</param>
-    public void Leave(Action<MisplacedMessage> place, Action placed)
+    public void Leave(MisplacedMessageHandler place, Action placed)
     {
         DeliverySource?[] waiting = new DeliverySource?[Count];
         for (DeliverySource? source = sources; source is not null; source = source.Next)
@@ -91,3 +91,5 @@ internal readonly ref struct MisplacedMessage(
     /// <summary>The buffer reservation that moves with the message, in bytes.</summary>
     public long Reserved => reserved;
 }
+
+internal delegate void MisplacedMessageHandler(MisplacedMessage message);

@@ -129,6 +129,7 @@ internal sealed partial class PublishLoop
         link.ConnectFailures++;
         link.ConnectAt = now + Backoff.After(link.ConnectFailures, context.Client).Ticks;
         context.Catalog.Avoid(link.Address);
+        context.Nodes.Log.Retrying("Publishing to broker", link.Address.Authority, ended.Failure!);
         foreach (PartitionQueue partition in partitions)
         {
             if (partition.Link == link)
@@ -214,6 +215,7 @@ internal sealed partial class PublishLoop
                 isAskingIdentity = false;
                 lastFailure = failure;
                 identityFailures++;
+                context.Nodes.Log.Retrying("Requesting a producer id from", context.Client.Address, failure);
                 identityAt = clock.Ticks + Backoff.After(identityFailures, context.Client).Ticks;
             });
         }

@@ -118,6 +118,7 @@ internal sealed partial class PublishLoop
         // An out-of-order error only follows from an earlier rejected batch, so it does not restart the backoff.
         if (code != ErrorCode.OutOfOrderSequence)
         {
+            context.Nodes.Log.Retrying("Publishing to topic", partition.Topic, code, response.Error.Detail);
             partition.RetryAt = now + Backoff.After(partition.Window.Failures, context.Client).Ticks;
         }
 

@@ -351,7 +351,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
             }
             catch (Exception failure)
             {
-                if (failure is not GoQueueException { IsRetriable: true })
+                if (failure is not GoQueueException { IsRetriable: true } retriable)
                 {
                     Fail(
                         failure as GoQueueException
@@ -368,6 +368,8 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
                 {
                     return; // also covers disposal, which fails the waiting sends
                 }
+
+                context.Nodes.Log.Retrying("Publishing to topic", topic, retriable);
             }
 
             await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time).ConfigureAwait(false);

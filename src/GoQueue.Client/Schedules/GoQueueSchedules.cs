@@ -9,7 +9,7 @@ namespace GoQueue.Client;
 /// Manages recurring schedules. Each occurrence publishes exactly one message, even if brokers fail. Each method makes one call to any node
 /// within <see cref="GoQueueClientOptions.RequestTimeout"/>. This class is thread-safe. Failures throw <see cref="GoQueueException"/>.
 /// </summary>
-public sealed class GoQueueSchedules
+public sealed class GoQueueSchedules : IGoQueueSchedules
 {
     private const string Service = "/goqueue.v1.Schedules/";
 

@@ -10,7 +10,7 @@ namespace GoQueue.Client;
 /// <see cref="GoQueueClientOptions.RequestTimeout"/>. This class is thread-safe. Failures throw <see cref="GoQueueException"/>. Clients of
 /// other schema registries can use the compatible API at <c>http://host:8080/schemas</c>.
 /// </summary>
-public sealed class GoQueueSchemas
+public sealed class GoQueueSchemas : IGoQueueSchemas
 {
     private const string Service = "/goqueue.v1.Schemas/";
 

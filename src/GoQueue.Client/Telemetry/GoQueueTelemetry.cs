@@ -12,4 +12,7 @@ public static class GoQueueTelemetry
 
     /// <summary>The name of the meter.</summary>
     public const string MeterName = "GoQueue.Client";
+
+    /// <summary>The category of the client's log events.</summary>
+    public const string LogCategory = "GoQueue.Client";
 }

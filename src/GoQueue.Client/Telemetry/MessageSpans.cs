@@ -133,7 +133,8 @@ internal static class MessageSpans
     public static void Failed(this Activity? span, Exception failure) =>
         span
             ?.SetTag("error.type", failure is GoQueueException refused ? refused.Code.ToString() : failure.GetType().FullName)
-            .SetStatus(ActivityStatusCode.Error, failure.Message);
+            .SetStatus(ActivityStatusCode.Error, failure.Message)
+            .AddException(failure);
 
     /// <summary>
     /// Starts a processing span with the message's baggage. It links to the producer's span, because processing may happen much later and

@@ -15,7 +15,7 @@ namespace GoQueue.Client;
 /// <see cref="CommitAsync"/> waits for those in flight. If an operation fails, the transaction can only be aborted; retry the work in a new
 /// transaction.
 /// </summary>
-public sealed class GoQueueTransaction : IAsyncDisposable
+public sealed class GoQueueTransaction : IGoQueueTransaction, IAsyncDisposable
 {
     private readonly GoQueueTransactions transactions;
     private readonly ClusterCaller caller;
@@ -266,6 +266,7 @@ public sealed class GoQueueTransaction : IAsyncDisposable
             }
             catch (GoQueueException refused) when (HadNoEffect(refused) && options.Time.GetElapsedTime(started) < options.RequestTimeout)
             {
+                caller.Nodes.Log.Retrying("The transaction request", method, refused);
                 await Task.Delay(Backoff.After(failures, options), options.Time, cancellationToken).ConfigureAwait(false);
             }
         }

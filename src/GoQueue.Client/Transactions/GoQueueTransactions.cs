@@ -12,7 +12,7 @@ namespace GoQueue.Client;
 /// the operations through it, and commit it. Each transactional id has one transaction at a time. This class is thread-safe. Failures throw
 /// <see cref="GoQueueException"/>.
 /// </summary>
-public sealed class GoQueueTransactions
+public sealed class GoQueueTransactions : IGoQueueTransactions
 {
     private const string Service = "/goqueue.v1.Transactions/";
 
@@ -217,6 +217,7 @@ public sealed class GoQueueTransactions
             }
             catch (GoQueueException failure) when (failure.IsRetriable && options.Time.GetElapsedTime(started) < options.RequestTimeout * 2)
             {
+                caller.Nodes.Log.Retrying("The transaction request", method, failure);
                 await Task.Delay(Backoff.After(failures, options), options.Time, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -229,4 +230,10 @@ public sealed class GoQueueTransactions
         CancellationToken cancellationToken
     )
         where TResponse : IMessage<TResponse> => caller.CallAsync(Service + method, request, parser, isRepeatable: true, cancellationToken);
+
+    async Task<IGoQueueTransaction> IGoQueueTransactions.BeginAsync(
+        string transactionalId,
+        TimeSpan? timeout,
+        CancellationToken cancellationToken
+    ) => await BeginAsync(transactionalId, timeout, cancellationToken).ConfigureAwait(false);
 }

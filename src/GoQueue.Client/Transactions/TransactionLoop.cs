@@ -78,8 +78,8 @@ internal sealed class TransactionLoop(
 
         if (batch.Count == 1)
         {
-            context.Options.OnHandlerFailed?.Invoke(batch[0], problem);
-            batch[0].Nack(reason: $"{problem.GetType().Name}: {problem.Message}");
+            context.HandlerFailed(batch[0], batch[0].Attempt, problem);
+            batch[0].Nack(reason: FailureReason.Of(problem, context.Options));
             return;
         }
 

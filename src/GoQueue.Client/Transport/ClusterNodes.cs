@@ -1,3 +1,5 @@
+using GoQueue.Client.Telemetry;
+
 namespace GoQueue.Client.Transport;
 
 /// <summary>
@@ -9,6 +11,8 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
     private readonly Lock gate = new();
     private volatile Known entry = new([], [], [.. given]);
     private volatile Circuit[] circuits = []; // nodes that did not respond to their last request
+
+    public ClientLog Log { get; } = new(options);
 
     /// <summary>The preferred address for requests that any node can serve.</summary>
     public Uri Any => entry.InLine[0];
@@ -113,9 +117,16 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
     {
         if (circuits.Length > 0)
         {
+            bool wasOpen;
             lock (gate)
             {
+                wasOpen = Array.Exists(circuits, one => one.Address == address);
                 circuits = [.. circuits.Where(one => one.Address != address)];
+            }
+
+            if (wasOpen)
+            {
+                Log.ConnectionRestored(address.Authority);
             }
         }
     }
@@ -123,9 +134,10 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
     /// <summary>Records a missing response and opens the address's circuit breaker.</summary>
     public void Failed(Uri address)
     {
+        int failures;
         lock (gate)
         {
-            int failures = 1 + (circuits.FirstOrDefault(one => one.Address == address)?.Failures ?? 0);
+            failures = 1 + (circuits.FirstOrDefault(one => one.Address == address)?.Failures ?? 0);
             circuits =
             [
                 .. circuits.Where(one => one.Address != address),
@@ -137,11 +149,18 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
                 entry = entry with { InLine = [.. line.Where(other => other != address), address] };
             }
         }
+
+        if (failures == 1)
+        {
+            Log.ConnectionLost(address.Authority);
+        }
     }
 
     /// <summary>Builds a node's URI with the bootstrap scheme, because nodes do not advertise whether they use TLS.</summary>
     private Uri? AddressOf(string endpoint) =>
-        endpoint.Length > 0 && Uri.TryCreate($"{given[0].Scheme}://{endpoint}", UriKind.Absolute, out Uri? address) ? address : null;
+        options.DirectConnection ? given[0]
+        : endpoint.Length > 0 && Uri.TryCreate($"{given[0].Scheme}://{endpoint}", UriKind.Absolute, out Uri? address) ? address
+        : null;
 
     private static bool AreSame<T>(Dictionary<string, T> one, Dictionary<string, T> other)
         where T : class =>

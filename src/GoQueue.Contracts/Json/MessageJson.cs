@@ -59,7 +59,11 @@ public static class MessageJson
     public static T Read<T>(ReadOnlyMemory<byte> utf8)
         where T : IMessage<T>, new()
     {
+#if NET10_0_OR_GREATER
         using JsonDocument document = JsonDocument.Parse(utf8, new JsonDocumentOptions { AllowDuplicateProperties = false, MaxDepth = 16 });
+#else
+        using JsonDocument document = JsonDocument.Parse(utf8, new JsonDocumentOptions { MaxDepth = 16 });
+#endif
         T message = new();
         ReadInto(message, document.RootElement, string.Empty);
         return message;
@@ -135,6 +139,12 @@ public static class MessageJson
     private static void ReadInto(IMessage message, JsonElement element, string path)
     {
         Expect(element, JsonValueKind.Object, path, "an object");
+#if !NET10_0_OR_GREATER
+        if (element.EnumerateObject().GroupBy(static one => one.Name).FirstOrDefault(static same => same.Count() > 1) is { } duplicate)
+        {
+            throw new JsonException($"duplicate property '{duplicate.Key}'");
+        }
+#endif
         foreach (JsonProperty property in element.EnumerateObject())
         {
             FieldDescriptor? field = message.Descriptor.Fields.InDeclarationOrder().FirstOrDefault(each => each.JsonName == property.Name);

@@ -21,6 +21,7 @@ public static class Crc32C
     private const int LaneBytes = 1024;
     private const int LaneWords = LaneBytes / sizeof(ulong);
 
+#if NET10_0_OR_GREATER
     private const int FoldBytes = 256;
     private const uint ReflectedPolynomial = 0x82F63B78;
 
@@ -30,6 +31,7 @@ public static class Crc32C
     private static readonly Vector512<ulong> PastFold = Vector512.Create(
         Vector128.Create(PowerOfX((FoldBytes * 8) + 31), PowerOfX((FoldBytes * 8) - 33))
     );
+#endif
 
     /// <summary>Lookup tables, one per checksum byte, that advance a checksum over <see cref="LaneBytes"/> zero bytes.</summary>
     private static readonly uint[] PastLane = BuildPastLane();
@@ -41,11 +43,13 @@ public static class Crc32C
     public static uint Append(uint checksum, ReadOnlySpan<byte> data)
     {
         uint crc = ~checksum;
+#if NET10_0_OR_GREATER
         if (Pclmulqdq.V512.IsSupported && data.Length >= 4 * FoldBytes)
         {
             crc = AppendFolded(crc, MemoryMarshal.Cast<byte, Vector512<ulong>>(data[..(data.Length / FoldBytes * FoldBytes)]));
             data = data[(data.Length / FoldBytes * FoldBytes)..];
         }
+#endif
 
         while (data.Length >= 3 * LaneBytes && BitConverter.IsLittleEndian)
         {
@@ -67,6 +71,7 @@ public static class Crc32C
         return ~crc;
     }
 
+#if NET10_0_OR_GREATER
     /// <summary>Folds each 256-byte block into the next, which preserves the checksum, until only the last block remains.</summary>
     private static uint AppendFolded(uint crc, ReadOnlySpan<Vector512<ulong>> data)
     {
@@ -109,6 +114,7 @@ public static class Crc32C
 
         return power;
     }
+#endif
 
     private static uint AppendThreeLanes(uint crc, ReadOnlySpan<byte> data)
     {

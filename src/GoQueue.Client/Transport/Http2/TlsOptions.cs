@@ -23,11 +23,13 @@ internal static class TlsOptions
             own.EncryptionPolicy = given.EncryptionPolicy;
             own.LocalCertificateSelectionCallback = given.LocalCertificateSelectionCallback;
             own.RemoteCertificateValidationCallback = given.RemoteCertificateValidationCallback;
+#if NET10_0_OR_GREATER
             if (OperatingSystem.IsLinux() || OperatingSystem.IsWindows())
             {
                 own.AllowRsaPkcs1Padding = given.AllowRsaPkcs1Padding;
                 own.AllowRsaPssPadding = given.AllowRsaPssPadding;
             }
+#endif
         }
 
         own.TargetHost = host;

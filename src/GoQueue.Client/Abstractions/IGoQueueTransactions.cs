@@ -1,0 +1,17 @@
+namespace GoQueue.Client;
+
+/// <summary>The application-facing members of <see cref="GoQueueTransactions"/>, for dependency injection and mocks.</summary>
+public interface IGoQueueTransactions
+{
+    /// <inheritdoc cref="GoQueueTransactions.BeginAsync"/>
+    Task<IGoQueueTransaction> BeginAsync(string transactionalId, TimeSpan? timeout = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueTransactions.ListAsync"/>
+    Task<IReadOnlyList<OpenTransaction>> ListAsync(CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueTransactions.DescribeAsync"/>
+    Task<OpenTransaction> DescribeAsync(string transactionalId, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueTransactions.AbortAsync(string, CancellationToken)"/>
+    Task AbortAsync(string transactionalId, CancellationToken cancellationToken = default);
+}
