@@ -4,6 +4,8 @@ using GoQueue.Server.Configuration;
 using GoQueue.Server.Hosting;
 using GoQueue.Server.Hosting.DataDirectory;
 using GoQueue.Server.Runtime;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.Testing;
 
@@ -110,6 +112,17 @@ public sealed class TestBroker : IAsyncDisposable
             advancing.Release();
         }
     }
+
+    /// <summary>
+    /// Connects a web application to this broker: <c>factory.WithWebHostBuilder(broker.ConfigureWebHost)</c>. It calls
+    /// <see cref="ConfigureServices"/> and sets the connection string <c>goqueue</c>.
+    /// </summary>
+    public void ConfigureWebHost(IWebHostBuilder builder) =>
+        builder.UseSetting("ConnectionStrings:goqueue", GrpcAddress).ConfigureServices(ConfigureServices);
+
+    /// <summary>Makes <c>AddGoQueue</c> use this broker and its clock, instead of any configured address, credential and TLS files.</summary>
+    public void ConfigureServices(IServiceCollection services) =>
+        services.AddSingleton(new GoQueueClientOptions { Address = GrpcAddress, Time = Time });
 
     /// <summary>Stops the broker and deletes its data.</summary>
     public async ValueTask DisposeAsync()

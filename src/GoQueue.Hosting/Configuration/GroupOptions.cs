@@ -1,0 +1,108 @@
+using GoQueue.Client;
+
+namespace GoQueue.Hosting;
+
+/// <summary>
+/// The options of a consumer group, which <c>GoQueue:Groups:NAME</c> overrides. Setting any nullable option declares the group at startup,
+/// which replaces all of its settings in the broker.
+/// </summary>
+public sealed class GroupOptions
+{
+    /// <summary>The number of messages per topic that this process handles concurrently. Default 1; 1 to 10,000.</summary>
+    public int Concurrency { get; set; } = 1;
+
+    /// <summary>Failed attempts before dead-lettering. Default: the retry schedule's length plus 1, or the topic's setting.</summary>
+    public int? MaxAttempts { get; set; }
+
+    /// <summary>The delays before successive retries; the last one repeats. Default: the topic's backoff.</summary>
+    public IReadOnlyList<TimeSpan>? RetrySchedule { get; set; }
+
+    /// <summary>The group's dead-letter topic, whose name must end in <c>.dlq</c>. Default: <c>TOPIC.dlq</c>.</summary>
+    public string? DeadLetterTopic { get; set; }
+
+    /// <summary>The lease duration, after which the messages of a crashed process are redelivered. Default: the topic's setting.</summary>
+    public TimeSpan? Visibility { get; set; }
+
+    /// <summary>Whether leases survive a broker restart or failover. Default false.</summary>
+    public bool? DurableLeases { get; set; }
+
+    /// <summary>Whether messages with the same key are handled in order across all instances. Fixed when the group is created.</summary>
+    public bool KeepKeyOrder { get; set; }
+
+    /// <summary>Whether a message of a type without a handler is acknowledged. Default false: the message is dead-lettered.</summary>
+    public bool IgnoreUnknownTypes { get; set; }
+
+    /// <summary>The time after which a handler's token is cancelled and its attempt fails. Default 5 minutes; at most a day.</summary>
+    public TimeSpan HandlerTimeout { get; set; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>How long shutdown waits for running handlers. Default 25 s, which is less than the host's shutdown timeout.</summary>
+    public TimeSpan StopTimeout { get; set; } = TimeSpan.FromSeconds(25);
+
+    /// <summary>Changes the options of the underlying consumer, such as its start position or group type.</summary>
+    public Func<GroupConsumerOptions, GroupConsumerOptions>? ConfigureConsumer { get; set; }
+
+    internal SortedSet<string> Topics { get; } = new(StringComparer.Ordinal);
+
+    internal bool IsExplicitlyDeclared { get; set; }
+
+    internal bool IsDeclared =>
+        IsExplicitlyDeclared
+        || MaxAttempts is not null
+        || RetrySchedule is not null
+        || DeadLetterTopic is not null
+        || Visibility is not null
+        || DurableLeases is not null;
+
+    internal GroupConsumerOptions ToConsumerOptions(string group, string topic)
+    {
+        GroupConsumerOptions consumer = new()
+        {
+            Group = group,
+            Topics = [topic],
+            Concurrency = Concurrency,
+            KeepKeyOrder = KeepKeyOrder,
+            Visibility = Visibility,
+            StopTimeout = StopTimeout,
+            IncludeStackTrace = true,
+            RenewFor = TimeSpan.MaxValue, // HandlerTimeout limits the processing time instead.
+        };
+        return ConfigureConsumer?.Invoke(consumer) ?? consumer;
+    }
+
+    internal ConsumerGroupDefinition ToDefinition(string group)
+    {
+        GroupConsumerOptions consumer = ToConsumerOptions(group, Topics.Min!);
+        return new ConsumerGroupDefinition(group)
+        {
+            Type = consumer.Type,
+            Start = consumer.Start,
+            KeepKeyOrder = consumer.KeepKeyOrder ? true : null,
+            Assignor = consumer.Type == ConsumerGroupType.Exclusive ? consumer.Assignor : null,
+            Settings = new ConsumerGroupSettings
+            {
+                Topics = [.. Topics],
+                MaxAttempts = MaxAttempts,
+                RetrySchedule = RetrySchedule ?? [],
+                DeadLetterTopic = DeadLetterTopic,
+                Visibility = Visibility,
+                DurableLeases = DurableLeases,
+            },
+        };
+    }
+
+    /// <summary>Returns the errors, each starting with the name of its option. The broker checks its own upper limits.</summary>
+    internal IEnumerable<string> Validate()
+    {
+        (bool IsValid, string Error)[] checks =
+        [
+            (Concurrency is >= 1 and <= 10_000, "Concurrency must be between 1 and 10000"),
+            (MaxAttempts is null or >= 1, "MaxAttempts must be at least 1"),
+            (RetrySchedule?.All(static delay => delay >= TimeSpan.Zero) != false, "RetrySchedule must not contain a negative delay"),
+            (DeadLetterTopic is null || GoQueueDeadLetters.IsDeadLetterTopic(DeadLetterTopic), "DeadLetterTopic must end in .dlq"),
+            (Visibility is null or { TotalSeconds: >= 1, TotalHours: <= 12 }, "Visibility must be between 1 s and 12 hours"),
+            (HandlerTimeout is { Ticks: > 0, TotalDays: <= 1 }, "HandlerTimeout must be greater than zero and at most a day"),
+            (StopTimeout is { Ticks: > 0, TotalDays: <= 1 }, "StopTimeout must be greater than zero and at most a day"),
+        ];
+        return checks.Where(static check => !check.IsValid).Select(static check => check.Error);
+    }
+}

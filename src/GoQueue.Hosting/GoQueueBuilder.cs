@@ -1,0 +1,106 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization;
+using GoQueue.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace GoQueue.Hosting;
+
+/// <summary>Registers handlers, and the topics, groups and schedules that the application declares at startup.</summary>
+public sealed class GoQueueBuilder
+{
+    internal GoQueueBuilder(IServiceCollection services) => Services = services;
+
+    /// <summary>The application's services.</summary>
+    public IServiceCollection Services { get; }
+
+    /// <summary>Handles the messages of one type. Each delivery resolves the handler from a new dependency injection scope.</summary>
+    /// <param name="topic">A topic name, or a pattern such as <c>orders-*</c>. The handler waits until the topic exists.</param>
+    /// <param name="group">The consumer group. Instances with the same group share the messages.</param>
+    /// <param name="configure">Changes the options of the group, which all of its handlers share.</param>
+    public GoQueueBuilder AddHandler<TMessage, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        string topic,
+        string group,
+        Action<GroupOptions>? configure = null
+    )
+        where THandler : class, IMessageHandler<TMessage>
+    {
+        Services.TryAddScoped<THandler>();
+        return AddHandler<TMessage>(
+            topic,
+            group,
+            static (message, context, cancel) => context.Services.GetRequiredService<THandler>().HandleAsync(message, context, cancel),
+            configure
+        );
+    }
+
+    /// <summary>Handles the messages of one type with a delegate. <see cref="MessageContext.Services"/> is the delivery's scope.</summary>
+    public GoQueueBuilder AddHandler<TMessage>(
+        string topic,
+        string group,
+        Func<TMessage, MessageContext, CancellationToken, Task> handler,
+        Action<GroupOptions>? configure = null
+    )
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(topic);
+        ArgumentException.ThrowIfNullOrWhiteSpace(group);
+        return Configure(options =>
+        {
+            GroupOptions settings = options.Subscribe(group, topic);
+            configure?.Invoke(settings);
+            options.Handlers.Add(
+                new HandlerRegistration(topic, group, typeof(TMessage), (message, context, cancel) =>
+                    handler((TMessage)message, context, cancel)
+                )
+            );
+        });
+    }
+
+    /// <summary>Creates a topic if it is missing. An existing topic is not changed; different settings are logged as a warning.</summary>
+    /// <param name="partitions">The number of partitions; 0 uses the broker's default.</param>
+    public GoQueueBuilder AddTopic(string name, int partitions = 0, TopicConfiguration? configuration = null)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(name);
+        ArgumentOutOfRangeException.ThrowIfNegative(partitions);
+        return Configure(options => options.Topics.Add(new TopicDeclaration(name, partitions, configuration)));
+    }
+
+    /// <summary>Creates a consumer group or replaces its settings, even if this application has no handler for the group.</summary>
+    public GoQueueBuilder AddGroup(string topic, string group, Action<GroupOptions>? configure = null)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(topic);
+        ArgumentException.ThrowIfNullOrWhiteSpace(group);
+        return Configure(options =>
+        {
+            GroupOptions settings = options.Subscribe(group, topic);
+            settings.IsExplicitlyDeclared = true;
+            configure?.Invoke(settings);
+        });
+    }
+
+    /// <summary>Creates or updates a cron schedule. The broker publishes one message per run, however many instances declare it.</summary>
+    /// <param name="timeZone">An IANA time zone, such as <c>Europe/Berlin</c>.</param>
+    public GoQueueBuilder AddSchedule(string topic, string name, string cron, object message, string timeZone = "UTC") =>
+        AddSchedule(topic, name, ScheduleRule.OfCron(cron, timeZone), message);
+
+    /// <summary>Creates or updates a schedule with a cron expression or a fixed interval.</summary>
+    public GoQueueBuilder AddSchedule(string topic, string name, ScheduleRule rule, object message) =>
+        Configure(options => options.Schedules.Add(new ScheduleDeclaration(topic, name, rule, message)));
+
+    /// <summary>Serializes with source-generated metadata instead of reflection, using <see cref="GoQueueOptions.Json"/>.</summary>
+    public GoQueueBuilder AddJsonContext(JsonSerializerContext context) =>
+        Configure(options => options.Json.TypeInfoResolverChain.Add(context));
+
+    /// <summary>Replaces System.Text.Json with another serializer.</summary>
+    public GoQueueBuilder UseSerializer(IMessageSerializer serializer)
+    {
+        Services.Replace(ServiceDescriptor.Singleton(serializer));
+        return this;
+    }
+
+    private GoQueueBuilder Configure(Action<GoQueueOptions> configure)
+    {
+        Services.Configure(configure);
+        return this;
+    }
+}

@@ -1,0 +1,45 @@
+using System.Text;
+using GoQueue.Client;
+using GoQueue.Core.Records;
+
+namespace GoQueue.Hosting;
+
+/// <summary>One delivery of a message. In a unit test, create the delivery with <see cref="GoQueueModelFactory"/>.</summary>
+public sealed class MessageContext(GroupMessage delivery, IServiceProvider services)
+{
+    /// <summary>The raw message, with its topic, partition, offset and headers.</summary>
+    public GroupMessage Delivery => delivery;
+
+    /// <summary>The dependency injection scope of this delivery.</summary>
+    public IServiceProvider Services => services;
+
+    /// <summary>The message key, or null.</summary>
+    public string? Key => delivery.KeyText;
+
+    /// <summary>The id that the publisher gave the message, or null.</summary>
+    public string? MessageId => GetHeader(RecordId.HeaderName);
+
+    /// <inheritdoc cref="GroupMessage.Attempt"/>
+    public int Attempt => delivery.Attempt;
+
+    internal string? DeadLetterReason { get; private set; }
+
+    /// <summary>Returns the last value of a header as UTF-8 text, or null.</summary>
+    public string? GetHeader(string name) =>
+        delivery.Headers.LastOrDefault(header => header.Key == name) is { Key: not null, ValueIsNull: false } found
+            ? Encoding.UTF8.GetString(found.Value.Span)
+            : null;
+
+    /// <summary>Fails this attempt and requests redelivery after a delay of at most 12 hours.</summary>
+    public void RetryAfter(TimeSpan delay, string? reason = null) => delivery.Nack(delay, reason);
+
+    /// <summary>Dead-letters the message without further attempts, unless it is already settled.</summary>
+    public void DeadLetter(string reason)
+    {
+        if (!delivery.IsSettled)
+        {
+            DeadLetterReason = reason;
+            delivery.Reject(reason);
+        }
+    }
+}

@@ -1,0 +1,153 @@
+using System.Diagnostics;
+using GoQueue.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace GoQueue.Hosting;
+
+/// <summary>Deserializes the messages of one group and topic, and runs the handler of each message's type in its own scope.</summary>
+/// <remarks>Hidden from stack traces, so that the limited space of a dead-letter reason goes to the application's frames.</remarks>
+[StackTraceHidden]
+internal sealed class MessageDispatcher(
+    string group,
+    GroupOptions options,
+    IServiceScopeFactory scopes,
+    IMessageSerializer serializer,
+    HostingLog log
+)
+{
+    private const int MaxReportedTypeLength = 200;
+
+    /// <summary>How long a cancelled handler may take to return before its message is settled without it.</summary>
+    private static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<string, HandlerRegistration> handlers = new(StringComparer.Ordinal);
+    private HandlerRegistration? rawHandler;
+    private int inFlight;
+
+    public int InFlight => Volatile.Read(ref inFlight);
+
+    public void Add(HandlerRegistration handler)
+    {
+        string type = MessageTypeAttribute.NameOf(handler.MessageType);
+        if (!handlers.TryAdd(type, handler))
+        {
+            throw new InvalidOperationException(
+                $"Group '{group}' has two handlers for '{type}' on topic '{handler.Topic}'; give each handler its own group"
+            );
+        }
+
+        if (handler.MessageType == typeof(byte[]))
+        {
+            rawHandler = handler;
+        }
+        else
+        {
+            (serializer as JsonMessageSerializer)?.EnsureSupported(handler.MessageType);
+        }
+    }
+
+    /// <param name="stopTimeout">Cancelled when the group's stop timeout expires.</param>
+    /// <param name="hostTimeout">Cancelled when the host's shutdown timeout expires.</param>
+    public async Task DispatchAsync(GroupMessage message, CancellationToken stopTimeout, CancellationToken hostTimeout)
+    {
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stopTimeout, hostTimeout);
+        limit.CancelAfter(options.HandlerTimeout);
+        CancellationToken cancel = limit.Token;
+        Interlocked.Increment(ref inFlight);
+
+        // Task.Run keeps the timeout effective for a handler that blocks its thread.
+        Task handling = Task.Run(() => HandleInScopeAsync(message, cancel), CancellationToken.None);
+        await handling.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await handling.WaitAsync(CancellationGrace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Interlocked.Decrement(ref inFlight);
+
+        if (handling.IsCompletedSuccessfully || !cancel.IsCancellationRequested)
+        {
+            await handling.ConfigureAwait(false);
+        }
+        else if (stopTimeout.IsCancellationRequested || hostTimeout.IsCancellationRequested)
+        {
+            log.Interrupted(group, message.Topic, message.Partition, message.Offset);
+            message.Extend(TimeSpan.Zero);
+        }
+        else
+        {
+            string state = handling.IsCompleted ? "was cancelled" : "is still running, because it ignores its cancellation token";
+            throw new TimeoutException(
+                $"The handler exceeded HandlerTimeout ({options.HandlerTimeout}) and {state}",
+                handling.Exception?.InnerException
+            );
+        }
+    }
+
+    private async Task HandleInScopeAsync(GroupMessage message, CancellationToken cancellationToken)
+    {
+        using IDisposable? logScope = log.BeginScope(message, group);
+        if (message.Attempt > 1)
+        {
+            log.Redelivered(group, message.Topic, message.Partition, message.Offset, message.Attempt);
+        }
+
+        AsyncServiceScope scope = scopes.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            MessageContext context = new(message, scope.ServiceProvider);
+            if (FindHandler(context) is { } handler && Deserialize(context, handler) is { } body)
+            {
+                await handler.Invoke(body, context, cancellationToken).ConfigureAwait(false);
+            }
+
+            if (context.DeadLetterReason is { } reason)
+            {
+                log.DeadLettering(group, message.Topic, message.Partition, message.Offset, reason);
+                Activity.Current?.SetStatus(ActivityStatusCode.Error, reason);
+            }
+        }
+    }
+
+    /// <summary>Returns null after dead-lettering or ignoring the message.</summary>
+    private HandlerRegistration? FindHandler(MessageContext context)
+    {
+        string? type = context.GetHeader(MessageTypeAttribute.HeaderName);
+        if (type is null && handlers.Count == 1)
+        {
+            return handlers.Values.First();
+        }
+
+        HandlerRegistration? handler = handlers.GetValueOrDefault(type ?? "") ?? rawHandler;
+        if (handler is null && (type is null || !options.IgnoreUnknownTypes))
+        {
+            string problem = type is null
+                ? $"The {MessageTypeAttribute.HeaderName} header is missing"
+                : $"Unknown message type '{type[..Math.Min(type.Length, MaxReportedTypeLength)]}'";
+            context.DeadLetter($"{problem}; the group handles {string.Join(", ", handlers.Keys)}");
+        }
+
+        return handler;
+    }
+
+    /// <summary>Returns null after dead-lettering the message.</summary>
+    private object? Deserialize(MessageContext context, HandlerRegistration handler)
+    {
+        if (ReferenceEquals(handler, rawHandler))
+        {
+            return context.Delivery.Value ?? [];
+        }
+
+        string problem = "the payload is null";
+        try
+        {
+            if (context.Delivery.Value is { } payload && serializer.Deserialize(payload, handler.MessageType) is { } body)
+            {
+                return body;
+            }
+        }
+        catch (Exception invalid)
+        {
+            problem = invalid.Message;
+        }
+
+        context.DeadLetter($"Cannot deserialize the payload as {MessageTypeAttribute.NameOf(handler.MessageType)}: {problem}");
+        return null;
+    }
+}

@@ -1,0 +1,22 @@
+using GoQueue.Client;
+
+namespace GoQueue.Hosting;
+
+/// <summary>Publishes typed messages. Thread-safe.</summary>
+public interface IMessagePublisher
+{
+    /// <summary>Publishes a message and waits for the broker's acknowledgement, retrying for the producer's delivery timeout.</summary>
+    /// <param name="message">The object to serialize. A byte array is sent unchanged.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message may still be stored.</param>
+    /// <exception cref="GoQueueException">The broker rejected the message or remained unavailable.</exception>
+    Task<PublishResult> PublishAsync(
+        string topic,
+        object message,
+        PublishOptions? options = null,
+        CancellationToken cancellationToken = default
+    );
+}
+
+/// <summary>The location of a published message. For a delayed message, use it to cancel or move the message.</summary>
+/// <param name="IsDuplicate">Whether the broker had already stored a message with the same message id.</param>
+public readonly record struct PublishResult(int Partition, long Offset, bool IsDuplicate);

@@ -1,0 +1,35 @@
+using System.Text;
+using System.Text.Json;
+
+namespace GoQueue.Hosting;
+
+/// <summary>The default serializer. It uses reflection unless the options have a type resolver.</summary>
+internal sealed class JsonMessageSerializer : IMessageSerializer
+{
+    private readonly JsonSerializerOptions options;
+
+    public JsonMessageSerializer(JsonSerializerOptions options)
+    {
+        this.options = options;
+        if (JsonSerializer.IsReflectionEnabledByDefault)
+        {
+            options.MakeReadOnly(populateMissingResolver: true);
+        }
+    }
+
+    public string ContentType => "application/json";
+
+    public byte[] Serialize(object message) => JsonSerializer.SerializeToUtf8Bytes(message, options.GetTypeInfo(message.GetType()));
+
+    public object? Deserialize(ReadOnlySpan<byte> payload, Type type)
+    {
+        ReadOnlySpan<byte> byteOrderMark = Encoding.UTF8.Preamble;
+        return JsonSerializer.Deserialize(
+            payload.StartsWith(byteOrderMark) ? payload[byteOrderMark.Length..] : payload,
+            options.GetTypeInfo(type)
+        );
+    }
+
+    /// <summary>Throws if the source-generated metadata lacks a type, which would otherwise dead-letter every message.</summary>
+    public void EnsureSupported(Type type) => _ = options.GetTypeInfo(type);
+}

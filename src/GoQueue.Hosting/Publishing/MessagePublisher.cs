@@ -1,0 +1,61 @@
+using System.Diagnostics;
+using GoQueue.Client;
+
+namespace GoQueue.Hosting;
+
+internal sealed class MessagePublisher(
+    IGoQueueClient client,
+    IGoQueueProducer producer,
+    MessageEncoder encoder,
+    StartupDeclarations declarations,
+    HostSettings settings
+) : IMessagePublisher
+{
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(500);
+
+    private TimeSpan DeliveryTimeout => settings.Options.Producer.DeliveryTimeout;
+
+    public async Task<PublishResult> PublishAsync(
+        string topic,
+        object message,
+        PublishOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ProducerMessage encoded = encoder.Encode(message, options);
+        await declarations.EnsureCompletedAsync(DeliveryTimeout, cancellationToken).ConfigureAwait(false);
+        if (options is { Delay: not null } or { DeliverAt: not null })
+        {
+            return await PublishDelayedAsync(topic, encoded, options, cancellationToken).ConfigureAwait(false);
+        }
+
+        DeliveryReport report = await producer.SendAsync(topic, encoded, cancellationToken).ConfigureAwait(false);
+        return new PublishResult(report.Partition, report.Offset, report.IsDuplicate);
+    }
+
+    /// <summary>A delayed publish bypasses the idempotent producer, so it needs its own retries and a message id.</summary>
+    private async Task<PublishResult> PublishDelayedAsync(
+        string topic,
+        ProducerMessage message,
+        PublishOptions options,
+        CancellationToken cancellationToken
+    )
+    {
+        message = message with { MessageId = message.MessageId ?? Guid.NewGuid().ToString("N") };
+        long started = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                DelayedReport report = options.DeliverAt is { } deliverAt
+                    ? await client.Delayed.PublishAsync(topic, message, deliverAt, cancellationToken).ConfigureAwait(false)
+                    : await client.Delayed.PublishAsync(topic, message, options.Delay!.Value, cancellationToken).ConfigureAwait(false);
+                return new PublishResult(report.Partition, report.Offset, report.IsDuplicate);
+            }
+            catch (GoQueueException failure) when (failure.IsRetriable && Stopwatch.GetElapsedTime(started) < DeliveryTimeout)
+            {
+                await Task.Delay(RetryBackoff, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+}
