@@ -1,0 +1,42 @@
+using GoQueue.EntityFrameworkCore;
+using GoQueue.Hosting;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Microsoft.EntityFrameworkCore;
+
+/// <summary>Adds the outbox to a model, and messages to the outbox.</summary>
+public static class GoQueueOutboxExtensions
+{
+    /// <summary>Maps the tables <c>goqueue_outbox</c> and <c>goqueue_outbox_lease</c>. Call it in <c>OnModelCreating</c>.</summary>
+    public static ModelBuilder AddGoQueueOutbox(this ModelBuilder model, string? schema = null)
+    {
+        model.Entity<OutboxMessage>().ToTable("goqueue_outbox", schema).HasIndex(static message => message.RetryAt);
+        model.Entity<OutboxLease>().ToTable("goqueue_outbox_lease", schema).Property(static lease => lease.Id).ValueGeneratedNever();
+        model.Entity<OutboxLease>().HasData(new OutboxLease());
+        return model;
+    }
+
+    /// <summary>
+    /// Adds a message to the context's pending changes. The relay publishes it after <c>SaveChanges</c> has saved it and the transaction
+    /// has committed. This method does not contact the broker. A delay counts from this call.
+    /// </summary>
+    /// <returns>The message id, which is generated unless the options contain one.</returns>
+    /// <exception cref="InvalidOperationException">The context was not created by services that have an outbox for it.</exception>
+    public static string AddOutboxMessage(this DbContext context, string topic, object message, PublishOptions? options = null)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(topic);
+        IServiceProvider? services = context
+            .GetService<IDbContextOptions>()
+            .FindExtension<CoreOptionsExtension>()
+            ?.ApplicationServiceProvider;
+        OutboxSignal signal = services?.GetServices<OutboxSignal>().FirstOrDefault(one => one.ContextType.IsInstanceOfType(context))
+            ?? throw new InvalidOperationException(
+                $"Call AddGoQueue().AddOutbox<{context.GetType().Name}>(), and get the context from dependency injection"
+            );
+        OutboxMessage row = services!.GetRequiredService<OutboxWriter>().CreateRow(topic, message, options);
+        context.Add(row);
+        signal.WakeOnSave(context);
+        return row.MessageId;
+    }
+}

@@ -1,0 +1,32 @@
+using Microsoft.Extensions.Logging;
+
+namespace GoQueue.EntityFrameworkCore;
+
+/// <summary>The log events of the outbox.</summary>
+internal sealed partial class OutboxLog(ILoggerFactory factory)
+{
+    private readonly ILogger logger = factory.CreateLogger("GoQueue.EntityFrameworkCore");
+
+    [LoggerMessage(20201, LogLevel.Information, "This instance now relays the outbox of {Context}")]
+    public partial void LeaseAcquired(string context);
+
+    [LoggerMessage(20202, LogLevel.Warning, "Another instance has taken over the outbox of {Context}")]
+    public partial void LeaseLost(string context);
+
+    [LoggerMessage(20203, LogLevel.Error, "The outbox relay of {Context} failed; unpublished messages remain in the outbox")]
+    public partial void RelayFailed(Exception exception, string context);
+
+    [LoggerMessage(
+        20204,
+        LogLevel.Error,
+        "{Count} outbox messages for topic {Topic}, starting with row {Id}, failed and will be retried: {Error}"
+    )]
+    public partial void PublishFailed(int count, string topic, long id, string error);
+
+    [LoggerMessage(
+        20205,
+        LogLevel.Warning,
+        "The relay may not read topic {Topic}, so only the topic's deduplication window prevents duplicates of resent messages"
+    )]
+    public partial void CannotVerify(string topic);
+}
