@@ -153,11 +153,11 @@ sim-soak: ## simulate clusters from fresh seeds until stopped
 
 fmt: ## format the C# code with CSharpier
 	@dotnet tool restore >/dev/null
-	@dotnet csharpier format src tests chaos
+	@dotnet csharpier format src tests chaos examples
 
 check-format: ## fail when the code is not formatted
 	@dotnet tool restore >/dev/null
-	@.ci/quiet "format" dotnet csharpier check src tests chaos
+	@.ci/quiet "format" dotnet csharpier check src tests chaos examples
 
 hooks: ## check format and architecture before every commit in this clone
 	@install -m 755 .ci/pre-commit "$$(git rev-parse --git-path hooks)/pre-commit" && echo "pre-commit hook installed"
