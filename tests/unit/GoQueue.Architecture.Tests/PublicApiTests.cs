@@ -14,6 +14,10 @@ public sealed class PublicApiTests
     [InlineData("GoQueue.Contracts")]
     [InlineData("GoQueue.Core")]
     [InlineData("GoQueue.Testing")]
+    [InlineData("Aspire.Hosting.GoQueue")]
+    [InlineData("GoQueue.EntityFrameworkCore")]
+    [InlineData("GoQueue.Hosting")]
+    [InlineData("GoQueue.Testcontainers")]
     public void The_public_api_is_the_recorded_one(string assembly)
     {
         ApiGeneratorOptions options = new() { IncludeAssemblyAttributes = false };

@@ -87,8 +87,15 @@ internal static class Rings
             "GoQueue.Client",
             3,
             ["GoQueue.Certificates", "GoQueue.Contracts", "GoQueue.Core"],
-            ["Google.Protobuf", "K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
-            ["Google.Protobuf"]
+            [
+                "Google.Protobuf",
+                "K4os.Compression.LZ4.Streams",
+                "Microsoft.Extensions.Logging.Abstractions",
+                "Snappier",
+                "System.Diagnostics.DiagnosticSource",
+                "ZstdSharp.Port",
+            ],
+            ["Google.Protobuf", "Microsoft.Extensions.Logging.Abstractions"]
         ),
         new(
             "GoQueue.Server",
@@ -133,6 +140,22 @@ internal static class Rings
                 "YamlDotNet",
             ]
         ),
+        new(
+            "GoQueue.Hosting",
+            3,
+            ["GoQueue.Client", "GoQueue.Core"],
+            ["Microsoft.Extensions.Diagnostics.HealthChecks", "OpenTelemetry.Api.ProviderBuilderExtensions"],
+            ["Microsoft.Extensions.*", "OpenTelemetry.Api*"]
+        ),
+        new(
+            "GoQueue.EntityFrameworkCore",
+            3,
+            ["GoQueue.Hosting", "GoQueue.Client", "GoQueue.Core"],
+            ["Microsoft.EntityFrameworkCore.Relational"],
+            ["Microsoft.EntityFrameworkCore*", "Microsoft.Extensions.*"]
+        ),
+        new("GoQueue.Testcontainers", 3, [], ["Testcontainers"], ["Docker.DotNet*", "Testcontainers"]),
+        new("Aspire.Hosting.GoQueue", 3, [], ["Aspire.Hosting"], ["Aspire.Hosting"]),
         // The server in a package for tests. The list of packages is that of all projects in it, which it has to name.
         new(
             "GoQueue.Testing",
@@ -176,7 +199,14 @@ internal static class Rings
             "GoQueue.Cli",
             3,
             ["GoQueue.Certificates", "GoQueue.Client", "GoQueue.Contracts", "GoQueue.Core", "GoQueue.Schemas"],
-            ["Confluent.Kafka", "CsvHelper", "Spectre.Console", "System.CommandLine", "YamlDotNet"],
+            [
+                "Confluent.Kafka",
+                "CsvHelper",
+                "Microsoft.Extensions.Logging.Abstractions",
+                "Spectre.Console",
+                "System.CommandLine",
+                "YamlDotNet",
+            ],
             ["Confluent.Kafka", "CsvHelper", "Google.Protobuf", "Spectre.Console*", "System.CommandLine", "YamlDotNet"]
         ),
     ];

@@ -1,0 +1,23 @@
+# Creates projects outside the repository that install the packages in $home/packages. Source it after setting $home.
+# shellcheck shell=bash
+
+version() { sed -n "s/.*PackageVersion Include=\"$1\" Version=\"\(.*\)\".*/\1/p" "$GOQUEUE_ROOT/Directory.Packages.props"; }
+
+# A separate package folder keeps earlier builds of the same version from being used.
+new_project() { # name, SDK, target framework, packages
+  local package pinned
+  mkdir -p "$home/$1"
+  cat >"$home/$1/$1.csproj" <<X
+<Project Sdk="$2">
+  <PropertyGroup>
+    <OutputType>Exe</OutputType><TargetFramework>$3</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings>
+    <NuGetAudit>false</NuGetAudit><RestorePackagesPath>$home/restored</RestorePackagesPath>
+    <RestoreAdditionalProjectSources>$home/packages</RestoreAdditionalProjectSources>
+    <RestoreFallbackFolders>$(dotnet nuget locals global-packages --list | sed 's/^global-packages: //')</RestoreFallbackFolders>
+  </PropertyGroup>
+  <ItemGroup>
+$(for package in "${@:4}"; do pinned=$(version "$package"); echo "<PackageReference Include=\"$package\" Version=\"${pinned:-*}\" />"; done)
+  </ItemGroup>
+</Project>
+X
+}

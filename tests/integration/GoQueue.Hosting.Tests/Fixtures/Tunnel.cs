@@ -1,0 +1,42 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace GoQueue.Hosting.Tests;
+
+/// <summary>Forwards a loopback port to a broker. While closed, which it initially is, it drops every connection.</summary>
+internal sealed class Tunnel : IDisposable
+{
+    private readonly TcpListener listener = new(IPAddress.Loopback, 0);
+    private volatile CancellationTokenSource open = new();
+
+    public Tunnel(string target)
+    {
+        Close();
+        listener.Start();
+        _ = AcceptAsync(IPEndPoint.Parse(target));
+    }
+
+    public string ConnectionString => $"Address={listener.LocalEndpoint};DirectConnection=true";
+
+    public void Open() => open = new CancellationTokenSource();
+
+    public void Close() => open.Cancel();
+
+    public void Dispose() => listener.Dispose();
+
+    private static async Task ForwardAsync(Socket accepted, IPEndPoint target, CancellationToken closed)
+    {
+        await using NetworkStream client = new(accepted, ownsSocket: true);
+        using TcpClient broker = new();
+        await broker.ConnectAsync(target, closed);
+        await Task.WhenAny(client.CopyToAsync(broker.GetStream(), closed), broker.GetStream().CopyToAsync(client, closed));
+    }
+
+    private async Task AcceptAsync(IPEndPoint target)
+    {
+        while (true)
+        {
+            _ = ForwardAsync(await listener.AcceptSocketAsync(), target, open.Token);
+        }
+    }
+}
