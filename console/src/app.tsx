@@ -6,6 +6,7 @@ import { help, listen, places } from './keys';
 import { useLive } from './live';
 import type { Session } from './model';
 import { link, type Route, useRoute } from './route';
+import { AclsScreen } from './screens/acls';
 import { AuditScreen } from './screens/audit';
 import { CapacityScreen } from './screens/capacity';
 import { ClusterScreen } from './screens/cluster';
@@ -106,7 +107,7 @@ function Shell({ session, leave }: { session: Session; leave: () => void }) {
 }
 
 /** Only what this caller gets an answer to. */
-const maySee = (place: string, session: Session): boolean => (place === 'audit' || place === 'keys' ? session.admin : place === 'health' || place === 'cluster' || place === 'capacity' ? session.cluster.includes('describe') : true);
+const maySee = (place: string, session: Session): boolean => (place === 'audit' || place === 'keys' || place === 'acls' ? session.admin : place === 'health' || place === 'cluster' || place === 'capacity' ? session.cluster.includes('describe') : true);
 
 function screenOf(place: string, route: Route, session: Session): ComponentChildren {
   switch (place) {
@@ -130,6 +131,8 @@ function screenOf(place: string, route: Route, session: Session): ComponentChild
       return <CapacityScreen session={session} />;
     case 'keys':
       return <KeysScreen session={session} />;
+    case 'acls':
+      return <AclsScreen route={route} session={session} />;
     case 'audit':
       return <AuditScreen node={session.node} />;
     case 'runbook':
@@ -139,7 +142,7 @@ function screenOf(place: string, route: Route, session: Session): ComponentChild
     default:
       return <>
         <h1 tabIndex={-1}>Page not found</h1>
-        <Empty title="There is no page at this address."><p><a href={link(['health'])}>Go to cluster health</a></p></Empty>
+        <Empty title="There is no page at this address."><p><a href={link(['health'])}>Go to the overview</a></p></Empty>
       </>;
   }
 }

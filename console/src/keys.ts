@@ -2,7 +2,7 @@ import { go, link } from './route';
 
 /** Letters behind g, and where they lead. */
 export const places: Record<string, [string, string]> = {
-  h: ['health', 'Health'],
+  h: ['health', 'Overview'],
   f: ['find', 'Find a message'],
   t: ['topics', 'Topics'],
   q: ['groups', 'Consumer groups'],
@@ -13,6 +13,7 @@ export const places: Record<string, [string, string]> = {
   c: ['cluster', 'Cluster'],
   p: ['capacity', 'Capacity and tenants'],
   k: ['keys', 'API keys'],
+  l: ['acls', 'ACLs'],
   a: ['audit', 'Audit log'],
 };
 

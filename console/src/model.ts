@@ -59,6 +59,9 @@ export type GroupSummary = Proto<'GroupSummary'>;
 export type GroupPartition = Proto<'GroupPartition'>;
 export type Group = Proto<'GroupsDescribeResponse'>;
 export type Lease = Json<'LeasesAnswer'>['leases'][number];
+export type GroupStats = Proto<'GroupStats'>;
+export type GroupStatsPage = Proto<'ListGroupStatsResponse'>;
+export type HistoryPoint = Proto<'HistoryPoint'>;
 export type PositionChange = Proto<'PositionChange'>;
 
 export type LetterReason = Refine<Json<'LetterReasonsAnswer'>['reasons'][number], { letters: number; lastMs: number }>;

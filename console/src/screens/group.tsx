@@ -2,21 +2,25 @@ import { useState } from 'preact/hooks';
 import { call, part } from '../api';
 import { count, duration, several } from '../format';
 import { useLive } from '../live';
-import type { Group, GroupPartition, Json, Lease, Session } from '../model';
+import type { Group, GroupPartition, Json, Lease, Proto, Session } from '../model';
 import { go, link } from '../route';
 import { Empty, Facts, Loaded, Said, Time } from '../ui/basics';
 import { Act } from '../ui/dialog';
 import { PlanDialog } from '../ui/plan';
 import { Table } from '../ui/table';
-import { GroupState } from './groups';
+import { Activity, ConsumerTable } from './consumers';
+import { HistoryCharts } from './history';
 import { ResetDialog } from './reset';
 
 export function GroupScreen({ name, session }: { name: string; session: Session }) {
   const path = `v1/groups/${part(name)}`;
   const live = useLive(path, async (signal) => {
-    const group = await call<Group>(path, { signal });
+    const [group, activity] = await Promise.all([
+      call<Group>(path, { signal }),
+      call<Proto<'ListConsumersResponse'>>(`${path}/consumers`, { signal }),
+    ]);
     const leases = group.partitions.some((partition) => partition.inFlight > 0) ? (await call<Json<'LeasesAnswer'>>(`${path}/leases`, { signal })).leases : [];
-    return { group, leases };
+    return { group, leases, ...activity };
   });
   const [open, setOpen] = useState<'pause' | 'reset' | 'delete'>();
   const mayChange = session.console === 'write';
@@ -25,14 +29,14 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
       <p class="up"><a href={link(['groups'])} data-back>Consumer groups</a></p>
       <h1 tabIndex={-1}>{name}</h1>
       <Loaded live={live}>
-        {({ group, leases }) => {
+        {({ group, leases, stats, consumers }) => {
           const known = group.partitions.filter((partition) => !partition.error);
           const isPaused = group.state === 'paused';
           return (
             <>
               <Facts
                 facts={[
-                  ['State', <GroupState {...group} />],
+                  ['State', stats && <Activity of={stats} isRebalancing={group.state === 'rebalancing'} />],
                   [
                     'Lag',
                     `${several(sum(known, (partition) => partition.lag), 'message')}${known.length < group.partitions.length ? ' or more' : ''}`,
@@ -53,6 +57,8 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                   <button type="button" class="danger" onClick={() => setOpen('delete')}>Delete group</button>
                 </div>
               )}
+              <HistoryCharts path={path} />
+              {group.type === 'shared' && <><h2>Consumers</h2><ConsumerTable consumers={consumers} /></>}
               <h2>Partitions</h2>
               {group.partitions.length === 0 ? <Empty title="The group has not consumed any partition yet." /> : (
                 <Table

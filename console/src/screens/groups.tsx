@@ -1,25 +1,25 @@
 import { address, call, part } from '../api';
 import { count, duration, several } from '../format';
 import { useLive } from '../live';
-import type { ClusterInfo, Group, GroupSummary } from '../model';
+import type { ClusterInfo, Group, GroupStats } from '../model';
 import { changed, go, link, type Route } from '../route';
-import { Empty, Loaded, type Mood, Search, State } from '../ui/basics';
+import { Empty, Loaded, Search } from '../ui/basics';
 import { type Column, SaveRows, Table } from '../ui/table';
+import { compact } from '../units';
+import { Activity } from './consumers';
 
-const moods: Record<GroupSummary['state'], Mood> = { stable: 'good', empty: 'calm', rebalancing: 'warn', paused: 'warn' };
 const pageSize = 30;
 
 /** Partitions up to which every group can be asked how far it is behind: of one without members all have to be. */
 const mostPartitions = 2000;
 
 interface Behind {
-  messages: number;
   seconds: number;
-  /** Partitions that did not say. */
-  unknown: number;
+  state: Group['state'];
+  members: number;
 }
 
-type Listed = GroupSummary & { behind?: Behind };
+type Listed = GroupStats & { behind?: Behind };
 
 interface Page {
   groups: Listed[];
@@ -31,44 +31,42 @@ async function look(where: string, signal: AbortSignal): Promise<Page> {
   const page = await call<Page>(where, { signal });
   const cluster = await call<ClusterInfo>('v1/admin/cluster', { signal }).catch(() => undefined); // not everybody may ask
   const isLarge = (cluster?.partitions ?? 0) > mostPartitions;
-  const groups = await Promise.all(page.groups.map(async (group): Promise<Listed> => (isLarge && group.memberCount === 0 ? group : { ...group, behind: await behindOf(group.group, signal) })));
-  return { ...page, groups: groups.sort((one, other) => (other.behind?.seconds ?? 0) - (one.behind?.seconds ?? 0) || (other.behind?.messages ?? 0) - (one.behind?.messages ?? 0)) };
+  const groups = await Promise.all(page.groups.map(async (group): Promise<Listed> => (isLarge && (group.type === 'shared' || group.activeConsumers === 0) ? group : { ...group, behind: await behindOf(group.group, signal) })));
+  return { ...page, groups: groups.sort((one, other) => (other.behind?.seconds ?? 0) - (one.behind?.seconds ?? 0) || other.lag - one.lag) };
 }
 
 async function behindOf(name: string, signal: AbortSignal): Promise<Behind | undefined> {
   const group = await call<Group>(`v1/groups/${part(name)}`, { signal }).catch(() => undefined);
   return group && {
-    messages: group.partitions.reduce((sum, partition) => sum + partition.lag, 0),
     seconds: Math.max(0, ...group.partitions.map((partition) => (partition.lag > 0 ? partition.lagSeconds : 0))),
-    unknown: group.partitions.filter((partition) => partition.error).length,
+    state: group.state,
+    members: group.members.length,
   };
 }
 
 const Unknown = () =>
-  <span class="muted" title="In large clusters, the lag of a group without members is shown only on its own page.">not loaded</span>;
-
-export const GroupState = ({ state, type }: Pick<GroupSummary, 'state' | 'type'>) =>
-  <State mood={moods[state]}>{state === 'empty' ? (type === 'shared' ? 'ready' : 'idle') : state}</State>;
+  <span class="muted" title="In large clusters, the lag age of a group without members is shown only on its own page.">not loaded</span>;
 
 const columns: Column<Listed>[] = [
   { name: 'Name', cell: (group) => <a href={link(['groups', group.group])}>{group.group}</a>, plain: (group) => group.group, class: 'name' },
-  { name: 'State', cell: (group) => <GroupState {...group} />, plain: (group) => group.state },
+  {
+    name: 'State',
+    cell: (group) => <Activity of={group} isRebalancing={group.behind?.state === 'rebalancing'} />,
+    plain: (group) => (group.paused ? 'paused' : group.behind?.state),
+  },
   {
     name: 'Lag',
     plainName: 'Behind',
-    cell: (group) =>
-      (group.behind
-        ? <>
-          {count(group.behind.messages)}
-          {group.behind.unknown > 0 && <span class="muted"> (no response from {several(group.behind.unknown, 'partition')})</span>}
-        </>
-        : <Unknown />),
-    plain: (group) => group.behind?.messages,
+    cell: (group) => <>
+      {count(group.lag)}
+      {group.unavailablePartitions > 0 && <span class="muted"> (no response from {several(group.unavailablePartitions, 'partition')})</span>}
+    </>,
+    plain: (group) => group.lag,
     isFigure: true,
   },
   {
     name: 'Oldest unacknowledged',
-    cell: (group) => (group.behind ? (group.behind.messages === 0 ? '–' : duration(group.behind.seconds * 1000)) : <Unknown />),
+    cell: (group) => (group.behind ? (group.lag === 0 ? '–' : duration(group.behind.seconds * 1000)) : <Unknown />),
     plain: (group) => group.behind?.seconds,
     plainName: 'Oldest unread, seconds',
     isFigure: true,
@@ -80,20 +78,40 @@ const columns: Column<Listed>[] = [
     plain: (group) => group.type,
     isExtra: true,
   },
-  { name: 'Members', cell: (group) => group.memberCount, plain: (group) => group.memberCount, isFigure: true, isExtra: true },
+  {
+    name: 'Consumers',
+    plainName: 'Members',
+    cell: (group) => count(group.activeConsumers),
+    plain: (group) => group.behind?.members,
+    isFigure: true,
+    isExtra: true,
+  },
+  { name: 'Acked/s', cell: (group) => compact(group.ackRate), isFigure: true, isExtra: true },
+  { name: 'Failed/s', cell: (group) => compact(group.failureRate), isFigure: true, isExtra: true },
 ];
 
 export function GroupsScreen({ route }: { route: Route }) {
   const search = route.query.get('search') ?? '';
   const after = route.query.get('after') ?? '';
-  const where = address('v1/groups', { search, pageToken: after, pageSize });
+  const needsAttention = route.query.has('attention');
+  const where = address('v1/group/stats', { search, needsAttention, pageToken: after, pageSize });
   const live = useLive(where, (signal) => look(where, signal), 10_000);
   return (
     <>
       <h1 tabIndex={-1}>Consumer groups</h1>
-      <div class="tools"><Search label="Find a group by name" value={search} onSearch={(text) => go(changed(route, { search: text, after: undefined }))} /></div>
+      <div class="tools">
+        <Search label="Find a group by name" value={search} onSearch={(text) => go(changed(route, { search: text, after: undefined }))} />
+        <button
+          type="button"
+          aria-pressed={needsAttention}
+          onClick={() => go(changed(route, { attention: needsAttention ? undefined : 'true', after: undefined }))}
+        >
+          Needs attention
+        </button>
+      </div>
       <Loaded live={live}>
         {({ groups, total, nextPageToken }) => {
+          if (groups.length === 0 && needsAttention) return <Empty title="No matching group needs attention." />;
           if (groups.length === 0)
             return search || after
               ? <Empty title={`No group name contains “${search}”.`} />

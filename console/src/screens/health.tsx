@@ -1,12 +1,13 @@
 import { address, call } from '../api';
 import { bytes, count, duration, several } from '../format';
-import { useLive } from '../live';
-import type { Broker, ClusterInfo, Health, Partitions, Proto, Rates, Session } from '../model';
+import { type Live, useLive } from '../live';
+import type { Broker, ClusterInfo, Health, Partitions, Proto, Session } from '../model';
 import { link } from '../route';
 import { Copy, Facts, Icon, Loaded, type Mood, Notice, State, Time } from '../ui/basics';
-import { Chart } from '../ui/chart';
 import { Table } from '../ui/table';
+import { loadQueueProblems, QueueProblemList, type QueueProblems, summarize } from './attention';
 import { type Audit, type AuditEntry, AuditTable } from './audit';
+import { clusterCharts, HistoryCharts } from './history';
 
 interface Picture {
   health: Health;
@@ -73,7 +74,7 @@ async function look(signal: AbortSignal): Promise<Picture> {
 }
 
 /** The worst first, in one sentence. */
-export function verdict({ health, brokers }: Pick<Picture, 'health' | 'brokers'>): [Mood, string] {
+export function verdict({ health, brokers }: Pick<Picture, 'health' | 'brokers'>, queues: Live<QueueProblems>): [Mood, string] {
   if (!health.hasController) return ['bad', 'The cluster has no controller, so metadata cannot change.'];
   if (health.offlinePartitions > 0) return ['bad', `${several(health.offlinePartitions, 'partition')} cannot be read or written.`];
   if (health.underMinInSyncPartitions > 0)
@@ -93,23 +94,27 @@ export function verdict({ health, brokers }: Pick<Picture, 'health' | 'brokers'>
       `All partitions are available. ${several(health.underReplicatedPartitions, 'partition')} ${health.underReplicatedPartitions === 1 ? 'is' : 'are'} under-replicated.`,
     ];
   if (!health.healthy || health.problems.length > 0) return ['warn', 'All partitions are available, but some problems need attention.'];
-  return ['good', 'The cluster is healthy.'];
+  if (queues.failure) return ['warn', 'All partitions are available, but the consumer groups could not be checked.'];
+  if (!queues.data) return ['calm', 'All partitions are available. Checking consumer groups…'];
+  const problems = summarize(queues.data);
+  return problems ? ['warn', problems] : ['good', 'The cluster is healthy.'];
 }
 
 export function HealthScreen({ session }: { session: Session }) {
   const live = useLive('health', look);
+  const queues = useLive('queues', loadQueueProblems);
   return (
     <>
-      <h1 tabIndex={-1}>Health</h1>
+      <h1 tabIndex={-1}>Overview</h1>
       <Loaded live={live}>
         {(picture) => {
-          const [mood, sentence] = verdict(picture);
+          const [mood, sentence] = verdict(picture, queues);
           return (
             <>
               <section class={`verdict ${mood}`} aria-label="Cluster status">
                 <Icon of={mood === 'good' ? 'good' : 'bad'} />
                 <p role="status">{sentence}</p>
-                <Copy label="Copy as text" text={() => report(picture, session)} />
+                <Copy label="Copy as text" text={() => report(picture, queues, session)} />
               </section>
               {picture.health.noControllerSinceMs !== null && <Notice mood="bad" title="No controller">
                 <Help since={picture.health.noControllerSinceMs} alert="GoQueueNoController" />
@@ -134,6 +139,7 @@ export function HealthScreen({ session }: { session: Session }) {
                   </p>
                 </Notice>
               ))}
+              {queues.data && <QueueProblemList {...queues.data} />}
               <Facts
                 facts={[
                   ['Nodes', `${picture.brokers.filter((broker) => broker.state === 'online').length} of ${picture.brokers.length} online`],
@@ -145,7 +151,7 @@ export function HealthScreen({ session }: { session: Session }) {
                   ],
                 ]}
               />
-              <Traffic />
+              <HistoryCharts path="v1/admin" charts={clusterCharts} />
               <h2>Nodes</h2>
               <Table
                 label="Nodes"
@@ -203,33 +209,13 @@ const Help = ({ since, alert }: { since: number | null; alert: string }) =>
 
 const DiskLeft = ({ broker: { diskFreeBytes: free, diskBytes: all } }: { broker: Broker }) => (free === null || !all ? <>–</> : <State mood={free < all / 10 ? 'bad' : free < all / 5 ? 'warn' : 'good'}>{bytes(free)}</State>);
 
-/** Of the node that answers: each counts what it does itself. */
-function Traffic() {
-  const live = useLive('rates', (signal) => call<Rates>('v1/admin/rates', { signal }), 10_000);
-  const { data } = live;
-  if (!data) return null;
-  if ((data.series['messagesIn']?.length ?? 0) < 6) return null;
-  const seconds = data.stepMs / 1000;
-  const perSecond = (name: string) => (data.series[name] ?? []).map((value) => value / seconds);
-  const now = (name: string) => count(Math.round(perSecond(name).at(-1) ?? 0));
-  return (
-    <Chart
-      title={`Messages per second on node ${data.node}`}
-      endMs={data.endMs}
-      stepMs={data.stepMs}
-      lines={[{ name: 'published', values: perSecond('messagesIn') }, { name: 'delivered to groups', values: perSecond('messagesDelivered') }]}
-      summary={`current: ${now('messagesIn')} in, ${now('messagesDelivered')} out`}
-    />
-  );
-}
-
 const moodOf = (broker: Broker): Mood => (broker.state === 'online' ? (broker.draining ? 'calm' : 'good') : broker.state === 'fenced' ? 'bad' : 'warn');
 
 /** For a message to somebody else. */
-function report(picture: Picture, session: Session): string {
+function report(picture: Picture, queues: Live<QueueProblems>, session: Session): string {
   return [
     `GoQueue ${session.version}, cluster ${picture.cluster.clusterId ?? 'not formed'}, ${new Date().toISOString()}`,
-    verdict(picture)[1],
+    verdict(picture, queues)[1],
     ...picture.harmed.map((harm) => `${harm.name}: ${harm.partitions} partitions in ${harm.topics.join(', ')}`),
     ...picture.brokers.map((broker) =>
       `${broker.node}: ${broker.state}, ${broker.leaders} leaders, ${broker.replicas} replicas, version ${broker.version ?? 'unknown'}`),

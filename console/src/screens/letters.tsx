@@ -13,7 +13,7 @@ type LetterTopic = Json<'LetterListAnswer'>['topics'][number];
 
 export function LettersScreen({ route, session }: { route: Route; session: Session }) {
   if (route.path[1] && route.path[2] === 'single') return <SingleLetters topic={route.path[1]} route={route} session={session} key={route.path[1]} />;
-  return route.path[1] ? <Reasons topic={route.path[1]} session={session} key={route.path[1]} /> : <LetterTopics session={session} />;
+  return route.path[1] ? <Reasons isExact={route.query.has('exact')} topic={route.path[1]} session={session} key={route.path[1]} /> : <LetterTopics session={session} />;
 }
 
 const topicColumns: Column<LetterTopic>[] = [
@@ -46,8 +46,9 @@ function LetterTopics({ session }: { session: Session }) {
 
 const sourceOf = (topic: string) => topic.replace(/\.dlq$/, '');
 
-function Reasons({ topic, session }: { topic: string; session: Session }) {
-  const live = useLive(`letters ${topic}`, (signal) => call<LetterReasons>(`v1/dead-letters/${part(topic)}`, { signal }));
+function Reasons({ topic, isExact, session }: { topic: string; isExact: boolean; session: Session }) {
+  const path = `v1/dead-letters/${part(topic)}?similar=${!isExact}`;
+  const live = useLive(path, (signal) => call<LetterReasons>(path, { signal }));
   const [chosen, choose] = useState<{ reason?: LetterReason; letters: number; ends: number[]; isDiscard?: boolean }>();
   const [begun, setBegun] = useState(0);
   const Chosen = chosen?.isDiscard ? DiscardDialog : RedriveDialog;
@@ -70,7 +71,10 @@ function Reasons({ topic, session }: { topic: string; session: Session }) {
                     from: reason.example.offset,
                   },
                 )}>
-                  <Said text={reason.reason || 'no reason given'} />
+                  <Said text={(reason.pattern ?? reason.reason) || (reason.group ? 'no reason given' : 'other reasons')} />
+                  {reason.pattern && reason.pattern !== reason.reason && <div class="example">
+                    Example: <Said text={reason.reason.trim().split(/[\r\n]/)[0]} />
+                  </div>}
                 </a>,
               plain: (reason) => reason.reason,
               class: 'name',
@@ -108,6 +112,9 @@ function Reasons({ topic, session }: { topic: string; session: Session }) {
                   <Table label="Reasons" rows={reasons} rowKey={(reason) => JSON.stringify([reason.reason, reason.group, reason.source])} columns={columns} />
                   <div class="pages">
                     <span>{several(reasons.length, 'reason')}</span>
+                    <a href={link(['letters', topic], isExact ? {} : { exact: 'true' })}>
+                      {isExact ? 'Group similar reasons' : 'Show exact reasons'}
+                    </a>
                     <a href={link(['letters', topic, 'single'])}>Select individually</a>
                     <a href={link(['topics', topic])}>Browse the dead-letter topic</a>
                     <SaveRows file={topic} rows={reasons} columns={columns} />

@@ -1,12 +1,13 @@
 import { useState } from 'preact/hooks';
 import { call, part } from '../api';
-import { count, several } from '../format';
-import type { Json, Session, Topic } from '../model';
+import { bytes, count, several } from '../format';
+import { useLive } from '../live';
+import type { Json, Proto, Session, Topic } from '../model';
 import { link } from '../route';
 import { Field, State } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
 import { PlanDialog, Planned, type Plannable } from '../ui/plan';
-import { Table } from '../ui/table';
+import { type Column, Table } from '../ui/table';
 
 type Partition = Topic['partitions'][number];
 
@@ -14,6 +15,17 @@ export function PartitionTable({ topic, session }: { topic: Topic; session: Sess
   const [asked, ask] = useState<'add' | { act: 'lead' | 'delete'; partition: Partition }>();
   const mayChange = session.console === 'write';
   const mayLead = mayChange && session.cluster.includes('alter') && topic.partitions.some((partition) => partition.replicas.length > 1);
+  const path = `v1/topics/${part(topic.name)}/stats`;
+  const live = useLive(path, (signal) => call<Proto<'ListPartitionStatsResponse'>>(path, { signal }));
+  const stats = new Map(live.failure ? [] : live.data?.partitions.map((one) => [one.partition, one]));
+  const statistic = (name: string, field: keyof Proto<'PartitionStats'>, format = count): Column<Partition> => ({
+    name,
+    isFigure: true,
+    cell: ({ partition }) => {
+      const value = stats.get(partition)?.[field];
+      return value === undefined ? '–' : format(value);
+    },
+  });
   return (
     <>
       <Table
@@ -22,18 +34,23 @@ export function PartitionTable({ topic, session }: { topic: Topic; session: Sess
         rowKey={(partition) => String(partition.partition)}
         columns={[
           { name: 'Partition', cell: (partition) => <a href={link(['topics', topic.name], { partition: partition.partition })}>{partition.partition}</a>, isFigure: true },
-          { name: 'Leader', cell: (partition) => partition.leader ?? <State mood="bad">none</State> },
+          statistic('Start offset', 'logStart', String),
+          statistic('End offset', 'highWatermark', String),
+          statistic('Messages', 'messages'),
+          statistic('Size', 'sizeBytes', bytes),
+          { name: 'Leader', cell: (partition) => <>
+            {partition.leader ?? <State mood="bad">none</State>}
+            <div class="muted small">epoch {partition.leaderEpoch}</div>
+          </> },
           {
             name: 'In-sync replicas',
             cell: (partition) => {
               const missing = partition.replicas.filter((node) => !partition.inSync.includes(node));
               return missing.length === 0
-                ? <State mood="good">all {partition.replicas.length}</State>
-                : <State mood="warn">missing {missing.join(', ')}</State>;
+                ? <State mood="good">{partition.replicas.join(', ')}</State>
+                : <State mood="warn">{partition.inSync.join(', ')}; missing {missing.join(', ')}</State>;
             },
           },
-          { name: 'Replicas', cell: (partition) => partition.replicas.join(', '), isExtra: true },
-          { name: 'Leader epoch', cell: (partition) => count(partition.leaderEpoch), isFigure: true, isExtra: true },
           ...(mayChange ? [{ name: 'Action', cell: (partition: Partition) => (
             <span class="chips">
               {mayLead && <button type="button" onClick={() => ask({ act: 'lead', partition })}>Transfer leader</button>}

@@ -60,6 +60,9 @@ interface Choice {
   close: () => void;
 }
 
+const filterOf = ({ pattern, reason, group }: LetterReason) =>
+  ({ ...(pattern === undefined ? { reason } : { reasonPattern: pattern }), givenUpBy: group || undefined });
+
 /** More redrives than any letter has had. */
 const anyNumber = 1000;
 
@@ -67,10 +70,10 @@ const anyNumber = 1000;
 export function DiscardDialog({ topic, reason, letters, ends, only, close }: Choice) {
   const [typed, setTyped] = useState('');
   const source = topic.replace(/\.dlq$/, '');
-  const plan = useLive('discard', (signal) => call<Redrive>('v1/redrives', { method: 'POST', body: { topic, ends, letters: only, discard: true, ...(reason && { reason: reason.reason, givenUpBy: reason.group || undefined }) }, signal }), 0);
+  const plan = useLive('discard', (signal) => call<Redrive>('v1/redrives', { method: 'POST', body: { topic, ends, letters: only, discard: true, ...(reason && filterOf(reason)) }, signal }), 0);
   return (
     <Dialog title={`Discard ${several(letters, 'message')}`} close={close}>
-      {reason && <p>Dead-lettered by <Said text={reason.group} /> with reason: <Said text={reason.reason} /></p>}
+      {reason && <p>Dead-lettered by <Said text={reason.group} /> with reason: <Said text={reason.pattern ?? reason.reason} /></p>}
       <Loaded live={plan}>
         {({ letters }) =>
           <p role="status">
@@ -95,7 +98,7 @@ export function RedriveDialog({ topic, reason, letters, ends, only, close }: Cho
   const [to, setTo] = useState('');
   const [rate, setRate] = useState('100');
   const [plan, setPlan] = useState<Redrive>();
-  const body = { topic, ends, letters: only, ...(reason && { reason: reason.reason, givenUpBy: reason.group || undefined }), ...(to && { targetTopic: to }), ...(rate && { rate: Number(rate) }) };
+  const body = { topic, ends, letters: only, ...(reason && filterOf(reason)), ...(to && { targetTopic: to }), ...(rate && { rate: Number(rate) }) };
   const look = async (more = {}) => setPlan(await call<Redrive>('v1/redrives', { method: 'POST', body: { ...body, ...more } }));
   const change = (set: (value: string) => void) => (event: { currentTarget: HTMLInputElement }) => {
     set(event.currentTarget.value);
@@ -103,7 +106,7 @@ export function RedriveDialog({ topic, reason, letters, ends, only, close }: Cho
   };
   return (
     <Dialog title={`Redrive ${several(letters, 'message')}`} close={close}>
-      {reason && <p>Dead-lettered by <Said text={reason.group} /> with reason: <Said text={reason.reason} /></p>}
+      {reason && <p>Dead-lettered by <Said text={reason.group} /> with reason: <Said text={reason.pattern ?? reason.reason} /></p>}
       <p class="muted">
         Every consumer group of {source} receives the redriven messages, not only the group that dead-lettered them. Dead letters that
         arrive later are not affected.

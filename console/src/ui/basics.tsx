@@ -17,6 +17,7 @@ const shapes: Record<string, string> = {
   cluster: 'M4 4.500h16v6H4zM4 13.500h16v6H4zM7.500 7.500h.01M7.500 16.500h.01',
   capacity: 'M4 19h16M6.500 16v-5M12 16V5M17.500 16V8.500',
   keys: 'M8 15.500a4 4 0 1 0 0-8 4 4 0 0 0 0 8ZM12 11.500h9M18 11.500v4',
+  acls: 'M12 3 5 6v6c0 4 3 7 7 9 4-2 7-5 7-9V6ZM9 12l2 2 4-4',
   audit: 'M7 3.500h10v17H7zM10 8h4M10 12h4M10 16h2',
   menu: 'M4 7h16M4 12h16M4 17h16',
   good: 'M5 12.500 10 17 19 7.500',

@@ -1,69 +1,112 @@
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { count, time } from '../format';
+import { time } from '../format';
 import { useSettings } from '../settings';
+import { compact } from '../units';
 
 export interface Line {
   name: string;
-  values: number[];
+  colour: 'accent' | 'good' | 'warn' | 'bad';
+  /** Null leaves a gap. */
+  values: (number | null)[];
 }
 
-const colours = ['--accent', '--good', '--bad'];
+interface ChartProps {
+  title: string;
+  /** Milliseconds since 1970, one for each value of a line. */
+  times: number[];
+  lines: Line[];
+  format?: (value: number) => string;
+}
 
-/** Lines over the same times. What it says stands below it in words, for who does not see it. */
-export function Chart({ title, endMs, stepMs, lines, summary }: { title: string; endMs: number; stepMs: number; lines: Line[]; summary: string }) {
-  const place = useRef<HTMLDivElement>(null);
-  const { theme, clock } = useSettings();
-  const last = useRef({ endMs, lines });
-  last.current = { endMs, lines };
-  const data = (): uPlot.AlignedData => {
-    const length = last.current.lines[0]?.values.length ?? 0;
-    return [Array.from({ length }, (_, i) => (last.current.endMs - (length - 1 - i) * stepMs) / 1000), ...last.current.lines.map((line) => line.values)];
-  };
+const height = 110;
+
+/** A time series chart. Its legend shows the latest values as text, or the values under the pointer. */
+export function Chart({ title, times, lines, format = compact }: ChartProps) {
+  const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(undefined);
+  const [hovered, setHovered] = useState<number>();
+  const { theme, clock } = useSettings();
+  const data: uPlot.AlignedData = [times.map((at) => at / 1000), ...lines.map((line) => line.values)];
   useEffect(() => {
-    const home = place.current;
-    if (!home) return;
-    const style = getComputedStyle(document.documentElement);
-    const probe = document.createElement('i'); // resolves light-dark() to one colour
-    home.append(probe);
-    const colour = (name: string) => {
-      probe.style.color = `var(${name})`;
-      return getComputedStyle(probe).color;
-    };
-    const axis: uPlot.Axis = { stroke: colour('--soft'), grid: { stroke: colour('--line'), width: 1 }, ticks: { show: false }, font: `12px ${style.fontFamily}` };
-    const made = new uPlot(
-      {
-        width: home.clientWidth,
-        height: 170,
-        legend: { show: false },
-        cursor: { show: false },
-        scales: { y: { range: (_, __, max) => [0, Math.max(1, max * 1.1)] } },
-        axes: [{ ...axis, size: 30, space: 90, values: (_, marks) => marks.map((mark) => time(mark * 1000).slice(11, (marks[1] ?? 0) - (marks[0] ?? 0) < 60 ? 19 : 16)) }, { ...axis, size: 64, values: (_, marks) => marks.map((mark) => count(mark)) }],
-        series: [{}, ...last.current.lines.map((line, i): uPlot.Series => ({ label: line.name, stroke: colour(colours[i] ?? '--soft'), width: 1.8, points: { show: false } }))],
-      },
-      data(),
-      home,
-    );
-    probe.remove();
-    plot.current = made;
-    const resized = new ResizeObserver(() => made.setSize({ width: home.clientWidth, height: 170 }));
-    resized.observe(home);
+    const element = container.current;
+    if (!element) return;
+    const chart = new uPlot(optionsOf(element, lines, format, setHovered), data, element);
+    plot.current = chart;
+    const resizes = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height }));
+    resizes.observe(element);
+    const scheme = matchMedia('(prefers-color-scheme: dark)');
+    scheme.onchange = () => chart.redraw();
     return () => {
-      resized.disconnect();
-      made.destroy();
+      scheme.onchange = null;
+      resizes.disconnect();
+      chart.destroy();
     };
-  }, [theme, clock, lines.length]);
-  useEffect(() => plot.current?.setData(data()), [endMs]);
+  }, [theme, clock]);
+  useEffect(() => plot.current?.setData(data), [times.at(-1)]);
   return (
     <figure class="chart">
       <figcaption>
         <strong>{title}</strong>
-        {lines.length > 1 && lines.map((line, i) => <span class={`line line-${i}`} key={line.name}>{line.name}</span>)}
-        <span class="muted">{summary}</span>
+        {hovered !== undefined && <span class="muted small">{time(times[hovered] ?? 0).slice(11)}</span>}
+        <dl>
+          {lines.map((line) => {
+            const value = line.values.at(hovered ?? -1) ?? null;
+            return (
+              <div key={line.name}>
+                <dt class={`line ${line.colour}`}>{line.name}</dt>
+                <dd>{value === null ? '–' : format(value)}</dd>
+              </div>
+            );
+          })}
+        </dl>
       </figcaption>
-      <div ref={place} aria-hidden="true" />
+      <div ref={container} aria-hidden="true" />
     </figure>
   );
+}
+
+function optionsOf(element: HTMLElement, lines: Line[], format: (value: number) => string, hover: (index?: number) => void): uPlot.Options {
+  // A canvas cannot resolve CSS variables or light-dark(), so the element does.
+  const colour = (name: string, opacity = 1) => () => {
+    element.style.color = `var(--${name})`;
+    return getComputedStyle(element).color.replace(')', `, ${opacity})`);
+  };
+  const axis: uPlot.Axis = { stroke: colour('soft'), ticks: { show: false }, font: `11px ${getComputedStyle(element).fontFamily}` };
+  const timeLabels = (marks: number[], step: number) => marks.map((mark) => time(mark * 1000).slice(11, step < 60 ? 19 : 16));
+  return {
+    width: element.clientWidth,
+    height,
+    padding: [8, 18, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, drag: { x: false }, points: { show: false } },
+    hooks: { setCursor: [(chart) => hover(chart.cursor.idx ?? undefined)] },
+    scales: {
+      x: { range: (_, min, max) => [Math.min(min, max - 60), max] },
+      y: { range: (_, __, max) => [0, Math.max(1, max * 1.1)] },
+    },
+    axes: [
+      { ...axis, size: 22, space: 60, grid: { show: false }, values: (_, marks, __, ___, step) => timeLabels(marks, step) },
+      {
+        ...axis,
+        size: (_, labels: string[] | null) => 10 + 7 * Math.max(1, ...(labels ?? []).map((label) => label.length)),
+        space: 24,
+        grid: { stroke: colour('line'), width: 1 },
+        values: (_, marks) => marks.map(format),
+      },
+    ],
+    series: [{}, ...lines.map((line) => ({
+      stroke: colour(line.colour),
+      fill: colour(line.colour, 0.08),
+      width: 1.6,
+      points: { show: false, size: 4, fill: colour(line.colour), filter: isolatedPoints },
+    }))],
+  };
+}
+
+/** A value between two gaps has no line, so it is drawn as a dot. */
+function isolatedPoints(chart: uPlot, series: number): number[] {
+  const isSet = Array.from(chart.data[series] ?? [], (value) => typeof value === 'number');
+  return isSet.flatMap((set, i) => (set && !isSet[i - 1] && !isSet[i + 1] ? [i] : []));
 }

@@ -2,6 +2,7 @@
 import { restOf } from './cluster.mjs';
 import { access } from './access.mjs';
 import { badInput } from './bad-input.mjs';
+import { abandonGroup, monitoring } from './monitoring.mjs';
 import { plans } from './plans.mjs';
 import { redriveThrough, redrives } from './redrives.mjs';
 
@@ -20,7 +21,7 @@ export async function scenarios(kit) {
     await until('everything is there', async () => (await page.locator('.loading').count()) === 0);
   };
 
-  const places = ['health', 'find', 'topics', 'topics/orders', 'topics/orders/partitions', 'topics/orders/settings', 'groups', 'groups/billing', 'letters', 'letters/orders.dlq', 'letters/orders.dlq/single', 'schedules', 'transactions', 'schemas', 'cluster', 'capacity', 'keys', 'audit', 'runbook/GoQueueDiskFull'];
+  const places = ['health', 'find', 'topics', 'topics/orders', 'topics/orders/consumers', 'topics/orders/partitions', 'topics/orders/settings', 'groups', 'groups/billing', 'letters', 'letters/orders.dlq', 'letters/orders.dlq/single', 'schedules', 'transactions', 'schemas', 'cluster', 'capacity', 'keys', 'acls', 'audit', 'runbook/GoQueueDiskFull'];
   Object.assign(kit, { visit, places });
 
   await topic('orders', { maxMessageBytes: 8 << 20, maxAttempts: 5, retryBackoffMs: 0, tracing: '100%' }, 3);
@@ -38,7 +39,13 @@ export async function scenarios(kit) {
     await visit('topics/orders/settings');
     const own = page.getByRole('region', { name: 'Custom settings' }).locator('tbody tr');
     await own.first().waitFor();
-    assert.deepEqual((await own.allInnerTexts()).map((row) => row.split(/\s+/).join(' ')).sort(), ['maxAttempts 5 3', 'maxMessageBytes 8388608 1048576', 'minInSyncReplicas 1 2', 'retryBackoffMs 0 1000', 'tracing 100% failures']);
+    assert.deepEqual((await own.allInnerTexts()).map((row) => row.split('\t').slice(0, 3).join(' ')).sort(), [
+      'maxAttempts 5 3',
+      'maxMessageBytes 8.0 MiB (8388608) 1.0 MiB (1048576)',
+      'minInSyncReplicas 1 2',
+      'retryBackoffMs 0 ms (0) 1 s (1000)',
+      'tracing 100% failures',
+    ]);
     await shoot('settings');
   });
 
@@ -50,6 +57,8 @@ export async function scenarios(kit) {
     });
     await shoot('capacity');
   });
+
+  await abandonGroup(kit);
 
   await check('numbers keep their digits', async () => {
     await open('topics/orders');
@@ -363,6 +372,7 @@ export async function scenarios(kit) {
   });
 
   await plans(kit);
+  await monitoring(kit);
 
   await check('axe finds nothing serious on any page, light or dark, and a window of 375 pixels needs no scrolling to the side', async () => {
     const faults = async (asked) => page.evaluate(async (asked) => {
@@ -371,7 +381,7 @@ export async function scenarios(kit) {
       return (await globalThis.axe.run(document, { resultTypes: ['violations'], ...asked })).violations.filter((one) => ['serious', 'critical'].includes(one.impact)).map((one) => `${one.id}: ${one.nodes.map((node) => node.html).slice(0, 3).join(' ')}`);
     }, asked);
     await open('health');
-    await see(/^Messages per second on node/); // the cluster has worked for a minute by now
+    await page.locator('.chart', { hasText: 'Messages per second' }).locator('dd', { hasText: /\d/ }).first().waitFor(); // the cluster has worked for a minute by now
     await shoot('health');
     await page.evaluate(axe);
     for (const place of places) {
