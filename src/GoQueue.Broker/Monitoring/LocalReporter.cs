@@ -1,14 +1,23 @@
 using System.Runtime.CompilerServices;
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Offsets;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Offsets;
+using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Monitoring;
 
 /// <summary>Builds this node's report. An unchanged partition is served from a cache, so idle partition loops are not woken.</summary>
-internal sealed class LocalReporter(BrokerEnvironment environment, PartitionTable partitions, DeliveryTable deliveries)
+internal sealed class LocalReporter(
+    BrokerEnvironment environment,
+    PartitionTable partitions,
+    IMetadataLog metadata,
+    DeliveryTable deliveries
+)
 {
     /// <summary>A partition whose loop is blocked for longer, for example by its disk, is reported as unavailable.</summary>
     private static readonly TimeSpan InspectTimeout = TimeSpan.FromSeconds(2);
@@ -58,27 +67,35 @@ internal sealed class LocalReporter(BrokerEnvironment environment, PartitionTabl
 
     private async ValueTask<Measurement?> MeasureAsync(PartitionLoop loop)
     {
-        if (cache.TryGetValue(loop, out Measurement? cached) && cached.Version == VersionOf(loop))
+        if (
+            cache.TryGetValue(loop, out Measurement? cached)
+            && cached.Version == VersionOf(loop)
+            && cached.Stored.SequenceEqual(metadata.Image.Offsets.In(loop.Partition))
+        )
         {
             return cached;
         }
 
-        return (await loop.InspectAsync(state => Measure(loop, state.Cursors))).TryGet(out Measurement? measured, out _) ? measured : null;
+        return (await loop.InspectAsync(state => Measure(loop, state))).TryGet(out Measurement? measured, out _) ? measured : null;
     }
 
     /// <summary>Runs on the partition loop, which serializes the updates of the partition's cache entry.</summary>
-    private Measurement Measure(PartitionLoop loop, CursorPart cursors)
+    private Measurement Measure(PartitionLoop loop, PartitionState state)
     {
+        CursorPart cursors = state.Cursors;
+        OffsetRegistry offsets = metadata.Image.Offsets;
         LogVersion version = VersionOf(loop);
         (Offset start, Offset end) = (version.Start, version.StableEnd);
-        Dictionary<GroupId, Position> positions = cursors.All.ToDictionary(
-            static one => one.Key,
-            one => new Position(
-                one.Value.Start,
-                cursors.CountMessages(Offset.Zero, one.Value.Start),
-                cursors.CountUnsettled(one.Value, start, end)
-            )
-        );
+        Dictionary<GroupId, Position> positions = offsets
+            .CursorsIn(loop.Partition, state, end)
+            .ToDictionary(
+                static one => one.Key,
+                one => new Position(
+                    one.Value.Start,
+                    cursors.CountMessages(Offset.Zero, one.Value.Start),
+                    cursors.CountUnsettled(one.Value, start, end)
+                )
+            );
         if (cache.TryGetValue(loop, out Measurement? previous) && previous.Version.Epoch == version.Epoch)
         {
             foreach ((GroupId group, Position position) in positions)
@@ -98,7 +115,7 @@ internal sealed class LocalReporter(BrokerEnvironment environment, PartitionTabl
             cursors.CountMessages(Offset.Zero, end),
             version.SizeBytes
         );
-        Measurement measured = new(loop.Partition, version, statistics, positions);
+        Measurement measured = new(loop.Partition, version, [.. offsets.In(loop.Partition)], statistics, positions);
         cache.AddOrUpdate(loop, measured);
         return measured;
     }
@@ -121,6 +138,7 @@ internal sealed class LocalReporter(BrokerEnvironment environment, PartitionTabl
     private sealed record Measurement(
         TopicPartition Partition,
         LogVersion Version,
+        StoredOffset[] Stored,
         PartitionStatistics Statistics,
         Dictionary<GroupId, Position> Positions
     );

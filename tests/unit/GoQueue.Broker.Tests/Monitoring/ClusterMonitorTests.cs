@@ -2,6 +2,8 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Offsets;
 using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Monitoring;
@@ -111,6 +113,14 @@ public sealed class ClusterMonitorTests
 
         SubscriptionStatistics orders = Assert.Single((await BillingAsync(broker.Monitor)).Topics);
         Assert.Equal((17, 2), (orders.Lag, orders.Trend.Rates.Acknowledged));
+
+        // Kafka clients commit to the metadata log, which leaves the partition unchanged.
+        GroupId group = (await BillingAsync(broker.Monitor)).Group.Id;
+        OffsetChange stored = new(OffsetChangeKind.Reset, group, [new StoredOffset(first, new Offset(30))]);
+        await broker.Metadata.ProposeAsync(new AlterOffsetsCommand([stored]), default);
+        await SampleAsync(broker, 1);
+        orders = Assert.Single((await BillingAsync(broker.Monitor)).Topics);
+        Assert.Equal((7, 1.5f), (orders.Lag, orders.Trend.Rates.Acknowledged));
     }
 
     [Theory]
