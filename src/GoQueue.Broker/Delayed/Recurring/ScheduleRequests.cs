@@ -51,7 +51,10 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             return wrongRule;
         }
 
-        PartitionIndex home = partition ?? ChoosePartition(topic, name, batch.Span);
+        // An existing schedule stays in its partition when partitions are added.
+        PartitionIndex home = partition
+            ?? all.FirstOrDefault(known => known.Name == name)?.Partition
+            ?? ChoosePartition(topic, name, batch.Span);
         if (all.FirstOrDefault(known => known.Name == name) is { } same ? same.Partition != home : all.Length >= SchedulePart.MaxRecurring)
         {
             return all.Any(known => known.Name == name)

@@ -232,6 +232,19 @@ public sealed class RecurringTests
     }
 
     [Fact]
+    public async Task Create_and_upsert_stay_idempotent_after_partitions_are_added()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("reports");
+        await CreateAsync(broker, partition, "pulse", EveryMinute);
+        TopicImage grown = (await broker.Topics.AddPartitionsAsync("reports", 16, null, default)).Value;
+        Assert.NotEqual(partition.Partition, grown.PartitionOf("pulse"u8));
+
+        Assert.Equal(partition.Partition, (await CreateAsync(broker, partition, "pulse", EveryMinute)).Value.Partition);
+        Assert.Equal(partition.Partition, (await UpsertAsync(broker, partition, EveryMinute, "ping")).Value.Partition);
+    }
+
+    [Fact]
     public async Task An_upsert_leaves_one_schedule_and_one_pending_run()
     {
         await using TestBroker broker = TestBroker.Open();
