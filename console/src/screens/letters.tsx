@@ -77,7 +77,7 @@ function Reasons({ topic, isExact, session }: { topic: string; isExact: boolean;
                   </div>}
                 </a>,
               plain: (reason) => reason.reason,
-              class: 'name',
+              class: 'name reason',
             },
             { name: 'Messages', cell: (reason) => count(reason.letters), plain: (reason) => reason.letters, isFigure: true },
             {
