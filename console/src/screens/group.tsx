@@ -9,6 +9,7 @@ import { Act } from '../ui/dialog';
 import { PlanDialog } from '../ui/plan';
 import { Table } from '../ui/table';
 import { Activity, ConsumerTable } from './consumers';
+import { GroupDialog, GroupSettings } from './group-settings';
 import { HistoryCharts } from './history';
 import { ResetDialog } from './reset';
 
@@ -22,7 +23,7 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
     const leases = group.partitions.some((partition) => partition.inFlight > 0) ? (await call<Json<'LeasesAnswer'>>(`${path}/leases`, { signal })).leases : [];
     return { group, leases, ...activity };
   });
-  const [open, setOpen] = useState<'pause' | 'reset' | 'delete'>();
+  const [open, setOpen] = useState<'pause' | 'reset' | 'settings' | 'delete'>();
   const mayChange = session.console === 'write';
   return (
     <>
@@ -54,11 +55,13 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                 <div class="actions left">
                   <button type="button" onClick={() => setOpen('pause')}>{isPaused ? 'Resume' : 'Pause'} {name}</button>
                   <button type="button" onClick={() => setOpen('reset')}>Reset offsets</button>
+                  <button type="button" onClick={() => setOpen('settings')}>Change settings</button>
                   <button type="button" class="danger" onClick={() => setOpen('delete')}>Delete group</button>
                 </div>
               )}
               <HistoryCharts path={path} />
               {group.type === 'shared' && <><h2>Consumers</h2><ConsumerTable consumers={consumers} /></>}
+              <GroupSettings group={group} />
               <h2>Partitions</h2>
               {group.partitions.length === 0 ? <Empty title="The group has not consumed any partition yet." /> : (
                 <Table
@@ -142,6 +145,7 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                 </>
               )}
               {open === 'reset' && <ResetDialog group={group} close={() => { setOpen(undefined); live.retry(); }} />}
+              {open === 'settings' && <GroupDialog group={group} close={() => { setOpen(undefined); live.retry(); }} />}
               {open === 'pause' && <Pause name={name} isPaused={isPaused} path={path} close={() => { setOpen(undefined); live.retry(); }} />}
               {open === 'delete' && (
                 <PlanDialog title={`Delete ${name}`} name={`Delete ${name}`} isDangerous written={name} act={{ path, method: 'DELETE' }} close={() => setOpen(undefined)} done={() => go(link(['groups']))}>

@@ -1,12 +1,14 @@
+import { useState } from 'preact/hooks';
 import { address, call, part } from '../api';
 import { count, duration, several } from '../format';
 import { useLive } from '../live';
-import type { ClusterInfo, Group, GroupStats } from '../model';
+import type { ClusterInfo, Group, GroupStats, Session } from '../model';
 import { changed, go, link, type Route } from '../route';
 import { Empty, Loaded, Search } from '../ui/basics';
 import { type Column, SaveRows, Table } from '../ui/table';
 import { compact } from '../units';
 import { Activity } from './consumers';
+import { GroupDialog } from './group-settings';
 
 const pageSize = 30;
 
@@ -90,7 +92,8 @@ const columns: Column<Listed>[] = [
   { name: 'Failed/s', cell: (group) => compact(group.failureRate), isFigure: true, isExtra: true },
 ];
 
-export function GroupsScreen({ route }: { route: Route }) {
+export function GroupsScreen({ route, session }: { route: Route; session: Session }) {
+  const [isCreating, setCreating] = useState(false);
   const search = route.query.get('search') ?? '';
   const after = route.query.get('after') ?? '';
   const needsAttention = route.query.has('attention');
@@ -98,7 +101,11 @@ export function GroupsScreen({ route }: { route: Route }) {
   const live = useLive(where, (signal) => look(where, signal), 10_000);
   return (
     <>
-      <h1 tabIndex={-1}>Consumer groups</h1>
+      <div class="title">
+        <h1 tabIndex={-1}>Consumer groups</h1>
+        {session.console === 'write' && <button type="button" class="main" onClick={() => setCreating(true)}>New group</button>}
+      </div>
+      {isCreating && <GroupDialog close={() => setCreating(false)} />}
       <div class="tools">
         <Search label="Find a group by name" value={search} onSearch={(text) => go(changed(route, { search: text, after: undefined }))} />
         <button

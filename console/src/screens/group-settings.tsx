@@ -1,0 +1,120 @@
+import { useState } from 'preact/hooks';
+import { call, part } from '../api';
+import type { Group, Proto } from '../model';
+import { go, link } from '../route';
+import { Facts, Notice, Time } from '../ui/basics';
+import { Act, Dialog } from '../ui/dialog';
+import { listOf, useForm } from '../ui/form';
+import { exactDuration, parseDuration } from '../units';
+
+const labels = {
+  topics: 'Topics',
+  visibilityMs: 'Visibility timeout',
+  maxAttempts: 'Maximum attempts',
+  retryScheduleMs: 'Retry schedule',
+  deadLetter: 'Dead-lettering',
+  deadLetterTopic: 'Dead-letter topic',
+  durableLeases: 'Durable leases',
+};
+
+type Name = keyof typeof labels;
+
+const names = Object.keys(labels) as Name[];
+const switchOptions = ['default', 'on', 'off'];
+const switchText = (value?: boolean | null) => (value === true ? 'on' : value === false ? 'off' : 'default');
+
+const toText = (settings?: Proto<'GroupSettings'> | null): Record<Name, string> => ({
+  topics: settings?.topics.join(', ') ?? '',
+  visibilityMs: settings?.visibilityMs ? exactDuration(settings.visibilityMs) : '',
+  maxAttempts: String(settings?.maxAttempts ?? ''),
+  retryScheduleMs: settings?.retryScheduleMs.map(exactDuration).join(', ') ?? '',
+  deadLetter: switchText(settings?.deadLetter),
+  deadLetterTopic: settings?.deadLetterTopic ?? '',
+  durableLeases: switchText(settings?.durableLeases),
+});
+
+/** Returns null for a setting to unset, and undefined for invalid text. */
+function parse(name: Name, text: string): unknown {
+  if (listOf(text).length === 0) return null;
+  switch (name) {
+    case 'topics':
+      return listOf(text);
+    case 'visibilityMs':
+      return parseDuration(text);
+    case 'maxAttempts':
+      return /^\d+$/.test(text) ? Number(text) : undefined;
+    case 'retryScheduleMs': {
+      const delays = listOf(text).map(parseDuration);
+      return delays.includes(undefined) ? undefined : delays;
+    }
+    case 'deadLetterTopic':
+      return text;
+    default:
+      return text === 'default' ? null : text === 'on';
+  }
+}
+
+/** The settings of a declared group. */
+export function GroupSettings({ group }: { group: Group }) {
+  if (!group.settings) return null;
+  const text = toText(group.settings);
+  const facts = names.map((name): [string, string] => [labels[name], text[name] || (name === 'topics' ? 'none' : 'default')]);
+  return (
+    <>
+      <h2>Settings</h2>
+      <Facts facts={[...facts, ['Start position', group.startTimeMs === null ? group.start : <Time at={group.startTimeMs} />]]} />
+    </>
+  );
+}
+
+/** Creates a group, or changes the given one. Only edited settings are sent. */
+export function GroupDialog({ group, close }: { group?: Group; close: () => void }) {
+  const [initial] = useState(toText(group?.settings));
+  const { values, input, select } = useForm({ ...initial, name: '', type: 'shared', start: 'earliest', order: 'none' });
+  const changes = names
+    .map((name) => ({ name, text: values[name].trim(), value: parse(name, values[name].trim()) }))
+    .filter(({ name, text }) => text !== initial[name]);
+  const invalid = changes.find(({ value }) => value === undefined);
+  const settings = Object.fromEntries(changes.filter(({ value }) => value !== null).map(({ name, value }) => [name, value]));
+  const unset = changes.filter(({ value }) => value === null).map(({ name }) => name);
+  const name = group?.group ?? values.name.trim();
+  const { type, start, order } = values;
+  const alter = () => call(`v1/groups/${part(name)}`, { method: 'PATCH', body: { settings, unset } });
+  const create = () => call('v1/groups', { method: 'POST', body: { group: name, type, start, order, settings } });
+  return (
+    <Dialog title={group ? `Settings of ${name}` : 'New consumer group'} close={close}>
+      <p class="muted after">For an empty delivery setting, the setting of each topic applies.</p>
+      <div class="form">
+        {!group && input('name', 'Name')}
+        {input('topics', labels.topics, 'Such as orders, eu-*')}
+        {!group && select('type', 'Type', ['shared', 'exclusive'])}
+        {!group && select('start', 'Start position', ['earliest', 'latest'])}
+        {input('visibilityMs', labels.visibilityMs, 'Such as 30s or 5m')}
+        {input('retryScheduleMs', labels.retryScheduleMs, 'Such as 5s, 5m, 2h')}
+        {input('maxAttempts', labels.maxAttempts, '1 to 1000')}
+        {input('deadLetterTopic', labels.deadLetterTopic, 'Must end with .dlq')}
+        {select('deadLetter', labels.deadLetter, switchOptions, 'Off discards failed messages')}
+        {select('durableLeases', labels.durableLeases, switchOptions, 'Leases survive a leader failover')}
+        {!group && select('order', 'Ordering', ['none', 'key'])}
+      </div>
+      {group && (
+        <ul class="changes" aria-label="Changes">
+          {changes.map(({ name, text }) => (
+            <li key={name}>{labels[name]}: from <del>{initial[name] || 'default'}</del> to <ins>{text || 'default'}</ins></li>
+          ))}
+        </ul>
+      )}
+      {invalid && (
+        <Notice mood="warn" title={`${labels[invalid.name]} is not valid.`}>
+          {invalid.name === 'maxAttempts' ? 'Enter a whole number.' : 'A duration is a number with the unit ms, s, m, h or d.'}
+        </Notice>
+      )}
+      <div class="actions">
+        <button type="button" onClick={close}>Cancel</button>
+        {group
+          ? <Act name="Save settings" isReady={!invalid && changes.length > 0} act={alter} done={close} />
+          : <Act name="Create group" isReady={!invalid && name !== ''} act={create} done={() => go(link(['groups', name]))} />}
+      </div>
+    </Dialog>
+  );
+}

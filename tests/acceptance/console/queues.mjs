@@ -1,0 +1,29 @@
+// Declared groups, purges and targeted redrives.
+export async function queues({ check, open, see, shoot, publish, poll, until, topic, rest, page, assert }) {
+  const button = (name) => page.getByRole('button', { name, exact: true });
+  const confirm = async (name) => {
+    await button(name).click();
+    await page.locator('dialog').waitFor({ state: 'detached' });
+  };
+
+  await check('a group is declared, and its settings are changed and unset', async () => {
+    await topic('parcels');
+    await open('groups');
+    await button('New group').click();
+    await page.getByLabel(/^Name/).fill('couriers');
+    await page.getByLabel(/^Topics/).fill(' parcels, ');
+    await page.getByLabel(/^Maximum attempts/).fill('7');
+    await page.getByLabel(/^Retry schedule/).fill('5s, 6M');
+    await see('Retry schedule is not valid.');
+    await page.getByLabel(/^Retry schedule/).fill('5s,5 min, 2h');
+    await shoot('new-group');
+    await confirm('Create group');
+    await see('5s, 5m, 2h');
+    await button('Change settings').click();
+    await page.getByLabel(/^Maximum attempts/).fill('');
+    await page.getByLabel(/^Durable leases/).selectOption('on');
+    await confirm('Save settings');
+    const { topics, maxAttempts, retryScheduleMs, durableLeases } = (await rest('GET', '/v1/groups/couriers')).settings;
+    assert.deepEqual([topics, maxAttempts, retryScheduleMs, durableLeases], [['parcels'], null, [5000, 300_000, 7_200_000], true]);
+  });
+}
