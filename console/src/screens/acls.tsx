@@ -74,7 +74,13 @@ export function AclsScreen({ route, session }: { route: Route; session: Session 
       {dialog === 'new' && <NewAcl close={close} />}
       {dialog === 'test' && <TestAccess close={close} />}
       {typeof dialog === 'object' && (
-        <PlanDialog title="Delete ACL" name="Delete ACL" isDangerous act={{ path: `${path}/${dialog.id}`, method: 'DELETE' }} close={close} />
+        <PlanDialog
+          title="Delete ACL"
+          name="Delete ACL"
+          isDangerous
+          act={{ path: `${path}/${dialog.id}`, method: 'DELETE' }}
+          close={close}
+        />
       )}
     </>
   );

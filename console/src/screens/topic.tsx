@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { address, call, part } from '../api';
-import { bytes, count, several } from '../format';
+import { bytes, several } from '../format';
 import { useLive } from '../live';
 import type { Proto, Session, Topic, TopicPage } from '../model';
 import { go, link, type Route } from '../route';
