@@ -20,16 +20,26 @@ const maxRows = 200;
 
 const columns: Column<Acl>[] = [
   { name: 'ID', cell: (acl) => acl.id, isExtra: true },
-  { name: 'Principal', cell: ({ user, role }) => (user ?? role ? <>{user ? 'User' : 'Role'} <Said text={user ?? role} /></> : 'All users') },
+  {
+    name: 'Principal',
+    cell: ({ user, role, host }) => <>
+      {user ?? role ? <>{user ? 'User' : 'Role'} <Said text={user ?? role} /></> : 'All users'}
+      {host && <> from <Said text={host} /></>}
+    </>,
+  },
   { name: 'Permission', cell: (acl) => (acl.deny ? <State mood="bad">deny</State> : <State mood="good">allow</State>) },
-  { name: 'Operations', cell: (acl) => (acl.grantedRole ? <>those of the role <Said text={acl.grantedRole} /></> : acl.actions.join(', ')) },
-  { name: 'Resource', cell: (acl) => <>{acl.resource} {acl.name && <Said text={acl.name} />}</> },
+  {
+    name: 'Operations',
+    cell: ({ grantedRole, kafkaOperation, actions }) =>
+      grantedRole ? <>role <Said text={grantedRole} /></> : kafkaOperation ? `${kafkaOperation} (Kafka)` : actions.join(', '),
+  },
+  { name: 'Resource', cell: (acl) => <>{acl.resource} {acl.name && <Said text={acl.name} />}{acl.literal && ' (literal)'}</> },
 ];
 
 /** A search for a resource name also finds the wildcard ACLs that cover it. */
 const matches = (acl: Acl, search: string) =>
   [acl.user, acl.role, acl.grantedRole, acl.name].some((text) => text?.toLowerCase().includes(search.toLowerCase()))
-  || (acl.name.endsWith('*') && search.startsWith(acl.name.slice(0, -1)));
+  || (!acl.literal && acl.name.endsWith('*') && search.startsWith(acl.name.slice(0, -1)));
 
 export function AclsScreen({ route, session }: { route: Route; session: Session }) {
   const live = useLive(path, (signal) => call<Proto<'ListRulesResponse'>>(path, { signal }));

@@ -10,7 +10,7 @@ import { type Column, Table } from '../ui/table';
 import { Ranking } from './ranking';
 import { keptFor } from './topics';
 
-type Limit = Exclude<keyof Quota, 'tenant' | 'user' | 'client' | 'used'>;
+type Limit = Exclude<keyof Quota, 'tenant' | 'user' | 'client' | 'entity' | 'used'>;
 
 /** Each limit with its name, what is used of it, and how that is written. */
 const limits: [Limit, string, keyof QuotaUse, (value: number) => string][] = [
@@ -146,7 +146,7 @@ function Tenants({ session }: { session: Session }) {
   );
 }
 
-const whose = (quota: Quota): string => (quota.tenant ? `tenant ${quota.tenant}` : quota.user ? `user ${quota.user}` : `client ${quota.client}`);
+const whose = (quota: Quota): string => quota.entity ?? (quota.tenant ? `tenant ${quota.tenant}` : quota.user ? `user ${quota.user}` : `client ${quota.client}`);
 
 function Used({ quota, limit: [name, , use, write] }: { quota: Quota; limit: (typeof limits)[number] }) {
   const used = quota.used?.[use];
@@ -191,6 +191,7 @@ function ChangeLimits({ quota, close }: { quota: Quota; close: () => void }) {
                   tenant: quota.tenant,
                   user: quota.user,
                   client: quota.client,
+                  entity: quota.entity,
                   ...Object.fromEntries(changes.map(([name]) => [name, Number(values[name])])),
                 },
               })}

@@ -63,7 +63,8 @@ export function KeysScreen({ session }: { session: Session }) {
                 { name: 'Valid', cell: (key) => <Counts key={key.id} until={key.expiresMs} /> },
                 ...(mayChange ? [{ name: 'Action', cell: (key: Key) => (
                   <span class="chips">
-                    {key.certificate ? <span class="muted">certificate <Said text={key.certificate} /></span> : <button type="button" onClick={() => ask({ key, isRevoked: false })}>Rotate</button>}
+                    {key.scramMechanism ? <span class="muted">{key.scramMechanism} password</span> :
+                      key.certificate ? <span class="muted">certificate <Said text={key.certificate} /></span> : <button type="button" onClick={() => ask({ key, isRevoked: false })}>Rotate</button>}
                     <button type="button" class="danger" onClick={() => ask({ key, isRevoked: true })}>Revoke</button>
                   </span>
                 ) }] : []),
