@@ -59,4 +59,7 @@ public enum DeliberateBugs
 
     /// <summary>Order-preserving groups start an added partition before finishing its parent.</summary>
     PassOverParents = 1 << 17,
+
+    /// <summary>Every group receives the messages that were redriven for one group.</summary>
+    RedriveToAllGroups = 1 << 18,
 }

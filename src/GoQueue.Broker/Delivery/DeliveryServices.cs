@@ -1,10 +1,12 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Monitoring;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Replication;
@@ -90,6 +92,27 @@ internal sealed class DeliveryServices(
         metadata.Image.TryGetTopic(topic, out TopicImage? deadLetters)
         && DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name)
         && (!metadata.Image.TryGetGroup(group, out GroupImage? image) || image.Name == deadLetters.Name);
+
+    /// <summary>Reads the messages that a group may receive, which excludes the messages that were redriven for other groups.</summary>
+    public async ValueTask<FetchResult> ReadAsync(ILeaderPartition partition, GroupId group, Offset from, int maxBytes)
+    {
+        FetchRequest request = new(partition.Partition, from, maxBytes, TimeSpan.Zero);
+        FetchResult read = await partition.FetchAsync(request, CancellationToken.None);
+        if (!TargetedBatches.AreIn(read) || options.Has(DeliberateBugs.RedriveToAllGroups))
+        {
+            return read;
+        }
+
+        if (metadata.Image.TryGetGroup(group, out GroupImage? image))
+        {
+            return TargetedBatches.Hide(read, TenantName.Unqualified(image.Name));
+        }
+
+        using (read)
+        {
+            return read.With([], new Error(ErrorCode.MetadataUnavailable, "the partition leader does not know the group yet; retry"));
+        }
+    }
 
     public string NameOf(GroupId group) => metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Name : group.ToString();
 }

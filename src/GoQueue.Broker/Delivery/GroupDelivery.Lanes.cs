@@ -132,10 +132,7 @@ internal sealed partial class GroupDelivery
                 }
             }
 
-            using FetchResult read = await partition.FetchAsync(
-                new FetchRequest(partition.Partition, run.First, BytesFor(run.Count), TimeSpan.Zero),
-                CancellationToken.None
-            );
+            using FetchResult read = await ReadAsync(run.First, BytesFor(run.Count));
             if (!read.IsOk && read.Error.Code != ErrorCode.OffsetOutOfRange)
             {
                 GiveBack(run);
@@ -188,10 +185,7 @@ internal sealed partial class GroupDelivery
                 }
             }
 
-            using FetchResult read = await partition.FetchAsync(
-                new FetchRequest(partition.Partition, from, LookAheadBytes, TimeSpan.Zero),
-                CancellationToken.None
-            );
+            using FetchResult read = await ReadAsync(from, LookAheadBytes);
             if (read.Error.Code == ErrorCode.OffsetOutOfRange)
             {
                 continue; // deleted by retention during the read
@@ -225,10 +219,7 @@ internal sealed partial class GroupDelivery
         {
             Offset from = chosen[at].First;
             int bytes = (int)Math.Clamp(chosen[at].Count * chosen[at].Size, SmallestRead, Math.Max(SmallestRead, poll.Request.MaxBytes));
-            using FetchResult read = await partition.FetchAsync(
-                new FetchRequest(partition.Partition, from, bytes, TimeSpan.Zero),
-                CancellationToken.None
-            );
+            using FetchResult read = await ReadAsync(from, bytes);
             bool isGone = read.Error.Code == ErrorCode.OffsetOutOfRange;
             if (!isGone && (!read.IsOk || read.Slices.Count == 0))
             {

@@ -35,10 +35,7 @@ internal sealed partial class GroupDelivery
                 }
             }
 
-            using FetchResult read = await partition.FetchAsync(
-                new FetchRequest(partition.Partition, run.First, BytesFor(run.Count, poll), TimeSpan.Zero),
-                CancellationToken.None
-            );
+            using FetchResult read = await ReadAsync(run.First, BytesFor(run.Count, poll));
             if (!read.IsOk && read.Error.Code != ErrorCode.OffsetOutOfRange)
             {
                 GiveBack(run);
@@ -91,10 +88,7 @@ internal sealed partial class GroupDelivery
                 bytes = Math.Max(atLeast, BytesFor(CapacityFor(poll), poll));
             }
 
-            using FetchResult read = await partition.FetchAsync(
-                new FetchRequest(partition.Partition, from, bytes, TimeSpan.Zero),
-                CancellationToken.None
-            );
+            using FetchResult read = await ReadAsync(from, bytes);
             if (read.Error.Code == ErrorCode.OffsetOutOfRange)
             {
                 continue; // deleted by retention during the read
@@ -206,6 +200,8 @@ internal sealed partial class GroupDelivery
     /// </summary>
     private int BytesFor(int messages, Poll poll) =>
         leases.IsOrdered ? poll.BytesLeft : (int)Math.Clamp(messages * bytesPerMessage * 1.1, 1, poll.BytesLeft);
+
+    private ValueTask<FetchResult> ReadAsync(Offset from, int maxBytes) => services.ReadAsync(partition, group, from, maxBytes);
 
     private int CapacityFor(Poll poll) =>
         Math.Min(poll.MessagesLeft, poll.Request.MaxInFlight - services.Consumers.CountOf(group, poll.Request.Consumer));

@@ -41,6 +41,20 @@ public sealed class FetchResult : IDisposable
 
     public bool IsOk => Error.Code == ErrorCode.None;
 
+    /// <summary>Returns a result with the same offsets. The new result owns the given slices.</summary>
+    internal FetchResult With(IReadOnlyList<BufferSlice> slices, Error error) =>
+        new()
+        {
+            Error = error,
+            Slices = slices,
+            NextOffset = NextOffset,
+            LastEpoch = LastEpoch,
+            LastStable = LastStable,
+            Aborted = Aborted,
+            HighWatermark = HighWatermark,
+            LogStartOffset = LogStartOffset,
+        };
+
     public void Dispose()
     {
         foreach (BufferSlice slice in Slices)

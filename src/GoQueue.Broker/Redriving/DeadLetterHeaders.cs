@@ -39,16 +39,25 @@ public readonly record struct DeadLetterHeaders(string Reason, string Group, str
 
     /// <summary>Returns the headers for the redriven message: removes the dead-letter headers and increments the redrive count.</summary>
     /// <param name="place">The dead-lettered message as topic/partition/offset, which links both messages into one trace.</param>
-    public RecordHeader[] ToSend(in Record deadLetter, string place)
+    /// <param name="targetGroup">The only group that receives the message; null for all groups.</param>
+    public RecordHeader[] ToSend(in Record deadLetter, string place, string? targetGroup)
     {
         List<RecordHeader> headers = [];
         foreach (RecordHeaderView header in deadLetter.Headers)
         {
             string name = Encoding.UTF8.GetString(header.Key);
-            if (!name.StartsWith(Added, StringComparison.Ordinal) && name is not (RedrivesName or RedrivenFromName))
+            if (
+                !name.StartsWith(Added, StringComparison.Ordinal)
+                && name is not (RedrivesName or RedrivenFromName or TargetedBatch.GroupHeader)
+            )
             {
                 headers.Add(new RecordHeader(name, header.Value.ToArray(), header.ValueIsNull));
             }
+        }
+
+        if (targetGroup is not null)
+        {
+            headers.Add(RecordHeader.OfText(TargetedBatch.GroupHeader, targetGroup));
         }
 
         return

@@ -1,159 +1,184 @@
-using System.Globalization;
-using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Metadata.Topics;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Broker.Redriving;
 
 /// <summary>Republishes and acknowledges dead-lettered messages in one transaction, so that no failure loses or duplicates one.</summary>
-/// <param name="isDiscard">Whether to acknowledge without republishing.</param>
-/// <param name="transactionalId">The redrive's transactional id, which fences its previous worker.</param>
 internal sealed class DeadLetterMover(
+    BrokerEnvironment environment,
+    IMetadataLog metadata,
     IPartitionRoutes partitions,
     IGroupRequests groups,
     ITransactionRequests transactions,
-    DeliveryMetrics metrics,
-    TimeProvider time,
-    bool isDiscard,
-    string transactionalId
+    Redrive redrive
 )
 {
-    /// <summary>Moves the messages atomically. Not cancellable.</summary>
-    /// <param name="group">The group that has leased the messages.</param>
-    public async ValueTask<Error> MoveAsync(string group, IReadOnlyList<DeadLetterToSend> deadLetters)
+    /// <summary>Limits how long the transaction of a failed node blocks the consumers of the target topic.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>Fences the redrive's previous worker.</summary>
+    private readonly string transactionalId = $"{TransactionName.InternalPrefix}redrive.{redrive.Id}";
+
+    public LatestValues LatestValues { get; } = new(partitions, environment.Time);
+
+    /// <summary>Returns whether a retry would fail in the same way. Transaction and lease errors clear on retry.</summary>
+    public static bool IsPermanent(Error error) =>
+        error.Code
+            is not (
+                ErrorCode.None
+                or ErrorCode.InvalidProducerEpoch
+                or ErrorCode.TransactionEnded
+                or ErrorCode.UnknownTransaction
+                or ErrorCode.UnknownReceipt
+                or ErrorCode.LeaseExpired
+            )
+        && !ErrorCodes.IsRetriable(error.Code)
+        && !ErrorCodes.IsOutcomeUnknown(error.Code);
+
+    /// <summary>Atomically moves the leased messages that can be moved, and returns the others. Not cancellable.</summary>
+    public async ValueTask<Result<List<SkippedDeadLetter>>> MoveAsync(IReadOnlyList<DeadLetterToSend> messages)
     {
-        SettleRequest done = new(group, Settlement.Acknowledge, [.. deadLetters.Select(static deadLetter => (Receipt?)deadLetter.Letter)]);
-        if (isDiscard)
+        List<SkippedDeadLetter> skipped = [];
+        Error error;
+        if (redrive.Choice.IsDiscard)
         {
-            return await SettleAsync(done);
+            error = await AcknowledgeAsync(messages, null);
+        }
+        else if ((await LatestValues.SelectCurrentAsync(messages)).TryGet(out List<DeadLetterToSend>? current, out error))
+        {
+            skipped.AddRange(
+                messages.Select(ReceiptOf).Except(current.Select(ReceiptOf)).Select(static receipt => new SkippedDeadLetter(receipt, null))
+            );
+            error = current.Count == 0 ? default : await RepublishAsync(current, skipped);
         }
 
-        Result<TransactionImage> begun = await transactions.BeginAsync(
-            new BeginRequest(transactionalId, null, string.Empty) { IsOwn = true },
-            CancellationToken.None
-        );
-        if (!begun.TryGet(out TransactionImage? transaction, out Error error))
+        return error.Code == ErrorCode.None ? skipped : error;
+    }
+
+    private async ValueTask<Error> RepublishAsync(List<DeadLetterToSend> messages, List<SkippedDeadLetter> skipped)
+    {
+        BeginRequest begin = new(transactionalId, Timeout, string.Empty) { IsOwn = true };
+        if (!(await transactions.BeginAsync(begin, CancellationToken.None)).TryGet(out TransactionImage? transaction, out Error error))
         {
             return error;
         }
 
-        TransactionReference reference = new(transactionalId, new ProducerIdentity(transaction.ProducerId, transaction.Epoch));
-        error = await StoreAsync(deadLetters, reference.Producer);
-        if (error.Code == ErrorCode.None)
+        ProducerIdentity producer = new(transaction.ProducerId, transaction.Epoch);
+        foreach (IGrouping<TopicPartition, DeadLetterToSend> partition in messages.GroupBy(static message => message.Target))
         {
-            error = await SettleAsync(done with { Transaction = reference.Producer });
+            error = error.Code == ErrorCode.None ? await StoreAsync([.. partition], producer, skipped) : error;
         }
 
+        DeadLetterToSend[] stored = [.. messages.ExceptBy(skipped.Select(static one => one.Receipt), ReceiptOf)];
+        error = error.Code == ErrorCode.None ? await LatestValues.VerifyAsync(stored) : error;
+        error = error.Code == ErrorCode.None ? await AcknowledgeAsync(stored, producer) : error;
+        bool isCommit = error.Code == ErrorCode.None;
         Result<ProducerIdentity> ended = await transactions.EndAsync(
-            reference,
-            isCommit: error.Code == ErrorCode.None,
+            new TransactionReference(transactionalId, producer),
+            isCommit,
             CancellationToken.None
         );
-        metrics.Redriven(error.Code == ErrorCode.None && ended.IsOk ? deadLetters.Count : 0);
-        return error.Code != ErrorCode.None ? error : ended.Error;
+        environment.Metrics.Groups.Redriven(isCommit && ended.IsOk ? stored.Length : 0);
+        return isCommit ? ended.Error : error;
     }
 
-    private async ValueTask<Error> SettleAsync(SettleRequest done)
+    private async ValueTask<Error> AcknowledgeAsync(IReadOnlyList<DeadLetterToSend> messages, ProducerIdentity? transaction)
     {
-        Result<IReadOnlyList<SettleOutcome>> settled = await groups.SettleAsync(done, CancellationToken.None);
+        SettleRequest request = new(redrive.Topic, Settlement.Acknowledge, [.. messages.Select(static message => (Receipt?)message.Letter)])
+        {
+            Transaction = transaction,
+        };
+        Result<IReadOnlyList<SettleOutcome>> settled = await groups.SettleAsync(request, CancellationToken.None);
         return settled.IsOk ? settled.Value.FirstOrDefault(static outcome => outcome.Error.Code != ErrorCode.None).Error : settled.Error;
     }
 
-    private async ValueTask<Error> StoreAsync(IReadOnlyList<DeadLetterToSend> deadLetters, ProducerIdentity producer)
+    /// <summary>Writes the messages of one partition in order. The messages of a rejected batch are retried individually.</summary>
+    private async ValueTask<Error> StoreAsync(DeadLetterToSend[] messages, ProducerIdentity producer, List<SkippedDeadLetter> skipped)
     {
         using RecordBatchBuilder batch = new();
-        foreach (IGrouping<TopicPartition, DeadLetterToSend> partition in deadLetters.GroupBy(TargetOf))
+        int rejectedEnd = 0;
+        int next = 0;
+        while (next < messages.Length)
         {
-            PriorityLane lane = partition.First().Lane;
-            batch.Reset(lane: lane, isTransactional: true);
-            foreach (DeadLetterToSend deadLetter in partition)
+            DeadLetterToSend first = messages[next];
+            Fill(batch, next < rejectedEnd ? messages.AsSpan(next, 1) : messages.AsSpan(next));
+            Error error = Validate(first, batch.EstimatedSize) ?? await PublishAsync(batch, first, producer);
+            if (IsPermanent(error) && batch.Count > 1)
             {
-                if (deadLetter.Lane == lane && TryAppend(batch, deadLetter))
-                {
-                    continue;
-                }
-
-                if (batch.Count > 0 && await PublishAsync(batch, partition.Key, producer) is { Code: not ErrorCode.None } failed)
-                {
-                    return failed;
-                }
-
-                lane = deadLetter.Lane;
-                batch.Reset(lane: lane, isTransactional: true);
-                if (!TryAppend(batch, deadLetter))
-                {
-                    int limit = deadLetter.Topic.Settings.MaxMessageBytes;
-                    return new Error(ErrorCode.MessageTooLarge, $"topic {deadLetter.Topic.Name} accepts messages of at most {limit} bytes");
-                }
+                rejectedEnd = next + batch.Count;
+                continue;
             }
 
-            if (await PublishAsync(batch, partition.Key, producer) is { Code: not ErrorCode.None } error)
+            if (IsPermanent(error))
+            {
+                string detail = $"cannot be written to {TenantName.Unqualified(first.Topic.Name)}: {error.Detail}";
+                skipped.Add(new SkippedDeadLetter(first.Letter, new Error(error.Code, detail)));
+            }
+            else if (error.Code != ErrorCode.None)
             {
                 return error;
             }
+
+            next += batch.Count;
         }
 
         return default;
     }
 
-    private static TopicPartition TargetOf(DeadLetterToSend deadLetter) => new(deadLetter.Topic.Id, deadLetter.Partition);
-
-    private bool TryAppend(RecordBatchBuilder batch, DeadLetterToSend deadLetter) =>
-        batch.TryAppend(
-            UnixMillis.From(time),
-            deadLetter.Key,
-            deadLetter.Key is null,
-            deadLetter.Value,
-            deadLetter.Value is null,
-            deadLetter.Headers,
-            deadLetter.Topic.Settings.MaxMessageBytes
-        );
-
-    private async ValueTask<Error> PublishAsync(RecordBatchBuilder batch, TopicPartition to, ProducerIdentity producer) =>
-        (await partitions.PublishAsync(new PublishRequest(to, batch.Build(producer.Id, producer.Epoch, -1), Acks.All))).Error;
-}
-
-/// <summary>A dead-lettered message prepared for republishing.</summary>
-internal sealed record DeadLetterToSend(
-    Receipt Letter,
-    TopicImage Topic,
-    PartitionIndex Partition,
-    PriorityLane Lane,
-    byte[]? Key,
-    byte[]? Value,
-    RecordHeader[] Headers
-)
-{
-    /// <param name="isBack">Whether the target is the source topic. A keyless message then returns to its original partition.</param>
-    public static DeadLetterToSend Of(
-        in Record deadLetter,
-        PriorityLane lane,
-        Receipt receipt,
-        TopicImage deadLetters,
-        TopicImage to,
-        bool isBack
-    )
+    /// <summary>Starts a batch with the first message, whatever its size, and adds the following messages that can share it.</summary>
+    private void Fill(RecordBatchBuilder batch, ReadOnlySpan<DeadLetterToSend> messages)
     {
-        DeadLetterHeaders said = DeadLetterHeaders.Of(deadLetter);
-        int source =
-            isBack && said.SourcePartition >= 0 && said.SourcePartition < to.Partitions.Count
-                ? said.SourcePartition
-                : (int)(deadLetter.Offset.Value % to.Partitions.Count);
-        string place = string.Create(CultureInfo.InvariantCulture, $"{deadLetters.Name}/{receipt.Partition.Partition}/{deadLetter.Offset}");
-        return new DeadLetterToSend(
-            receipt,
-            to,
-            deadLetter.KeyIsNull ? new PartitionIndex(source) : to.PartitionOf(deadLetter.Key),
-            lane,
-            deadLetter.KeyIsNull ? null : deadLetter.Key.ToArray(),
-            deadLetter.ValueIsNull ? null : deadLetter.Value.ToArray(),
-            said.ToSend(deadLetter, place)
-        );
+        UnixMillis now = UnixMillis.From(environment.Time);
+        batch.Reset(lane: messages[0].Lane, isTransactional: true);
+        foreach (DeadLetterToSend message in messages)
+        {
+            int limit = batch.Count == 0 ? int.MaxValue : message.Topic.Settings.MaxMessageBytes;
+            if (
+                (message.Lane, message.Group) != (messages[0].Lane, messages[0].Group)
+                || !batch.TryAppend(now, message.Key, message.Key is null, message.Value, message.Value is null, message.Headers, limit)
+            )
+            {
+                return;
+            }
+        }
     }
+
+    /// <summary>The size limit does not apply to the source topic, which has accepted the message before.</summary>
+    private Error? Validate(DeadLetterToSend message, int batchBytes)
+    {
+        int limit = message.Topic.Settings.MaxMessageBytes;
+        if (message.SourcePartition is null && batchBytes > limit)
+        {
+            return new Error(ErrorCode.MessageTooLarge, $"the topic accepts messages of at most {limit} bytes");
+        }
+
+        string prefix = TenantName.PrefixOf(TenantName.Of(message.Topic.Name) ?? TenantName.Default);
+        return message.Group is { } group && !metadata.Image.TryGetGroup(prefix + group, out _)
+            ? new Error(ErrorCode.UnknownGroup, $"group {group} no longer exists; create it again, or redrive to all groups")
+            : null;
+    }
+
+    private async ValueTask<Error> PublishAsync(RecordBatchBuilder builder, DeadLetterToSend first, ProducerIdentity producer)
+    {
+        PublishRequest request = new(first.Target, builder.Build(producer.Id, producer.Epoch, -1), Acks.All);
+        if (first.Group is not null)
+        {
+            TargetedBatch.Mark(request.Batch.Span);
+        }
+
+        return (await partitions.PublishAsync(request)).Error;
+    }
+
+    private static Receipt ReceiptOf(DeadLetterToSend message) => message.Letter;
 }
+
+/// <summary>A selected message that stays in the dead-letter topic.</summary>
+/// <param name="Error">Why the message is undeliverable; null if a newer value in a compacted topic has superseded it.</param>
+internal sealed record SkippedDeadLetter(Receipt Receipt, Error? Error);

@@ -20,6 +20,9 @@ internal sealed class DeadLetterSorter(ITopicRequests topics, TopicImage deadLet
     /// <summary>The number of selected messages per target topic.</summary>
     public Dictionary<string, long> Counts { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Receives the keys of the counted messages that go to compacted topics.</summary>
+    public LatestValues? LatestValues { get; init; }
+
     public long Found => Counts.Values.Sum();
 
     public long Left { get; private set; }
@@ -32,6 +35,10 @@ internal sealed class DeadLetterSorter(ITopicRequests topics, TopicImage deadLet
         if (to is not null)
         {
             Counts[to.Name] = Counts.GetValueOrDefault(to.Name) + 1;
+            if (!deadLetter.KeyIsNull && to.Settings.CleanupPolicy.Compacts())
+            {
+                LatestValues?.Track(deadLetter.Key);
+            }
         }
 
         Left += disposition == DeadLetterDisposition.Left ? 1 : 0;
@@ -67,6 +74,7 @@ internal sealed class DeadLetterSorter(ITopicRequests topics, TopicImage deadLet
         && (choice.ReasonPart is null || said.Reason.Contains(choice.ReasonPart, StringComparison.OrdinalIgnoreCase))
         && (choice.Pattern is null || ReasonPattern.Of(said.Reason) == choice.Pattern)
         && (choice.Group is null || said.Group == choice.Group)
+        && (choice.Source is null || said.Source == choice.Source)
         && (key is null || (!deadLetter.KeyIsNull && deadLetter.Key.SequenceEqual(key)))
         && only?.Contains(new DeadLetterPosition(partition.Value, deadLetter.Offset.Value)) != false;
 

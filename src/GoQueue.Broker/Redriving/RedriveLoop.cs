@@ -7,7 +7,6 @@ using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
-using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Broker.Redriving;
 
@@ -112,15 +111,7 @@ internal sealed class RedriveLoop(
     {
         try
         {
-            DeadLetterMover mover = new(
-                partitions,
-                groups,
-                transactions,
-                environment.Metrics.Groups,
-                environment.Time,
-                redrive.Choice.IsDiscard,
-                $"{TransactionName.InternalPrefix}redrive.{redrive.Id}"
-            );
+            DeadLetterMover mover = new(environment, metadata, partitions, groups, transactions, redrive);
             await new RedriveRun(redrive, deadLetters, requests, topics, partitions, groups, mover, Time).RunAsync(stopping);
             if (
                 (await requests.GetAsync(redrive.Id, stopping)).TryGet(out Redrive? now, out _)

@@ -49,6 +49,14 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             return error;
         }
 
+        // Older nodes would deliver a targeted message to every group, and would ignore the source filter.
+        bool canTarget = metadata.Image.Level >= FormatLevel.Two;
+        if (!canTarget && (choice.Source is not null || choice is { AllGroups: false, IsDiscard: false, To: null }))
+        {
+            Error upgrade = CommandLevel.UpgradeRequired(metadata.Image, node => environment.Peers?.LevelOf(node));
+            return upgrade with { Detail = $"{upgrade.Detail}; until then, redrive to all groups and do not filter by source topic" };
+        }
+
         DeadLetterSorter sorter = new(topics, deadLetters, choice, mayPublish);
         if (
             !(await scan.ReadAsync(deadLetters, choice.Ends, MaxScanTime, sorter.Count, cancellationToken)).TryGet(
@@ -73,6 +81,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
                         .Counts.OrderBy(static target => target.Key, StringComparer.Ordinal)
                         .Select(static target => new RedriveTarget(target.Key, target.Value)),
                 ],
+                IsTargeted = canTarget && choice is { AllGroups: false, IsDiscard: false },
                 Left = sorter.Left,
                 TooOften = sorter.TooOften,
                 Unread = read.Unread,
@@ -97,7 +106,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
 
         if (seen.State == RedriveState.Planned)
         {
-            Result<long> fits = await CountAsync(seen, cancellationToken);
+            Result<long> fits = await CountAsync(seen, null, cancellationToken);
             if (!fits.IsOk || fits.Value != seen.Found)
             {
                 return fits.IsOk
@@ -140,14 +149,18 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
     public IReadOnlyList<Redrive> List() => [.. metadata.Image.Jobs.Values.Reverse().Select(Redrive.Of).OfType<Redrive>()];
 
     /// <summary>Counts the messages that match the plan and have not been redriven. Errors: those of a fetch.</summary>
-    public async ValueTask<Result<long>> CountAsync(Redrive redrive, CancellationToken cancellationToken)
+    /// <param name="values">Receives the keys of the messages that go to compacted topics.</param>
+    public async ValueTask<Result<long>> CountAsync(Redrive redrive, LatestValues? values, CancellationToken cancellationToken)
     {
         if (!metadata.Image.TryGetTopic(new TopicId(redrive.TopicId), out TopicImage? deadLetters))
         {
             return new Error(ErrorCode.UnknownTopic, $"the topic {redrive.Topic} is deleted");
         }
 
-        DeadLetterSorter sorter = new(topics, deadLetters, redrive.Choice, name => redrive.Targets.Any(target => target.Topic == name));
+        DeadLetterSorter sorter = new(topics, deadLetters, redrive.Choice, name => redrive.Targets.Any(target => target.Topic == name))
+        {
+            LatestValues = values,
+        };
         Result<DeadLettersRead> read = await scan.ReadAsync(
             deadLetters,
             redrive.Choice.Ends,
@@ -240,7 +253,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             ? Invalid(
                 $"{choice.Letters.Count} individual messages are selected, but the limit is {RedriveChoice.MaxDeadLetters}; filter by reason, group or key instead"
             )
-        : new[] { choice.Reason, choice.ReasonPart, choice.Pattern, choice.Group, choice.Key }.Any(static text =>
+        : new[] { choice.Reason, choice.ReasonPart, choice.Pattern, choice.Group, choice.Key, choice.Source }.Any(static text =>
             text?.Length > LongestText
         )
             ? Invalid($"a filter text must have at most {LongestText} characters")

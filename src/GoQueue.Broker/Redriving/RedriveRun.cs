@@ -43,12 +43,14 @@ internal sealed class RedriveRun(
         redrive.Targets.Any(target => target.Topic == name)
     );
     private readonly Dictionary<(PartitionIndex, Offset), Receipt> held = [];
+    private readonly HashSet<(PartitionIndex, Offset)> skipped = []; // selected, but undeliverable or superseded
+    private readonly List<RedriveFailure> failures = [];
     private readonly long started = time.GetTimestamp();
     private long progressSavedAt;
     private long sent;
     private long sentHere;
     private bool isCounted; // whether the remaining messages have been counted
-    private bool isSingly; // move one message at a time to isolate a rejected one
+    private long failed;
     private string? waitsFor;
 
     public async Task RunAsync(CancellationToken stopping)
@@ -59,14 +61,14 @@ internal sealed class RedriveRun(
             {
                 if (!isCounted)
                 {
-                    Result<long> left = await requests.CountAsync(redrive, stopping);
+                    Result<long> left = await requests.CountAsync(redrive, mover.LatestValues, stopping);
                     isCounted = left.IsOk;
                     sent = left.IsOk ? Math.Min(redrive.Letters, redrive.Found - left.Value) : sent;
                     await WaitForAsync(left.Error, stopping);
                 }
-                else if (sent >= redrive.Letters)
+                else if (sent >= redrive.Letters || sent + skipped.Count >= redrive.Found)
                 {
-                    await EndAsync(RedriveState.Done, null);
+                    await EndAsync(SummarizeFailures());
                 }
                 else if (RateLimitDelay() is { Ticks: > 0 } early)
                 {
@@ -97,13 +99,13 @@ internal sealed class RedriveRun(
         }
 
         bool goesOn = now.State == RedriveState.Running && partitions.LeadsHere(new TopicPartition(deadLetters.Id, new PartitionIndex(0)));
-        bool isNews = now.Sent != sent || (goesOn && now.Error != waitsFor);
+        bool isNews = now.Sent != sent || now.Failed + now.Superseded != skipped.Count || (goesOn && now.Error != waitsFor);
         if (isCounted && isNews && (!goesOn || time.GetElapsedTime(progressSavedAt) >= Pause))
         {
             progressSavedAt = time.GetTimestamp();
             await requests.ChangeAsync(
                 redrive.Id,
-                seen => seen with { Sent = sent, Error = seen.State == RedriveState.Running ? waitsFor : seen.Error },
+                seen => WithProgress(seen) with { Error = seen.State == RedriveState.Running ? waitsFor : seen.Error },
                 stopping
             );
         }
@@ -117,10 +119,7 @@ internal sealed class RedriveRun(
     /// <summary>Moves one batch of messages. Returns false if the remaining messages must be recounted.</summary>
     private async ValueTask<bool> StepAsync(CancellationToken stopping)
     {
-        int together =
-            isSingly ? 1
-            : redrive.Choice.Rate is { } rate ? (int)Math.Clamp(rate / 2, 1, MaxBatchSize)
-            : MaxBatchSize;
+        int together = redrive.Choice.Rate is { } rate ? (int)Math.Clamp(rate / 2, 1, MaxBatchSize) : MaxBatchSize;
         PollRequest poll = new(
             deadLetters.Name,
             [deadLetters.Name],
@@ -160,37 +159,61 @@ internal sealed class RedriveRun(
                 return isMore;
             }
 
-            error = await mover.MoveAsync(deadLetters.Name, chosen);
-            if (error.Code == ErrorCode.None)
-            {
-                sent += chosen.Count;
-                sentHere += chosen.Count;
-                waitsFor = null;
-                return true;
-            }
-
-            // release those not settled in the transaction
-            await ExtendLeasesAsync([.. chosen.Select(static deadLetter => deadLetter.Letter)], TimeSpan.Zero);
-            if (!IsFinal(error))
-            {
-                await WaitForAsync(error, stopping);
-                return false;
-            }
-
-            if (chosen.Count == 1)
-            {
-                DeadLetterToSend letter = chosen[0];
-                await EndAsync(
-                    RedriveState.Failed,
-                    $"the message at offset {letter.Letter.First} of partition {letter.Letter.Partition.Partition} cannot be written "
-                        + $"to {letter.Topic.Name} and remains in the dead-letter topic: {error.Detail}"
-                );
-            }
-
-            isSingly = true;
-            return false;
+            return await MoveAsync(chosen, stopping);
         }
     }
+
+    private async ValueTask<bool> MoveAsync(List<DeadLetterToSend> chosen, CancellationToken stopping)
+    {
+        if ((await mover.MoveAsync(chosen)).TryGet(out List<SkippedDeadLetter>? notMoved, out Error error))
+        {
+            notMoved.ForEach(Skip);
+            await ExtendLeasesAsync(notMoved.ConvertAll(static message => message.Receipt), HeldFor);
+            sent += chosen.Count - notMoved.Count;
+            sentHere += chosen.Count - notMoved.Count;
+            waitsFor = null;
+            return true;
+        }
+
+        // Release the messages that the transaction did not settle.
+        await ExtendLeasesAsync(chosen.ConvertAll(static message => message.Letter), TimeSpan.Zero);
+        if (DeadLetterMover.IsPermanent(error))
+        {
+            await EndAsync(error.Detail);
+        }
+        else
+        {
+            await WaitForAsync(error, stopping);
+        }
+
+        return false;
+    }
+
+    private void Skip(SkippedDeadLetter message)
+    {
+        (PartitionIndex partition, Offset offset) = (message.Receipt.Partition.Partition, message.Receipt.First);
+        held[(partition, offset)] = message.Receipt;
+        skipped.Add((partition, offset));
+        if (message.Error is { } error && ++failed <= Redrive.MaxListedFailures)
+        {
+            failures.Add(new RedriveFailure(partition.Value, offset.Value, error.Code, DeadLetterScan.Shorten(error.Detail)));
+        }
+    }
+
+    private string? SummarizeFailures() =>
+        failures is [var first, ..]
+            ? $"{failed} undeliverable {(failed == 1 ? "message remains" : "messages remain")} in the dead-letter topic; the message at "
+                + $"offset {first.Offset} of partition {first.Partition} {first.Error}"
+            : null;
+
+    private Redrive WithProgress(Redrive stored) =>
+        stored with
+        {
+            Sent = sent,
+            Failed = failed,
+            Superseded = skipped.Count - failed,
+            Failures = failed == 0 ? null : [.. failures],
+        };
 
     private void Sort(PolledPartition polled, List<DeadLetterToSend> chosen, List<Receipt> stay)
     {
@@ -209,11 +232,14 @@ internal sealed class RedriveRun(
                     }
 
                     Receipt receipt = new(polled.Partition, deadLetter.Offset, 1, leases.Current.Delivery);
-                    if (sorter.Sort(deadLetter, polled.Partition.Partition, out TopicImage? to) == DeadLetterDisposition.Sent)
+                    if (
+                        !skipped.Contains((receipt.Partition.Partition, receipt.First))
+                        && sorter.Sort(deadLetter, polled.Partition.Partition, out TopicImage? to) == DeadLetterDisposition.Sent
+                    )
                     {
-                        chosen.Add(
-                            DeadLetterToSend.Of(deadLetter, header.Lane, receipt, deadLetters, to!, isBack: redrive.Choice.To is null)
-                        );
+                        // Partitions and settings can change during a long redrive.
+                        TopicImage target = topics.Describe(to!.Name).TryGet(out TopicImage? current, out _) ? current : to;
+                        chosen.Add(DeadLetterToSend.Of(deadLetter, header.Lane, receipt, redrive, target));
                     }
                     else
                     {
@@ -228,10 +254,10 @@ internal sealed class RedriveRun(
     /// <summary>Handles an empty poll: finishes the redrive, or waits if other consumers hold the remaining messages.</summary>
     private async ValueTask HandleEmptyPollAsync(CancellationToken stopping)
     {
-        Result<long> left = await requests.CountAsync(redrive, stopping);
-        if (left is { IsOk: true, Value: 0 })
+        Result<long> left = await requests.CountAsync(redrive, null, stopping);
+        if (left.IsOk && left.Value <= skipped.Count)
         {
-            await EndAsync(RedriveState.Done, null);
+            await EndAsync(SummarizeFailures());
         }
         else
         {
@@ -257,12 +283,15 @@ internal sealed class RedriveRun(
         }
     }
 
-    private ValueTask<Result<Redrive>> EndAsync(RedriveState state, string? error) =>
-        requests.ChangeAsync(
+    private ValueTask<Result<Redrive>> EndAsync(string? error)
+    {
+        RedriveState state = error is null ? RedriveState.Done : RedriveState.Failed;
+        return requests.ChangeAsync(
             redrive.Id,
-            seen => seen with { Sent = sent, State = seen.State == RedriveState.Running ? state : seen.State, Error = error },
+            seen => WithProgress(seen) with { State = seen.State == RedriveState.Running ? state : seen.State, Error = error },
             CancellationToken.None
         );
+    }
 
     private async ValueTask ExtendLeasesAsync(IReadOnlyList<Receipt> some, TimeSpan time)
     {
@@ -279,17 +308,4 @@ internal sealed class RedriveRun(
             );
         }
     }
-
-    /// <summary>Returns whether the error is permanent for this message and target. Transaction and lease errors clear on retry.</summary>
-    private static bool IsFinal(Error error) =>
-        !ErrorCodes.IsRetriable(error.Code)
-        && !ErrorCodes.IsOutcomeUnknown(error.Code)
-        && error.Code
-            is not (
-                ErrorCode.InvalidProducerEpoch
-                or ErrorCode.TransactionEnded
-                or ErrorCode.UnknownTransaction
-                or ErrorCode.UnknownReceipt
-                or ErrorCode.LeaseExpired
-            );
 }

@@ -273,7 +273,10 @@ internal sealed partial class TopicRequests(
         int replicationFactor = assignment is null ? Attainable(topic.Settings) : topic.Partitions[0].Target.Count;
         return Place(metadata.Image, topic.Partitions.Count, ranges, replicationFactor, topic.Id, assignment)
             .TryGet(out IReadOnlyList<PartitionImage>? placed, out Error noRoom)
-            ? new AddPartitionsCommand(topic.Id, topic.Version, narrowed, placed) { AddedAt = UnixMillis.From(environment.Time) }
+            ? new AddPartitionsCommand(topic.Id, topic.Version, narrowed, placed)
+            {
+                AddedAt = KeyOwners.NextAdditionTime(topic, UnixMillis.From(environment.Time)),
+            }
             : noRoom;
     }
 

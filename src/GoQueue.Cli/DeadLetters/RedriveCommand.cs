@@ -23,6 +23,7 @@ internal static class RedriveCommand
         Option<string?> reason = OptionOf.Text("--reason", "Select only dead letters whose reason contains this text.", "TEXT");
         Option<string?> key = OptionOf.Text("--key", "Select only dead letters with this key.", "KEY");
         Option<string?> to = OptionOf.Text("--to", "Redrive to this topic instead of the source topic.", "TOPIC");
+        Option<bool> allGroups = new("--all-groups") { Description = "Deliver to every consumer group of the source topic." };
         Option<double?> rate = OptionOf.Rate("--rate", "Maximum number of messages per second. Default: unlimited.");
         Option<long?> max = OptionOf.Whole("--max", [], "Stop after this many messages.", "COUNT", 1, long.MaxValue);
         Option<long?> maxRedrives = OptionOf.Whole(
@@ -46,6 +47,7 @@ internal static class RedriveCommand
                 reason,
                 key,
                 to,
+                allGroups,
                 rate,
                 max,
                 maxRedrives,
@@ -54,8 +56,9 @@ internal static class RedriveCommand
             },
             new CommandText(
                 "Each dead letter is republished and marked as redriven atomically, so an interrupted redrive neither duplicates nor loses "
-                    + "messages. Every consumer group of the source topic receives the redriven messages, not only the group that "
-                    + "dead-lettered them. Use --to to redrive to a separate topic. Ctrl-C cancels the redrive.",
+                    + "messages. Only the consumer group that dead-lettered a message receives it again, unless you use --all-groups or "
+                    + "--to. Undeliverable messages and outdated values of a compacted topic are reported and stay in the dead-letter "
+                    + "topic. Ctrl-C cancels the redrive.",
                 ("goqueue dlq redrive orders", "redrive all current dead letters to their source topic"),
                 ("goqueue dlq redrive orders --reason TimeoutException --rate 100", "redrive one kind of failure at a limited rate"),
                 ("goqueue dlq redrive orders --dry-run", "preview the redrive and get its ID"),
@@ -68,6 +71,7 @@ internal static class RedriveCommand
                         RedrivesPlanRequest ask = new() { Topic = GoQueueDeadLetters.TopicOf(session.Get(topic)) };
                         Give(session.Get(reason), text => ask.ReasonPart = text);
                         Give(session.Get(key), text => ask.Key = text);
+                        ask.AllGroups = session.Get(allGroups);
                         Give(session.Get(to), text => ask.TargetTopic = text);
                         Give(session.Get(rate), number => ask.Rate = number);
                         Give(session.Get(max), number => ask.Max = number);
@@ -169,6 +173,7 @@ internal static class RedriveCommand
                         ["redriven"] = report.Redriven,
                         ["left"] = report.Left,
                         ["tooOften"] = report.TooOften,
+                        ["superseded"] = report.Superseded,
                     }
                 )
             );
@@ -178,6 +183,11 @@ internal static class RedriveCommand
             $"{report.Redriven} redriven"
                 + (report.Left > 0 ? $", {report.Left} skipped (not selected)" : string.Empty)
                 + (report.TooOften > 0 ? $", {report.TooOften} skipped (redrive limit reached; see --max-redrives)" : string.Empty)
+                + (
+                    report.Superseded > 0
+                        ? $", {report.Superseded} skipped (the key was changed or deleted in the compacted topic; use --to or `dlq discard`)"
+                        : string.Empty
+                )
         );
     }
 }

@@ -36,6 +36,21 @@ internal static class RedriveResult
             )
             .Add("rate", one.HasRate ? $"{one.Rate.ToString(CultureInfo.InvariantCulture)} per second" : "unlimited")
             .Add("skipped", $"{one.Left} not selected, {one.TooOften} at the redrive limit");
+        if (!one.Discard)
+        {
+            facts.Add("groups", one.AllGroups ? "all" : "in the source topic, only the group that dead-lettered the message");
+        }
+
+        if (one.Superseded > 0)
+        {
+            facts.Add("superseded", $"{one.Superseded} with a key that was changed or deleted in the compacted topic");
+        }
+
+        foreach (RedriveFailure failure in one.Failures)
+        {
+            facts.Add("undeliverable", $"partition {failure.Partition}, offset {failure.Offset}: {failure.Error}");
+        }
+
         if (one.Unread > 0)
         {
             facts.Add("not scanned", $"{one.Unread} offsets; create another plan for them");

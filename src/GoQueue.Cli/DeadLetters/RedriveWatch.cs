@@ -14,6 +14,7 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
     private readonly string done = ask.Discard ? "discarded" : "redriven";
     private long before; // messages sent by completed plans
     private long sent;
+    private Redrive? last; // each plan also covers the messages that earlier plans left
 
     public async Task<RedriveReport> RunAsync(Redrive plan)
     {
@@ -52,7 +53,16 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
             );
         }
 
-        return new RedriveReport(sent, plan.Left, plan.TooOften);
+        if (last is { Failed: > 0 })
+        {
+            throw new CommandFailure(
+                sent > 0 ? ExitCode.PartlyDone : ExitCode.Refused,
+                $"{sent} {done}; {last.Error}",
+                $"fix the cause and run the command again; `goqueue dlq jobs -o json` lists the failures of job {last.Id}"
+            );
+        }
+
+        return new RedriveReport(sent, plan.Left, plan.TooOften) { Superseded = last?.Superseded ?? 0 };
     }
 
     private async Task DoAsync(Redrive plan)
@@ -75,7 +85,8 @@ internal sealed class RedriveWatch(Session session, GoQueueClient client, Redriv
         }
 
         before = sent;
-        if (end.State != RedriveState.Done)
+        last = end;
+        if (end is not ({ State: RedriveState.Done } or { State: RedriveState.Failed, Failed: > 0 }))
         {
             throw CommandFailure.Refused(
                 end.HasError ? end.Error : $"another client stopped the redrive; its state is {end.State.ToString().ToLowerInvariant()}",

@@ -9,16 +9,8 @@ namespace GoQueue.Client;
 /// </summary>
 public sealed class DeadLetter
 {
-    /// <summary>The prefix of the headers that the broker adds.</summary>
-    internal const string HeaderPrefix = "goqueue-dlq-";
-
     /// <summary>The header that counts a message's redrives.</summary>
     internal const string RedrivesHeader = "goqueue-redrives";
-
-    /// <summary>
-    /// The header that identifies the dead-lettered message as topic/partition/offset, so that its trace continues after a redrive.
-    /// </summary>
-    internal const string RedrivenFromHeader = "goqueue-redriven-from";
 
     /// <summary>Parses the dead-letter headers of a message.</summary>
     /// <param name="message">A message from a dead-letter topic.</param>
@@ -61,27 +53,6 @@ public sealed class DeadLetter
 
     /// <summary>The original offset, or -1 if it was not recorded.</summary>
     public long SourceOffset { get; } = -1;
-
-    /// <summary>Builds the message to redrive: removes the dead-letter headers and increments the redrive count.</summary>
-    /// <param name="isBack">Whether the target is the source topic.</param>
-    internal ProducerMessage ToSend(bool isBack) =>
-        ProducerMessage.OfBytes(Message.Key, Message.Value) with
-        {
-            Headers = (RecordHeader[])
-                [
-                    .. Message.Headers.Where(header =>
-                        !header.Key.StartsWith(HeaderPrefix, StringComparison.Ordinal)
-                        && header.Key is not (RedrivesHeader or RedrivenFromHeader)
-                    ),
-                    RecordHeader.OfText(RedrivesHeader, (Redrives + 1).ToString(CultureInfo.InvariantCulture)),
-                    RecordHeader.OfText(
-                        RedrivenFromHeader,
-                        string.Create(CultureInfo.InvariantCulture, $"{Message.Topic}/{Message.Partition}/{Message.Offset}")
-                    ),
-                ],
-            Priority = Message.Priority,
-            Partition = isBack && Message.Key is null ? Source?.Partition : null,
-        };
 
     private static int Number(string? text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : 0;

@@ -128,7 +128,7 @@ public sealed class GoQueueDeadLetters : IGoQueueDeadLetters
     }
 
     /// <summary>
-    /// Redrives messages in the order in which the group receives them. Each message is acknowledged in the transaction that republishes
+    /// Redrives messages to the groups that dead-lettered them. Each message is acknowledged in the transaction that republishes
     /// it, so it is redriven exactly once even if the run is interrupted.
     /// </summary>
     /// <param name="topic">The topic, or its dead-letter topic.</param>
@@ -136,7 +136,7 @@ public sealed class GoQueueDeadLetters : IGoQueueDeadLetters
     /// <param name="cancellationToken">Stops the run after in-flight messages complete.</param>
     /// <exception cref="GoQueueException">
     /// UnknownTopic if no message was ever dead-lettered, or the reason why a message could not be stored. That message stays in the
-    /// dead-letter topic, and the run ends.
+    /// dead-letter topic, and the exception is thrown after the other messages have been redriven.
     /// </exception>
     public async Task<RedriveReport> RedriveAsync(
         string topic,
@@ -146,12 +146,7 @@ public sealed class GoQueueDeadLetters : IGoQueueDeadLetters
     {
         RedriveOptions checkedOptions = redrive ?? new RedriveOptions();
         checkedOptions.Validate();
-        IReadOnlyList<ConsumerGroupPosition> positions = await CountAsync(topic, cancellationToken).ConfigureAwait(false);
-        Redrive run = new(client, options, TopicOf(topic), checkedOptions, positions);
-        await using (run.ConfigureAwait(false))
-        {
-            return await run.RunAsync(cancellationToken).ConfigureAwait(false);
-        }
+        return await new FilteredRedrive(client, TopicOf(topic), checkedOptions).RunAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Waits for the partition's leader, because the broker may be creating the dead-letter topic at this moment.</summary>

@@ -8,11 +8,14 @@ public sealed record RedriveOptions
     /// <summary>Redrives only the messages for which this predicate returns true. Default null: all messages.</summary>
     public Func<DeadLetter, bool>? Where { get; init; }
 
-    /// <summary>
-    /// The target topic. Default null: each message returns to its source topic, where every group receives it again, not only the group
-    /// that dead-lettered it.
-    /// </summary>
+    /// <summary>The target topic. Default null: each message returns to its source topic.</summary>
     public string? To { get; init; }
+
+    /// <summary>
+    /// Whether every group of the source topic receives a message. Default false: only the group that dead-lettered it. In any other topic,
+    /// every group receives the message.
+    /// </summary>
+    public bool AllGroups { get; init; }
 
     /// <summary>The maximum number of messages per second. Default null: no limit.</summary>
     public double? Rate { get; init; }
@@ -45,4 +48,8 @@ public sealed record RedriveOptions
 /// <param name="Redriven">Messages that were republished and acknowledged in the dead-letter topic.</param>
 /// <param name="Left">Messages left in place because they were not selected.</param>
 /// <param name="TooOften">Messages left in place because they have reached the redrive limit.</param>
-public sealed record RedriveReport(long Redriven, long Left, long TooOften);
+public sealed record RedriveReport(long Redriven, long Left, long TooOften)
+{
+    /// <summary>Messages left in place because their key in a compacted topic has since been changed or deleted.</summary>
+    public long Superseded { get; init; }
+}

@@ -43,6 +43,11 @@ public static class RecordBatchNotes
             noted.Span[RecordBatchLayout.Crc..],
             Crc32C.Compute(RecordBatchHeader.CrcCovered(noted.Span))
         );
+        if (TargetedBatch.GroupOf(batch) is not null)
+        {
+            TargetedBatch.Mark(noted.Span);
+        }
+
         return noted;
     }
 }

@@ -65,7 +65,9 @@ internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition
                 IsFull ? 1
                 : round > 0 ? Math.Max(most, SkipBytes)
                 : most;
-            using FetchResult read = await partitions.FetchAsync(RequestFor(bytes), cancellationToken);
+
+            // A Kafka fetch names no group, and a Kafka consumer cannot dead-letter, so no targeted redrive is meant for it.
+            using FetchResult read = TargetedBatches.Hide(await partitions.FetchAsync(RequestFor(bytes), cancellationToken), group: null);
             (HighWatermark, lastStable, LogStart) = (read.HighWatermark, read.LastStable, read.LogStartOffset);
 
             // Only the leader may report that an offset was deleted, because the client then resets its position.

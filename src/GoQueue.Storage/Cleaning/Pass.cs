@@ -184,6 +184,11 @@ internal sealed class Pass : IDisposable
             return false;
         }
 
+        if (TargetedBatch.GroupOf(batch) is not null)
+        {
+            return true; // A copy for one group must not replace the value that the other groups read.
+        }
+
         foreach (Record record in reader)
         {
             if (!record.KeyIsNull && record.Offset >= state.CleanedUpTo)

@@ -8,6 +8,8 @@ namespace GoQueue.Broker.Redriving;
 /// <summary>A planned or started dead-letter redrive, stored as a job's JSON document.</summary>
 public sealed record Redrive
 {
+    public const int MaxListedFailures = 10;
+
     /// <summary>The job id.</summary>
     [JsonIgnore]
     public long Id { get; init; }
@@ -37,6 +39,20 @@ public sealed record Redrive
     public RedriveState State { get; init; }
 
     public long Sent { get; init; }
+
+    /// <summary>
+    /// Whether a message that returns to its source topic goes only to the group that dead-lettered it. False in jobs of older releases.
+    /// </summary>
+    public bool IsTargeted { get; init; }
+
+    /// <summary>The number of undeliverable messages. They stay in the dead-letter topic.</summary>
+    public long Failed { get; init; }
+
+    /// <summary>The first <see cref="MaxListedFailures"/> undeliverable messages; null if there are none.</summary>
+    public IReadOnlyList<RedriveFailure>? Failures { get; init; }
+
+    /// <summary>Messages skipped because their key in a compacted topic has since been changed or deleted.</summary>
+    public long Superseded { get; init; }
 
     /// <summary>Why it has failed, or what it waits for.</summary>
     public string? Error { get; init; }
@@ -80,6 +96,9 @@ public sealed record Redrive
 
 /// <param name="Topic">The target topic.</param>
 public sealed record RedriveTarget(string Topic, long Letters);
+
+/// <summary>An undeliverable message, identified by its position in the dead-letter topic.</summary>
+public sealed record RedriveFailure(int Partition, long Offset, ErrorCode Code, string Error);
 
 /// <summary>The state of a redrive.</summary>
 /// <remarks>

@@ -21,6 +21,12 @@ public sealed record RedriveChoice
 
     public string? Key { get; init; }
 
+    /// <summary>Matches the source topic, named without its tenant prefix. A group's dead-letter topic can have several sources.</summary>
+    public string? Source { get; init; }
+
+    /// <summary>Whether every group of the source topic receives a message, instead of only the group that dead-lettered it.</summary>
+    public bool AllGroups { get; init; }
+
     /// <summary>Matches only these messages.</summary>
     public IReadOnlyList<DeadLetterPosition>? Letters { get; init; }
 
@@ -50,6 +56,7 @@ public sealed record RedriveChoice
             .. ReasonPart is null ? Array.Empty<string>() : [$"reason contains: {ReasonPart}"],
             .. Pattern is null ? Array.Empty<string>() : [$"reason like: {Pattern}"],
             .. Group is null ? Array.Empty<string>() : [$"group: {Group}"],
+            .. Source is null ? Array.Empty<string>() : [$"source: {Source}"],
             .. Key is null ? Array.Empty<string>() : [$"key: {Key}"],
             .. Letters is null ? Array.Empty<string>() : [$"{Letters.Count} individual messages"],
         ];

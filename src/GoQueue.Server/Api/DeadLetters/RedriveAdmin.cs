@@ -49,6 +49,8 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
             Ends = request.Ends.Count > 0 ? [.. request.Ends] : null,
             To = request.HasTargetTopic ? request.TargetTopic : null,
             IsDiscard = request.Discard,
+            AllGroups = request.AllGroups,
+            Source = request.HasSource ? TenantName.Unqualified(request.Source) : null,
             Rate = request.HasRate ? request.Rate : null,
             Max = request.HasMax ? request.Max : null,
             MaxRedrives = request.HasMaxRedrives ? request.MaxRedrives : RedriveChoice.DefaultMaxRedrives,
@@ -172,6 +174,19 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
                 }),
             },
             Sent = redrive.Sent,
+            AllGroups = !redrive.IsTargeted && !redrive.Choice.IsDiscard,
+            Failed = redrive.Failed,
+            Failures =
+            {
+                (redrive.Failures ?? []).Select(static failure => new V1.RedriveFailure
+                {
+                    Partition = failure.Partition,
+                    Offset = failure.Offset,
+                    Error = failure.Error,
+                    Code = (V1.ErrorCode)failure.Code,
+                }),
+            },
+            Superseded = redrive.Superseded,
             Left = redrive.Left,
             TooOften = redrive.TooOften,
             Unread = redrive.Unread,

@@ -13,7 +13,8 @@ internal static class RedriveDocs
         "Plan a redrive",
         "Scans the dead-lettered messages and returns how many would be redriven to each topic. Nothing is redriven until the plan "
             + "is started by its id. The scan stops after ten seconds; the plan then covers only the scanned messages, and unread is the "
-            + "number of offsets left for another plan.",
+            + "number of offsets left for another plan. In its source topic, a message is delivered only to the group that "
+            + "dead-lettered it, unless allGroups is true.",
         Tag,
         [new(201, typeof(V1.Redrive), Example("planned", 0)), Fails(400), Fails(404), Fails(412), Fails(503)]
     )

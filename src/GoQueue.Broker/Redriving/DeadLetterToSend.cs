@@ -1,0 +1,57 @@
+using System.Globalization;
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Redriving;
+
+/// <summary>A dead-lettered message prepared for republishing.</summary>
+internal sealed record DeadLetterToSend(
+    Receipt Letter,
+    TopicImage Topic,
+    PartitionIndex Partition,
+    PriorityLane Lane,
+    byte[]? Key,
+    byte[]? Value,
+    RecordHeader[] Headers
+)
+{
+    /// <summary>The partition of the original message, if the target is its source topic.</summary>
+    public PartitionIndex? SourcePartition { get; private init; }
+
+    /// <summary>The only group that receives the message, without a tenant prefix; null for all groups.</summary>
+    public string? Group { get; private init; }
+
+    public TopicPartition Target => new(Topic.Id, Partition);
+
+    /// <summary>Whether the message returns to a compacted topic, where it becomes the latest value of its key.</summary>
+    public bool SetsValue => Key is not null && SourcePartition is not null && Topic.Settings.CleanupPolicy.Compacts();
+
+    /// <summary>A keyless message that returns to its source topic goes to its original partition.</summary>
+    public static DeadLetterToSend Of(in Record deadLetter, PriorityLane lane, Receipt receipt, Redrive redrive, TopicImage to)
+    {
+        DeadLetterHeaders headers = DeadLetterHeaders.Of(deadLetter);
+        bool isSource =
+            headers.Source is { } source
+            && TenantName.Unqualified(source) == TenantName.Unqualified(to.Name)
+            && TenantName.Of(redrive.Topic) == TenantName.Of(to.Name);
+        PartitionIndex partition = new((int)((isSource ? headers.SourcePartition : deadLetter.Offset.Value) % to.Partitions.Count));
+        string? group = isSource && redrive.IsTargeted && headers.Group.Length > 0 ? TenantName.Unqualified(headers.Group) : null;
+        string position = string.Create(CultureInfo.InvariantCulture, $"{redrive.Topic}/{receipt.Partition.Partition}/{deadLetter.Offset}");
+        return new DeadLetterToSend(
+            receipt,
+            to,
+            deadLetter.KeyIsNull ? partition : to.PartitionOf(deadLetter.Key),
+            lane,
+            deadLetter.KeyIsNull ? null : deadLetter.Key.ToArray(),
+            deadLetter.ValueIsNull ? null : deadLetter.Value.ToArray(),
+            headers.ToSend(deadLetter, position, group)
+        )
+        {
+            SourcePartition = isSource ? partition : null,
+            Group = group,
+        };
+    }
+}
