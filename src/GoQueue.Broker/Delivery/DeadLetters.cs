@@ -38,8 +38,19 @@ internal sealed class DeadLetters(
             return new Error(ErrorCode.UnknownTopic, $"topic {source.Partition.Topic} is deleted");
         }
 
+        Func<IEnumerable<OffsetRange>> holder = () => [new OffsetRange(messages.Run.First, messages.Run.End)];
+        source.Leased.AddHolder(holder);
+
         // Queued before anything is awaited, so that the dead-letter topic gets the messages in the order of the calls.
-        return await BatcherOf(source.Partition).MoveAsync(source, topic, messages);
+        Error error = await BatcherOf(source.Partition).MoveAsync(source, topic, messages);
+        source.Leased.RemoveHolder(holder);
+        return error.Code == ErrorCode.None && messages.Missing > 0
+            ? new Error(
+                ErrorCode.OffsetOutOfRange,
+                $"retention or compaction removed {messages.Missing} of the {messages.Run.Count} messages from offset "
+                    + $"{messages.Run.First} before they could be dead-lettered"
+            )
+            : error;
     }
 
     public void TakeOver(ILeaderPartition source, IReadOnlyList<ProducerIdentity> open)
@@ -76,38 +87,45 @@ internal sealed class DeadLetters(
             return new Error(ErrorCode.OffsetNotAvailable, $"partition {source.Partition} cannot be read up to offset {run.End} yet");
         }
 
-        Offset next = run.First;
-        while (next < run.End)
+        messages.Missing = run.Count;
+        using RecordBatchBuilder copies = new();
+        PriorityLane lane = default;
+        for (Offset next = run.First; next < run.End; )
         {
-            using FetchResult read = await source.FetchAsync(
-                new FetchRequest(source.Partition, next, 1, TimeSpan.Zero),
-                CancellationToken.None
-            );
-            if (read.Error.Code == ErrorCode.OffsetOutOfRange || (read.IsOk && read.Slices.Count == 0))
-            {
-                return default; // already deleted by retention
-            }
-
+            Result<byte[]?> read = await source.Leased.ReadAsync(next, source.StableEnd);
             if (!read.IsOk)
             {
                 return read.Error;
             }
 
-            List<Task<PublishReceipt>> storing = Copies(read, next, run, origin, target.Settings.MaxMessageBytes, transaction)
-                .ConvertAll(copy => routes().PublishAsync(new PublishRequest(to, copy, Acks.All)).AsTask());
-            Error failed = default;
-            foreach (Task<PublishReceipt> one in storing)
+            bool isFull = false;
+            if (read.Value is { } batch && new RecordBatchHeader(batch).BaseOffset <= next)
             {
-                PublishReceipt stored = await one;
-                failed = stored.IsOk ? failed : stored.Error;
+                PriorityLane batchLane = new RecordBatchHeader(batch).Lane;
+                if (copies.Count == 0)
+                {
+                    lane = batchLane;
+                    copies.Reset(lane: lane, isTransactional: true);
+                }
+
+                isFull = batchLane != lane || !TryCopy(copies, batch, ref next, run.End, origin, target.Settings.MaxMessageBytes);
+            }
+            else
+            {
+                next = next.Next;
             }
 
-            if (failed.Code != ErrorCode.None)
+            if (copies.Count > 0 && (isFull || next >= run.End))
             {
-                return failed;
-            }
+                PublishRequest request = new(to, copies.Build(transaction.Id, transaction.Epoch, -1), Acks.All);
+                if (await routes().PublishAsync(request) is { IsOk: false } rejected)
+                {
+                    return rejected.Error;
+                }
 
-            next = read.NextOffset;
+                messages.Missing -= copies.Count;
+                copies.Reset();
+            }
         }
 
         return default;
@@ -178,52 +196,42 @@ internal sealed class DeadLetters(
         return made.Error.Code == ErrorCode.TopicAlreadyExists ? topics.Describe(name) : made;
     }
 
-    /// <summary>Builds one batch per message, so that a maximum-size message fits.</summary>
-    private static List<SharedBuffer> Copies(
-        FetchResult read,
-        Offset from,
-        MessageRun run,
+    /// <summary>Appends copies and advances <paramref name="next"/>. Returns false if the builder is full; one message always fits.</summary>
+    private static bool TryCopy(
+        RecordBatchBuilder copies,
+        ReadOnlySpan<byte> batch,
+        ref Offset next,
+        Offset end,
         Origin origin,
-        int maxBytes,
-        ProducerIdentity transaction
+        int maxBytes
     )
     {
-        List<SharedBuffer> copies = [];
-        using RecordBatchBuilder builder = new();
-        foreach (BufferSlice slice in read.Slices)
+        RecordBatchHeader header = new(batch);
+        using RecordBatchReader reader = RecordBatchReader.Open(header.IsControl ? [] : batch, RecordReadLimits.Default, out _);
+        foreach (Record record in reader)
         {
-            ReadOnlySpan<byte> rest = slice.Span;
-            while (rest.Length >= RecordBatchLayout.HeaderSize)
+            int limit = copies.Count == 0 ? int.MaxValue : maxBytes;
+            if (
+                record.Offset >= next
+                && record.Offset < end
+                && !copies.TryAppend(
+                    origin.Now,
+                    record.Key,
+                    record.KeyIsNull,
+                    record.Value,
+                    record.ValueIsNull,
+                    origin.HeadersOf(record),
+                    limit
+                )
+            )
             {
-                RecordBatchHeader header = new(rest);
-                using RecordBatchReader reader = RecordBatchReader.Open(rest[..(int)header.TotalSize], RecordReadLimits.Default, out _);
-                if (!header.IsControl)
-                {
-                    foreach (Record record in reader)
-                    {
-                        if (record.Offset >= from && record.Offset < run.End)
-                        {
-                            builder.Reset(lane: header.Lane, isTransactional: true);
-                            bool fits = builder.TryAppend(
-                                origin.Now,
-                                record.Key,
-                                record.KeyIsNull,
-                                record.Value,
-                                record.ValueIsNull,
-                                origin.HeadersOf(record),
-                                Math.Max(maxBytes, TopicSettings.LargestMessageBytes)
-                            );
-                            Invariant.Check(fits, "a stored message fits the largest batch, with the headers added");
-                            copies.Add(builder.Build(transaction.Id, transaction.Epoch, -1));
-                        }
-                    }
-                }
-
-                rest = rest[(int)header.TotalSize..];
+                next = record.Offset;
+                return false;
             }
         }
 
-        return copies;
+        next = header.NextOffset;
+        return true;
     }
 
     private readonly record struct Origin(string Topic, PartitionIndex Partition, string Group, int Attempts, string Reason, UnixMillis Now)

@@ -393,11 +393,12 @@ internal sealed class DeliveryTable(DeliveryServices services)
             Before = found.Before,
             MayBegin = found.Leases.Next > partition.LogStart,
         };
+        partition.Leased.AddHolder(fresh.Unsettled);
         GroupDelivery? replaced = null;
         GroupDelivery used = deliveries.AddOrUpdate(key, fresh, (_, other) =>
             (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh
         );
-        replaced?.Abandon();
+        (used == fresh ? replaced : fresh)?.Abandon();
 
         // The epoch can end while the state is loaded. Replacing the delivery of a newer epoch would discard its leases.
         return used.Leadership == leadership

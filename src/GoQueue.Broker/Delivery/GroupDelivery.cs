@@ -305,9 +305,19 @@ internal sealed partial class GroupDelivery(
     /// <summary>Releases the lease counts when this delivery is replaced. Requests may still be in flight.</summary>
     public void Abandon()
     {
+        partition.Leased.RemoveHolder(Unsettled);
         lock (gate)
         {
             leases.Abandon();
+        }
+    }
+
+    /// <summary>Returns the messages that may be dead-lettered without another delivery.</summary>
+    public IEnumerable<OffsetRange> Unsettled()
+    {
+        lock (gate)
+        {
+            return [.. leases.Unsettled(), .. undecided.SelectMany(one => one.Runs, (_, run) => new OffsetRange(run.First, run.End))];
         }
     }
 }

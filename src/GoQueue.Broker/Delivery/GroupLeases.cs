@@ -83,6 +83,13 @@ internal sealed partial class GroupLeases
             .Where(lease => lease.End > from && lease.First < upTo)
             .OrderBy(static lease => lease.First);
 
+    /// <summary>Returns the messages that are leased or await dead-lettering.</summary>
+    public IEnumerable<OffsetRange> Unsettled() =>
+        deliveries
+            .Values.SelectMany(static parts => parts)
+            .Select(static lease => new OffsetRange(lease.First, lease.End))
+            .Concat(rejected.UnorderedItems.Select(static item => new OffsetRange(item.Element.First, item.Element.End)));
+
     public int InFlightIn(PriorityLane lane) => inFlightIn[(int)lane];
 
     /// <summary>Queues messages for redelivery, or for dead-lettering if they were rejected.</summary>

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
@@ -24,6 +25,8 @@ internal sealed class GroupPartitionView(ILeaderPartition partition, GroupId gro
     public Offset LogEnd => partition.LogEnd;
 
     public LanePart Lanes => partition.Lanes;
+
+    public LeasedBatches Leased => partition.Leased;
 
     private bool ReadsUncommitted => services.SettingsOf(group).ReadUncommitted;
 

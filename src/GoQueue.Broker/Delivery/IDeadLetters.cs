@@ -21,4 +21,8 @@ internal interface IDeadLetters
 /// <param name="Group">The group name.</param>
 /// <param name="Reason">The reason recorded in the dead-lettered messages.</param>
 /// <param name="SettleAsync">Settles them as a part of the transaction.</param>
-internal sealed record DeadLetterRun(MessageRun Run, string Group, string Reason, Func<ProducerIdentity, ValueTask<Error>> SettleAsync);
+internal sealed record DeadLetterRun(MessageRun Run, string Group, string Reason, Func<ProducerIdentity, ValueTask<Error>> SettleAsync)
+{
+    /// <summary>How many of the messages no longer existed when they were copied.</summary>
+    public int Missing { get; set; }
+}

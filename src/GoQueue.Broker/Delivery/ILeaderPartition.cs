@@ -1,4 +1,5 @@
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
@@ -29,6 +30,9 @@ internal interface ILeaderPartition
 
     /// <summary>The index of readable messages by priority.</summary>
     LanePart Lanes { get; }
+
+    /// <summary>Reads leased messages, including those that retention or compaction has removed.</summary>
+    LeasedBatches Leased { get; }
 
     /// <summary>Reads the partition state on the partition loop. Returns an error if the partition has failed or is closed.</summary>
     Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look);

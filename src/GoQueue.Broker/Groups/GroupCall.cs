@@ -120,7 +120,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
         string[] topics = new string[from.ReadCount(itemSize: 2, MemberImage.MaxTopics)];
         for (int i = 0; i < topics.Length; i++)
         {
-            topics[i] = from.ReadName(TopicName.MaxLength);
+            topics[i] = from.ReadName(TopicName.MaxStoredLength);
         }
 
         MemberImage member = new()

@@ -27,6 +27,8 @@ internal sealed partial class LogMaintenance(
     private readonly SemaphoreSlim compacting = new(1, 1);
     private readonly CancellationTokenSource stopping = new();
 
+    public LeasedBatches Leased { get; } = new(log, environment.Readers);
+
     /// <summary>
     /// Compacts the log of a compacted topic if it is worth it, no faster than <paramref name="bytesPerSecond"/>. Ends early when cancelled
     /// or when the partition closes; what is copied but not swapped in by then is thrown away.
@@ -121,6 +123,7 @@ internal sealed partial class LogMaintenance(
         {
             if (!inbox.IsClosed)
             {
+                Leased.Preserve(replica.Status.StableEnd);
                 cleaner.Swap();
             }
         }

@@ -41,7 +41,8 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
                 return error;
             }
 
-            if (pendingBytes + size > options.MaxPendingBytes || publishes.Count >= options.MaxPendingBatches)
+            // An empty queue accepts any batch. Otherwise, a batch above the limit could never be written.
+            if ((pendingBytes > 0 && pendingBytes + size > options.MaxPendingBytes) || publishes.Count >= options.MaxPendingBatches)
             {
                 return new Error(
                     ErrorCode.Overloaded,

@@ -27,6 +27,8 @@ internal sealed partial class PartitionLoop : ILeaderPartition
 
     public LanePart Lanes => fold.State.Lanes;
 
+    public LeasedBatches Leased => Maintenance.Leased;
+
     public async Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look)
     {
         Result<T> seen = new Error(ErrorCode.StorageFailure, $"partition {Partition} has stopped");

@@ -121,6 +121,7 @@ internal sealed partial class PartitionLoop
         UnixMillis now = UnixMillis.From(time);
         partitionLog.CheckLength(); // writes also check this, but an idle partition has none
         fold.DropIncoming(Status.HighWatermark);
+        Leased.Trim();
         ApplyRetention(now);
         MarkProducers(now);
         ForgetIds(now);

@@ -39,6 +39,7 @@ internal sealed partial class PartitionLoop
 
         if (Status.Role != ReplicaRole.None && partitionLog.HasSegmentsBelow(Status.LogStart))
         {
+            Leased.Preserve(Status.LogStart);
             Offset before = partitionLog.StartOffset;
             Offset after = partitionLog.DeleteBelow(Offset.Min(Status.LogStart, fold.PrepareDeletableEnd(Status.HighWatermark)));
             if (after > before)

@@ -34,14 +34,11 @@ internal sealed partial class PartitionLoop
         Acks acks,
         LeaderEpoch? registeredIn = null,
         short since = -1,
-        int knownPartitions = 0
+        int knownPartitions = 0,
+        bool isRepublished = false
     )
     {
-        Error? bad = ValidateAndConvert(
-            ref batch,
-            registeredIn is null ? RecordBatchKinds.Data : RecordBatchKinds.Transactional,
-            out BatchIds? ids
-        )
+        Error? bad = new PublishValidation(Topic, time, registeredIn is not null, isRepublished).Apply(ref batch, out BatchIds? ids)
             ?? (options.Memory.HasRoom() ? (Error?)null : MemoryBudget.Refusal)
             ?? (acks == Acks.None ? CheckRouting(knownPartitions) : null); // other acks levels are checked on the partition loop
         if (bad is { } error)
@@ -110,37 +107,6 @@ internal sealed partial class PartitionLoop
             metrics.PublishRejected(error.Code);
             operation.Complete(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
-    }
-
-    /// <summary>Validates the batch, and replaces it with a converted copy if a TTL header has a unit.</summary>
-    private Error? ValidateAndConvert(ref SharedBuffer batch, RecordBatchKinds accepted, out BatchIds? ids)
-    {
-        Error? error = Validate(batch.Span, accepted, out ids);
-        if (error != TtlHeader.NeedsConversion || TtlHeader.ConvertToMillis(batch.Span, Topic.MaxMessageBytes) is not { } converted)
-        {
-            return error;
-        }
-
-        batch.Release();
-        batch = converted;
-        return null;
-    }
-
-    /// <summary>
-    /// Validates the framing, the CRC and every record on the caller's thread, decompressing under a size limit. An accepted batch can
-    /// therefore never block a reader.
-    /// </summary>
-    private Error? Validate(ReadOnlySpan<byte> batch, RecordBatchKinds accepted, out BatchIds? ids)
-    {
-        ids = null;
-        TopicSettings topic = Topic;
-        if (RecordBatchValidator.Validate(batch, topic.MaxMessageBytes, accepted) is { } bad)
-        {
-            return bad;
-        }
-
-        ids = new RecordBatchHeader(batch).HasMessageIds ? new BatchIds() : null;
-        return TimestampLimits.ValidateRecords(batch, topic, time, ids);
     }
 
     private Error? CheckDisk(PublishOperation operation) => operation.HasMessages ? disk.Admit(operation.Batch.Length, Synchronized) : null;

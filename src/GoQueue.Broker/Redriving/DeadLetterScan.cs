@@ -20,7 +20,10 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
     /// <summary>The number of offsets per group state query.</summary>
     private const int OffsetsPerQuery = 10_000;
 
-    public static string Shorten(string reason) => reason.Length <= LongestReason ? reason : reason[..LongestReason];
+    public static string Shorten(string reason) =>
+        reason.Length <= LongestReason
+            ? reason
+            : reason[..(char.IsLowSurrogate(reason[LongestReason]) ? LongestReason - 1 : LongestReason)];
 
     /// <summary>Visits each message once, in partition and offset order. Errors: those of a fetch.</summary>
     /// <param name="ends">The end offset per partition; null reads to the current end.</param>

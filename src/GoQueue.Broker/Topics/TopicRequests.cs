@@ -182,11 +182,41 @@ internal sealed partial class TopicRequests(
                 );
             if (!wasOvertaken)
             {
-                return changed;
+                return changed.IsOk && command is AlterTopicCommand
+                    ? await AlterDeadLetterTopicAsync(changed.Value, cancellationToken)
+                    : changed;
             }
         }
 
         return TooManyConflicts(name);
+    }
+
+    /// <summary>Applies the size limit and the retention of a changed topic to its dead-letter topic. Returns the changed topic.</summary>
+    private async ValueTask<Result<TopicImage>> AlterDeadLetterTopicAsync(TopicImage source, CancellationToken cancellationToken)
+    {
+        if (!metadata.Image.TryGetTopic(DeadLetterTopic.Of(source.Name), out TopicImage? deadLetters) || PatchOf(deadLetters) is null)
+        {
+            return source;
+        }
+
+        Result<TopicImage> altered = await ChangeAsync(
+            deadLetters.Name,
+            null,
+            topic => Alteration(topic, PatchOf(topic) ?? TopicSettingsPatch.Nothing),
+            cancellationToken
+        );
+        return altered.IsOk || altered.Error.Code == ErrorCode.UnknownTopic
+            ? source
+            : new Error(
+                ErrorCode.OutcomeUnknown,
+                $"topic {source.Name} was changed, but its dead-letter topic may not be; retry: {altered.Error.Detail}"
+            );
+
+        // Reads the source again, because a concurrent request may have changed it.
+        TopicSettingsPatch? PatchOf(TopicImage topic) =>
+            metadata.Image.TryGetTopic(source.Id, out TopicImage? current)
+                ? DeadLetterSettings.Follow(current.Settings, topic.Settings)
+                : null;
     }
 
     /// <summary>

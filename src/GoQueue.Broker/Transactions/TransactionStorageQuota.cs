@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Quotas;
 using GoQueue.Core;
+using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Broker.Transactions;
 
@@ -20,6 +21,9 @@ internal sealed class TransactionStorageQuota(OverQuotaTopics overQuota, Transac
         environment.Metrics.PublishRejected(exceeded.Code);
         return exceeded;
     }
+
+    /// <summary>Returns whether a registered transaction is one in which a broker dead-letters or redrives messages.</summary>
+    public bool IsInternal(ProducerId producer) => coordinator.FindTransactionalId(producer) is { } id && TransactionName.IsInternal(id);
 
     private bool IsDeadLettering(ProducerId producer) =>
         coordinator.FindTransactionalId(producer) is { } id

@@ -31,7 +31,11 @@ public static class CommandLevel
             return FormatLevel.Two;
         }
 
-        if (command is DeclareGroupCommand || IsKafkaAdministration(command))
+        if (
+            command is DeclareGroupCommand
+            || IsKafkaAdministration(command)
+            || NamesIn(command).Any(static name => name?.Length > TopicName.MaxLength)
+        )
         {
             return FormatLevel.Two;
         }
@@ -76,6 +80,11 @@ public static class CommandLevel
             return command;
         }
 
+        if (command is CreateTopicCommand { Settings.InheritsRetention: true } deadLetters)
+        {
+            return Fit(deadLetters with { Settings = deadLetters.Settings with { InheritsRetention = false } }, image, levelOf);
+        }
+
         MetadataCommand fitting = command switch
         {
             CreateTopicCommand create => create with { Creator = Creator.None },
@@ -111,6 +120,17 @@ public static class CommandLevel
             AlterTenantCommand tenant => tenant.Change is TenantChange.SetQuota { Subject.Kind: QuotaKind.Entity },
             AlterSettingsCommand settings => settings.Changes.Any(static change => StoredSetting.IsKafkaConfig(change.Key)),
             _ => false,
+        };
+
+    /// <summary>The topic and group names that a command adds to the metadata.</summary>
+    private static IEnumerable<string> NamesIn(MetadataCommand command) =>
+        command switch
+        {
+            CreateTopicCommand create => [create.Name],
+            RestoreTopicCommand restore => [restore.Name],
+            CreateGroupCommand group => [group.Name],
+            RebalanceGroupCommand rebalance => rebalance.Topics.Select(static topic => topic.Name),
+            _ => [],
         };
 
     /// <summary>Returns true if all settings introduced in level 1 have their defaults.</summary>

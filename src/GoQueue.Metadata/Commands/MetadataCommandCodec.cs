@@ -280,7 +280,7 @@ public static partial class MetadataCommandCodec
                 return new AllocateProducerIdsCommand(from.ReadInt32());
             case CommandType.CreateTopic:
                 TopicId created = from.ReadTopicId();
-                string name = from.ReadName(TopicName.MaxLength);
+                string name = from.ReadName(TopicName.MaxStoredLength);
                 UnixMillis when = new(from.ReadInt64());
                 TopicSettings settings = from.ReadSettings(version);
                 CreateTopicCommand create = new(
@@ -298,7 +298,11 @@ public static partial class MetadataCommandCodec
             case CommandType.DeleteTopic:
                 return from.ReadDeletion(version);
             case CommandType.RestoreTopic:
-                return new RestoreTopicCommand(from.ReadTopicId(), from.ReadName(TopicName.MaxLength), new UnixMillis(from.ReadInt64()));
+                return new RestoreTopicCommand(
+                    from.ReadTopicId(),
+                    from.ReadName(TopicName.MaxStoredLength),
+                    new UnixMillis(from.ReadInt64())
+                );
             case CommandType.ForgetMissedMarkers:
                 return new ForgetMissedMarkersCommand(from.ReadTopicId(), from.ReadInt64());
             case CommandType.RegisterBroker:

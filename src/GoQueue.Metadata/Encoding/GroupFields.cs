@@ -209,7 +209,7 @@ internal static class GroupFields
         for (int i = 0; i < topics.Length && !from.IsBroken; i++)
         {
             TopicId id = from.ReadTopicId();
-            string name = from.ReadName(TopicName.MaxLength);
+            string name = from.ReadName(TopicName.MaxStoredLength);
             int partitionCount = from.ReadInt32();
             OwnerChange[] changes = new OwnerChange[from.ReadCount(itemSize: 8, RebalanceGroupCommand.MaxItems)];
             for (int j = 0; j < changes.Length; j++)
@@ -232,7 +232,7 @@ internal static class GroupFields
             subscriptions[i] = new string[from.ReadCount(itemSize: 2, MemberImage.MaxTopics)];
             for (int j = 0; j < subscriptions[i].Length; j++)
             {
-                subscriptions[i][j] = from.ReadName(TopicName.MaxLength);
+                subscriptions[i][j] = from.ReadName(TopicName.MaxStoredLength);
             }
 
             if (!seen.Add(string.Join('/', subscriptions[i])))

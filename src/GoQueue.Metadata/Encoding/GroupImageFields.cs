@@ -124,7 +124,7 @@ internal static class GroupImageFields
         for (int i = 0; i < topics.Length && !from.IsBroken; i++)
         {
             TopicId id = from.ReadTopicId();
-            string name = from.ReadName(TopicName.MaxLength);
+            string name = from.ReadName(TopicName.MaxStoredLength);
             PartitionOwner[] owners = new PartitionOwner[from.ReadCount(OwnerSize, PartitionLayout.MaxPartitions)];
             for (int j = 0; j < owners.Length; j++)
             {

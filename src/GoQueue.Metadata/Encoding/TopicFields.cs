@@ -23,6 +23,9 @@ internal static class TopicFields
     /// <summary>Set in the subject strategy byte if the <see cref="TopicLogFields"/> follow the subject.</summary>
     private const int LogFieldsFlag = 0x80;
 
+    /// <summary>Stores <see cref="TopicSettings.InheritsRetention"/> in the byte of the subject strategy.</summary>
+    private const int InheritsRetentionFlag = 0x10;
+
     /// <summary>Whether the settings have a field that level 1 lacks, or a value that level 1 rejects.</summary>
     public static bool NeedsLevelTwo(TopicSettings settings) =>
         HasLevelTwoFields(settings)
@@ -73,7 +76,8 @@ internal static class TopicFields
         if (flag != 0)
         {
             bool hasLogFields = TopicLogFields.AreSet(settings);
-            to.WriteByte(checked((byte)((int)settings.SchemaSubject.Strategy | (hasLogFields ? LogFieldsFlag : 0))));
+            int inherits = settings.InheritsRetention ? InheritsRetentionFlag : 0;
+            to.WriteByte(checked((byte)((int)settings.SchemaSubject.Strategy | inherits | (hasLogFields ? LogFieldsFlag : 0))));
             to.WriteText(settings.SchemaSubject.Name ?? string.Empty);
             if (hasLogFields)
             {
@@ -191,14 +195,15 @@ internal static class TopicFields
 
     /// <summary>Whether a setting of format level 2 differs from its default. Otherwise, those settings are not written.</summary>
     private static bool HasLevelTwoFields(TopicSettings settings) =>
-        settings.SchemaSubject != SchemaSubject.Any || TopicLogFields.AreSet(settings);
+        settings.SchemaSubject != SchemaSubject.Any || settings.InheritsRetention || TopicLogFields.AreSet(settings);
 
     private static TopicSettings ReadLevelTwoSettings(ref FieldReader from, TopicSettings settings)
     {
         byte packed = from.ReadByte();
-        SubjectStrategy strategy = (SubjectStrategy)(packed & ~LogFieldsFlag);
+        SubjectStrategy strategy = (SubjectStrategy)(packed & ~LogFieldsFlag & ~InheritsRetentionFlag);
         string subject = from.ReadText(SubjectName.MaxLength);
         settings = settings with { SchemaSubject = new SchemaSubject(strategy, subject.Length == 0 ? null : subject) };
+        settings = settings with { InheritsRetention = (packed & InheritsRetentionFlag) != 0 };
         if ((packed & LogFieldsFlag) != 0)
         {
             settings = TopicLogFields.Read(ref from, settings);

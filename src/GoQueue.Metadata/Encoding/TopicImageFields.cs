@@ -40,7 +40,7 @@ internal static class TopicImageFields
         TopicImage topic = new()
         {
             Id = from.ReadTopicId(),
-            Name = from.ReadName(TopicName.MaxLength),
+            Name = from.ReadName(TopicName.MaxStoredLength),
             Version = from.ReadInt64(),
             LastChange = from.ReadInt64(),
             FlushedSince = from.ReadInt64(),
@@ -55,7 +55,7 @@ internal static class TopicImageFields
     public static TopicImage? ReadTopicV1(this ref FieldReader from, Dictionary<string, NodeId> nodes)
     {
         TopicId id = from.ReadTopicId();
-        string name = from.ReadName(TopicName.MaxLength);
+        string name = from.ReadName(TopicName.MaxStoredLength);
         long version = from.ReadInt64();
         UnixMillis created = new(from.ReadInt64());
         TopicSettings settings = from.ReadSettings(1);

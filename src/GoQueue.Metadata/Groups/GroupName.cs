@@ -20,7 +20,11 @@ public static class GroupName
 
     /// <summary>Validates a group name that may have a tenant prefix.</summary>
     public static Error? ValidateQualified(string? name) =>
-        Validate(name is not null && (name.Length <= MaxLength || EscapedGroupName.IsEscaped(name)) ? TenantName.Unqualified(name) : name);
+        Validate(
+            name is not null && (name.Length <= TopicName.MaxLengthOf(name) || EscapedGroupName.IsEscaped(name))
+                ? TenantName.Unqualified(name)
+                : name
+        );
 
     /// <summary>Returns the error message for a name that differs only in case from an existing group's.</summary>
     internal static string OtherCase(string name, string spelling) =>

@@ -11,6 +11,9 @@ public static class TopicName
 {
     public const int MaxLength = 249;
 
+    /// <summary>The limit for the name of a dead-letter topic, and of the group that redrives it. Their suffix does not count.</summary>
+    public const int MaxStoredLength = MaxLength + 4;
+
     /// <summary>Returns null if the name is valid, or else the error.</summary>
     public static Error? Validate(string? name) =>
         CheckName(name, "topic") is { } fault ? new Error(ErrorCode.InvalidTopicName, fault) : null;
@@ -18,7 +21,10 @@ public static class TopicName
     /// <summary>
     /// Validates a name that may have a tenant prefix, as stored in the metadata log. The length limit includes the prefix.
     /// </summary>
-    public static Error? ValidateQualified(string? name) => Validate(name?.Length <= MaxLength ? TenantName.Unqualified(name) : name);
+    public static Error? ValidateQualified(string? name) =>
+        Validate(name is not null && name.Length <= MaxLengthOf(name) ? TenantName.Unqualified(name) : name);
+
+    internal static int MaxLengthOf(string name) => DeadLetterTopic.IsDeadLetterTopic(name) ? MaxStoredLength : MaxLength;
 
     /// <summary>Returns null if a name follows the rules for topic names, or else the reason.</summary>
     /// <param name="kind">The kind of name, for the error message.</param>
@@ -29,7 +35,7 @@ public static class TopicName
             return $"the {kind} name is empty";
         }
 
-        if (name.Length > MaxLength)
+        if (name.Length > (kind is "topic" or "group" ? MaxLengthOf(name) : MaxLength))
         {
             return $"the {kind} name has {name.Length} characters, at most {MaxLength} are allowed";
         }

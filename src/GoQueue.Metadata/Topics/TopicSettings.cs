@@ -82,6 +82,9 @@ public sealed record TopicSettings
 
     public RetryBackoffType RetryBackoffType { get; init; } = RetryBackoffType.Exponential;
 
+    /// <summary>Whether this dead-letter topic follows the retention of its source. Setting its retention clears the flag.</summary>
+    internal bool InheritsRetention { get; init; }
+
     /// <summary>Whether a message that has finally failed is moved to the dead-letter topic. Default true.</summary>
     public bool DeadLetter { get; init; } = true;
 

@@ -22,6 +22,9 @@ public sealed record TopicSettingsPatch
 
     public int? MaxMessageBytes { get; init; }
 
+    /// <summary>Whether the retention in this patch comes from the source of a dead-letter topic.</summary>
+    internal bool InheritsRetention { get; init; }
+
     public TopicFlushMode? FlushMode { get; init; }
 
     public long? FlushIntervalMillis { get; init; }
@@ -99,6 +102,7 @@ public sealed record TopicSettingsPatch
         {
             RetentionMillis = RetentionMillis ?? settings.RetentionMillis,
             RetentionBytes = RetentionBytes ?? settings.RetentionBytes,
+            InheritsRetention = RetentionMillis is null && RetentionBytes is null ? settings.InheritsRetention : InheritsRetention,
             SegmentBytes = SegmentBytes ?? settings.SegmentBytes,
             SegmentMillis = SegmentMillis ?? settings.SegmentMillis,
             CleanupPolicy = CleanupPolicy ?? settings.CleanupPolicy,

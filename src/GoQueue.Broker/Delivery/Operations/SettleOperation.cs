@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Unicode;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
@@ -31,7 +32,7 @@ internal sealed record SettleOperation(
         to.WriteName(GroupName);
         to.WriteByte((byte)Settlement);
         to.WriteInt64(Delay is { } delay ? (long)delay.TotalMilliseconds : -1);
-        to.WriteBlob(Encoding.UTF8.GetBytes(Reason ?? string.Empty));
+        to.WriteBlob(EncodeReason(Reason));
         to.WriteInt32(Receipts.Count);
         foreach (Receipt receipt in Receipts)
         {
@@ -72,5 +73,18 @@ internal sealed record SettleOperation(
                 receipts
             )
             : null;
+    }
+
+    /// <summary>Truncates a long reason, such as a stack trace, at a character boundary.</summary>
+    private static ReadOnlySpan<byte> EncodeReason(string? reason)
+    {
+        if (reason is null)
+        {
+            return [];
+        }
+
+        byte[] bytes = new byte[Math.Min(Encoding.UTF8.GetByteCount(reason), MaxReasonBytes)];
+        Utf8.FromUtf16(reason, bytes, out _, out int written);
+        return bytes.AsSpan(0, written);
     }
 }

@@ -8,9 +8,6 @@ namespace GoQueue.Broker.Topics;
 /// <param name="Partitions">Null: the default, 3.</param>
 public sealed record CreateTopic(string Name, int? Partitions, TopicSettingsPatch Settings)
 {
-    /// <summary>Extra bytes allowed for the headers that dead-lettering adds to a maximum-size message.</summary>
-    private const int ExtraHeaderBytes = 16 << 10;
-
     /// <summary>The creator, whose quotas the topic counts toward in addition to the tenant's.</summary>
     public Creator Creator { get; init; } = Creator.None;
 
@@ -24,15 +21,13 @@ public sealed record CreateTopic(string Name, int? Partitions, TopicSettingsPatc
     internal bool IsForDeadLettering { get; init; }
 
     /// <summary>Returns the request for the dead-letter topic of a topic.</summary>
-    public static CreateTopic ForDeadLettersOf(TopicImage source)
-    {
-        TopicSettingsPatch settings = new()
-        {
-            ReplicationFactor = source.Settings.ReplicationFactor,
-            MinInSyncReplicas = ReplicationPolicy.TargetMinInSync(source.Settings),
-            MaxMessageBytes = Math.Min(source.Settings.MaxMessageBytes + ExtraHeaderBytes, TopicSettings.LargestMessageBytes),
-            Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false), // every message in this topic has failed
-        };
-        return new CreateTopic(DeadLetterTopic.Of(source.Name), source.Partitions.Count, settings);
-    }
+    public static CreateTopic ForDeadLettersOf(TopicImage source) =>
+        new(
+            DeadLetterTopic.Of(source.Name),
+            source.Partitions.Count,
+            DeadLetterSettings.For(source.Settings) with
+            {
+                MinInSyncReplicas = ReplicationPolicy.TargetMinInSync(source.Settings),
+            }
+        );
 }

@@ -100,11 +100,11 @@ public sealed class DeadLetterTests
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { MaxAttempts = 1 });
-        await broker.CreateAsync("orders.dlq", new TopicSettingsPatch { MaxMessageBytes = 1024 });
+        await broker.CreateAsync("orders.dlq", new TopicSettingsPatch { SchemaValidation = SchemaValidation.Enforce });
         await broker.PublishAsync(partition, Batches.Of(new string('x', 2000)));
         Worker worker = new(broker.Groups, "billing", "orders");
-        Assert.Equal([ErrorCode.MessageTooLarge], await worker.SettleAsync(Settlement.Return, await worker.PollAsync()));
-        Assert.Equal([ErrorCode.MessageTooLarge], await worker.SettleAsync(Settlement.Reject, await Again()));
+        Assert.Equal([ErrorCode.SchemaMismatch], await worker.SettleAsync(Settlement.Return, await worker.PollAsync()));
+        Assert.Equal([ErrorCode.SchemaMismatch], await worker.SettleAsync(Settlement.Reject, await Again()));
 
         // Deleted, it is made anew.
         Assert.True((await broker.Topics.DeleteAsync("orders.dlq", CancellationToken.None)).IsOk);

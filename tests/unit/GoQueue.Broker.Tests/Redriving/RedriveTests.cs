@@ -24,7 +24,7 @@ public sealed class RedriveTests
             if (life == 1)
             {
                 await GiveUpAsync(broker, "a", "b", "c");
-                Redrive plan = await PlanAsync(broker, new RedriveChoice { Rate = 0.01 });
+                Redrive plan = await PlanAsync(broker, new RedriveChoice { Rate = 0.01, AllGroups = true });
                 id = plan.Id;
                 Assert.Equal((Lives, "jobs"), (plan.Letters, Assert.Single(plan.Targets).Topic));
                 Assert.True((await broker.Redrives.StartAsync(id, CancellationToken.None)).IsOk);
@@ -49,7 +49,7 @@ public sealed class RedriveTests
         long id = (await PlanAsync(broker, new RedriveChoice { To = "small" })).Id;
         await broker.Redrives.StartAsync(id, CancellationToken.None);
         Redrive failed = await RunUntilAsync(broker, id, static redrive => redrive.State != RedriveState.Running);
-        Assert.Equal((RedriveState.Failed, 1), (failed.State, failed.Sent));
+        Assert.Equal((RedriveState.Failed, 2, 1), (failed.State, failed.Sent, failed.Failed));
         Assert.Contains("offset", failed.Error, StringComparison.Ordinal);
         Assert.Contains("1024 bytes", failed.Error, StringComparison.Ordinal);
 

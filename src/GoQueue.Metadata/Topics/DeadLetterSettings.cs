@@ -1,0 +1,44 @@
+namespace GoQueue.Metadata.Topics;
+
+/// <summary>Derives the settings of a dead-letter topic from the settings of its source.</summary>
+public static class DeadLetterSettings
+{
+    /// <summary>Extra bytes allowed for the headers that dead-lettering adds to a maximum-size message.</summary>
+    private const int ExtraHeaderBytes = 16 << 10;
+
+    /// <summary>Returns the settings of a new dead-letter topic.</summary>
+    public static TopicSettingsPatch For(TopicSettings source) =>
+        RetentionOf(source) with
+        {
+            ReplicationFactor = source.ReplicationFactor,
+
+            MaxMessageBytes = SizeLimitOf(source),
+            Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false), // every message in this topic has failed
+        };
+
+    /// <summary>Returns the change to a dead-letter topic after a change to its source, or null if none is needed.</summary>
+    /// <param name="source">The settings of the source after the change.</param>
+    public static TopicSettingsPatch? Follow(TopicSettings source, TopicSettings deadLetters)
+    {
+        // The size limit never shrinks, because the source may still hold larger messages.
+        int sizeLimit = Math.Max(SizeLimitOf(source), deadLetters.MaxMessageBytes);
+        TopicSettingsPatch patch = (deadLetters.InheritsRetention ? RetentionOf(source) : TopicSettingsPatch.Nothing) with
+        {
+            MaxMessageBytes = sizeLimit,
+            SegmentBytes = Math.Max(sizeLimit, deadLetters.SegmentBytes),
+        };
+        return patch.ApplyTo(deadLetters) == deadLetters ? null : patch;
+    }
+
+    private static TopicSettingsPatch RetentionOf(TopicSettings source) =>
+        new()
+        {
+            RetentionMillis = source.RetentionMillis,
+            RetentionBytes = source.RetentionBytes,
+            InheritsRetention = true,
+            UsesKafkaBounds = true, // a Kafka client may have configured the source
+        };
+
+    private static int SizeLimitOf(TopicSettings source) =>
+        Math.Min(source.MaxMessageBytes + ExtraHeaderBytes, TopicSettings.LargestMessageBytes);
+}
