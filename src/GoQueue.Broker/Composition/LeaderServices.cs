@@ -32,7 +32,8 @@ internal sealed class LeaderServices
         // The router depends on these services, so they look it up on use.
         DeadLetters = new DeadLetters(metadata, topics, Coordinator, () => Routes!, environment.Time);
         SplitParents parents = new(metadata, () => CursorRoutes!);
-        Deliveries = new DeliveryTable(new DeliveryServices(metadata, environment, DeadLetters, parents, replica));
+        PoisonIsolation poison = new(metadata, () => Routes!);
+        Deliveries = new DeliveryTable(new DeliveryServices(metadata, environment, DeadLetters, parents, poison, replica));
         Deliveries.AddOperations(Operations);
 
         Clock = new CorrectedTime(environment.Time, environment.Agreed);

@@ -20,7 +20,10 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <summary>The priority lane of the delivery. A run never spans lanes.</summary>
     public PriorityLane Lane { get; init; }
 
+    /// <summary>Whether the next attempt is the last and must be isolated; see <see cref="PoisonIsolation"/>.</summary>
+    public bool IsSuspect { get; init; }
+
     public DeliveryAttempts Delivered() => this with { Deliveries = Deliveries + 1 };
 
-    public DeliveryAttempts Failed() => this with { Failures = Failures + 1 };
+    public DeliveryAttempts Failed() => this with { Failures = Failures + 1, IsSuspect = false };
 }

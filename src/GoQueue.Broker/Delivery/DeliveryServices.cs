@@ -19,6 +19,7 @@ internal sealed class DeliveryServices(
     BrokerEnvironment environment,
     IDeadLetters deadLetters,
     SplitParents parents,
+    PoisonIsolation poison,
     ReplicaOptions options
 )
 {
@@ -37,6 +38,8 @@ internal sealed class DeliveryServices(
     public TraceBuffer? Traces => environment.Traces;
 
     public IDeadLetters DeadLetters => deadLetters;
+
+    public PoisonIsolation Poison => poison;
 
     /// <summary>Whether a group that keeps the order of keys may read the partition.</summary>
     public async ValueTask<bool> MayBeginAsync(TopicPartition partition, GroupId group) =>

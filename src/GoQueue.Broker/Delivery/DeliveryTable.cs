@@ -89,6 +89,11 @@ internal sealed class DeliveryTable(DeliveryServices services)
                 ? new(LeasedQuery.Reply(services.Consumers.CountOf(leasedQuery.Group, leasedQuery.Consumer)))
                 : call.RejectAsync()
         );
+        operations.Add(OperationKind.CountSuspects, call =>
+            LeasedQuery.Read(call.Body) is { } query
+                ? new(LeasedQuery.Reply(services.Poison.Held.CountOf(query.Group, query.Consumer)))
+                : call.RejectAsync()
+        );
         operations.Add(OperationKind.DescribeLanes, call =>
             LaneTable.DescribeAsync(call.Partition, services.Offsets, group =>
                 deliveries.GetValueOrDefault((call.Partition.Partition, group))
@@ -387,6 +392,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
         // Concurrent first requests load identical state; only one result is kept.
         found.Leases.Counted = (consumer, change) => services.Consumers.Add(group, consumer, change);
+        found.Leases.SuspectsCounted = (consumer, change) => services.Poison.Held.Add(group, consumer, change);
         // no parent check once the group has started
         GroupDelivery fresh = new(group, found.Leases, new GroupPartitionView(partition, group, services), leadership, services)
         {

@@ -7,6 +7,39 @@ namespace GoQueue.Broker.Delivery;
 /// <summary>Finding messages for a poll.</summary>
 internal sealed partial class GroupDelivery
 {
+    private async ValueTask LeaseSuspectAsync(Poll poll)
+    {
+        MessageRun? suspect;
+        lock (gate)
+        {
+            suspect = poll.Request.HasMessages || CapacityFor(poll) <= 0 || !leases.HasSuspects(Now) ? null : leases.TakeSuspect();
+        }
+
+        if (suspect is not { } run)
+        {
+            return;
+        }
+
+        bool isReserved = await services.Poison.TryReserveAsync(group, poll.Request.Consumer);
+        using FetchResult? read = isReserved ? await ReadAsync(run.First, 1) : null;
+        if (read?.Error.Code is not (ErrorCode.None or ErrorCode.OffsetOutOfRange))
+        {
+            lock (gate)
+            {
+                leases.RequeueSuspect(run);
+            }
+        }
+        else if (Lease(poll, read.Slices, run.First, run.End, run.History) > 0)
+        {
+            poll.Carry(read);
+        }
+
+        if (isReserved)
+        {
+            services.Poison.Release(group, poll.Request.Consumer);
+        }
+    }
+
     private async ValueTask<Error> LeaseWaitingAsync(Poll poll)
     {
         Offset leased = Offset.None;

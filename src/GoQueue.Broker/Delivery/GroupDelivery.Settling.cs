@@ -325,7 +325,8 @@ internal sealed partial class GroupDelivery
         {
             while (leases.TryExpire(Now, out Lease? lease))
             {
-                (failed ??= []).Add(new MessageRun(lease!.First, lease.Count, lease.History.Failed()));
+                int others = services.Consumers.CountOf(group, lease!.Consumer);
+                (failed ??= []).Add(services.Poison.Expire(group, lease, others, services.MaxFailuresOf(partition, group), Now));
                 activity.LeaseExpired(lease.Consumer, lease.Count);
             }
 
@@ -344,14 +345,14 @@ internal sealed partial class GroupDelivery
     private async Task AfterExpiryAsync(List<MessageRun> failed)
     {
         int maxFailures = services.MaxFailuresOf(partition, group);
-        List<MessageRun> again = failed.FindAll(run => run.History.Failures < maxFailures);
+        List<MessageRun> again = failed.FindAll(run => run.History.Failures < maxFailures || run.History.IsSuspect);
         if (again.Count > 0)
         {
             GiveBack(again, Now); // no backoff: the visibility timeout has already elapsed
             await RecordFailuresAsync(again, TimeSpan.Zero);
         }
 
-        foreach (MessageRun run in failed.FindAll(run => run.History.Failures >= maxFailures))
+        foreach (MessageRun run in failed.Except(again))
         {
             await EndAsync(run, services.NameOf(group), "not settled in time", Settlement.Return);
         }

@@ -112,6 +112,7 @@ internal sealed partial class GroupDelivery(
         TakeBackUnreceived(request);
         TimeSpan visibility = request.Visibility ?? services.VisibilityOf(partition.Topic, group);
         Poll poll = new(request, services.Ids.Next(), visibility, partition.Topic.CleanupPolicy.Compacts());
+        await LeaseSuspectAsync(poll);
         bool isByLane = IsByLane(request);
         Error error = isByLane ? await LeaseByLaneAsync(poll) : await LeaseWaitingAsync(poll);
         if (!isByLane && error.Code == ErrorCode.None && !MustWait(visibility))
@@ -202,6 +203,7 @@ internal sealed partial class GroupDelivery(
             }
 
             wait = untilEvent < maxWait && untilEvent > TimeSpan.Zero ? untilEvent : maxWait;
+            wait = leases.HasSuspects(Now) && wait > PoisonIsolation.RecheckInterval ? PoisonIsolation.RecheckInterval : wait;
             next = hasRoom && leases.MayLookFurther ? leases.Next : NeverReached;
             if (!isFull)
             {

@@ -75,6 +75,7 @@ internal sealed partial class GroupLeases
             || !keyStates[key].TryPeek(out next, out TimeSpan until)
             || until > now
             || next.First >= upTo
+            || next.History.IsSuspect
         )
         {
             return false;

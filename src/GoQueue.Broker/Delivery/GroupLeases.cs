@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 
@@ -29,6 +30,7 @@ internal sealed partial class GroupLeases
 
     // Ready for redelivery, lowest offset first: a consumer must receive all earlier messages before it commits an offset.
     private readonly PriorityQueue<MessageRun, Offset> ready = new();
+    private readonly PriorityQueue<MessageRun, (int Rank, Offset First)> suspects = new(); // ready for an isolated attempt
     private readonly PriorityQueue<MessageRun, TimeSpan> rejected = new(); // awaiting dead-lettering, by retry time
     private readonly Dictionary<long, bool> ended = []; // value: whether any lease was revoked
     private readonly Queue<long> endedInOrder = new();
@@ -57,6 +59,9 @@ internal sealed partial class GroupLeases
 
     /// <summary>Called with each change in a consumer's leased message count.</summary>
     public Action<string, int>? Counted { get; set; }
+
+    /// <summary>Like <see cref="Counted"/>, for suspected poison messages.</summary>
+    public Action<string, int>? SuspectsCounted { get; set; }
 
     /// <summary>The earliest scheduled lease expiry, or null. That lease may already have ended.</summary>
     public TimeSpan? NextExpiry => expiries.TryPeek(out _, out TimeSpan at) ? at : null;
@@ -130,7 +135,14 @@ internal sealed partial class GroupLeases
         while (waiting.TryPeek(out MessageRun run, out TimeSpan until) && until <= now)
         {
             waiting.Dequeue();
-            ready.Enqueue(run, run.First);
+            if (run.History.IsSuspect)
+            {
+                RequeueSuspect(run);
+            }
+            else
+            {
+                ready.Enqueue(run, run.First);
+            }
         }
 
         return ready.Count > 0;
@@ -147,6 +159,41 @@ internal sealed partial class GroupLeases
         }
 
         return run.Count > 0;
+    }
+
+    /// <summary>Returns whether a suspected poison message is ready for its isolated attempt.</summary>
+    public bool HasSuspects(TimeSpan now)
+    {
+        _ = HasWaiting(now);
+        return suspects.Count > 0;
+    }
+
+    /// <summary>Dequeues one suspected poison message; null if there is none.</summary>
+    public MessageRun? TakeSuspect()
+    {
+        if (!suspects.TryDequeue(out MessageRun run, out _))
+        {
+            return null;
+        }
+
+        if (run.Count > 1)
+        {
+            RequeueSuspect(run with { First = run.First.Next, Count = run.Count - 1 });
+        }
+
+        return run with
+        {
+            Count = 1,
+        };
+    }
+
+    /// <summary>Queues suspects by priority and then by offset.</summary>
+    public void RequeueSuspect(in MessageRun run)
+    {
+        if (run.First >= committed)
+        {
+            suspects.Enqueue(run, (Array.IndexOf(LaneShares.Order, run.History.Lane), run.First));
+        }
     }
 
     /// <summary>Advances the scan position. Unsettled messages below it must be leased or queued.</summary>
@@ -243,9 +290,11 @@ internal sealed partial class GroupLeases
         (MessageRun Run, TimeSpan Until)[] all =
         [
             .. ready.UnorderedItems.Select(static one => (one.Element, TimeSpan.Zero)),
+            .. suspects.UnorderedItems.Select(static one => (one.Element, TimeSpan.Zero)),
             .. waiting.UnorderedItems,
         ];
         ready.Clear();
+        suspects.Clear();
         waiting.Clear();
         foreach ((MessageRun run, TimeSpan until) in all)
         {
@@ -293,10 +342,11 @@ internal sealed partial class GroupLeases
     {
         foreach (Lease lease in deliveries.Values.SelectMany(static parts => parts))
         {
-            Counted?.Invoke(lease.Consumer, -lease.Count);
+            Report(lease, -lease.Count);
         }
 
         Counted = null;
+        SuspectsCounted = null;
     }
 
     private void Enqueue(in MessageRun run, TimeSpan until)
@@ -379,7 +429,16 @@ internal sealed partial class GroupLeases
     {
         InFlight += change;
         inFlightIn[(int)lease.History.Lane] += change;
+        Report(lease, change);
+    }
+
+    private void Report(Lease lease, int change)
+    {
         Counted?.Invoke(lease.Consumer, change);
+        if (lease.History.IsSuspect)
+        {
+            SuspectsCounted?.Invoke(lease.Consumer, change);
+        }
     }
 
     private void SkipSettled()

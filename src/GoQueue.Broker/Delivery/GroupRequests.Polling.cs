@@ -3,6 +3,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
@@ -217,6 +218,7 @@ internal sealed partial class GroupRequests
             LeaseRequest lease = sources.LeaseOf(source, request) with
             {
                 MaxMessages = request.MaxMessages - messages,
+                HasMessages = messages > 0 && metadata.Image.Level >= FormatLevel.Two,
                 MaxBytes = (int)(request.MaxBytes - bytes),
             };
             (OperationReply response, LeaseReply? leased) = await LeaseAsync(source.Partition, lease, limit);
@@ -246,8 +248,8 @@ internal sealed partial class GroupRequests
 
             if (leased.Leases.Count > 0)
             {
-                found.Add(new PolledPartition(source.Topic, source.Partition, Retained(reply.Slices), leased.Leases, leased.ExpiresAt));
-                messages += leased.Leases.Sum(lease => lease.Count);
+                found.Add(new PolledPartition(source.Topic, source.Partition, reply.RetainSlices(), leased.Leases, leased.ExpiresAt));
+                messages = leased.IsIsolated ? request.MaxMessages : messages + leased.Leases.Sum(lease => lease.Count);
                 bytes += reply.Slices.Sum(slice => (long)slice.Length);
             }
         }
@@ -385,16 +387,6 @@ internal sealed partial class GroupRequests
     }
 
     private string NameOf(TopicId topic) => metadata.Image.TryGetTopic(topic, out TopicImage? image) ? image.Name : topic.ToString();
-
-    private static BufferSlice[] Retained(IReadOnlyList<BufferSlice> slices)
-    {
-        foreach (BufferSlice slice in slices)
-        {
-            slice.Buffer.Retain();
-        }
-
-        return [.. slices];
-    }
 
     /// <param name="Epoch">The assignment epoch.</param>
     private sealed record Source(string Topic, TopicPartition Partition, int Epoch);

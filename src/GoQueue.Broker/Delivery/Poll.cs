@@ -15,6 +15,7 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
     private readonly List<OffsetRange> carried = [];
     private int messages;
     private long bytes;
+    private bool isIsolated;
     private TimeSpan? expiresAt;
 
     public LeaseRequest Request => request;
@@ -24,7 +25,7 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
     public List<LeasedRange> Leases { get; } = [];
 
     /// <summary>Messages that still fit.</summary>
-    public int MessagesLeft => bytes >= request.MaxBytes ? 0 : request.MaxMessages - messages;
+    public int MessagesLeft => bytes >= request.MaxBytes || isIsolated ? 0 : request.MaxMessages - messages;
 
     /// <summary>Bytes that may still be read; the first message always fits.</summary>
     public int BytesLeft => (int)Math.Max(1, request.MaxBytes - bytes);
@@ -42,6 +43,7 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         ByLane[(int)lease.History.Lane] += lease.Count;
         Leases.Add(new LeasedRange(lease.First, lease.Count, lease.Delivery, lease.History.Deliveries));
         messages += lease.Count;
+        isIsolated |= lease.History.IsSuspect;
     }
 
     /// <summary>Returns whether the response already contains the batches of the range.</summary>
@@ -114,7 +116,7 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
             SortByLane();
         }
 
-        return new LeaseReply(expires, Leases).ToReply(slices);
+        return new LeaseReply(expires, Leases) { IsIsolated = isIsolated }.ToReply(slices);
     }
 
     public void Dispose()

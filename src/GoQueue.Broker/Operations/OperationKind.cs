@@ -30,6 +30,9 @@ public enum OperationKind
     /// <summary>How many messages a consumer has leased from all partitions that the same node leads.</summary>
     CountLeased = 9,
 
+    /// <summary>Like <see cref="CountLeased"/>, for suspected poison messages.</summary>
+    CountSuspects = 10,
+
     /// <summary>Returns a group's delivery state for individual messages.</summary>
     DescribeMessages = 85,
 

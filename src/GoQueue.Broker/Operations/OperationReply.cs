@@ -13,6 +13,17 @@ public sealed record OperationReply(Error Error, ReadOnlyMemory<byte> Body, IRea
 
     public static OperationReply Of(ReadOnlyMemory<byte> body) => new(default, body, []);
 
+    /// <summary>Returns the slices with an additional reference each, which the caller owns.</summary>
+    internal BufferSlice[] RetainSlices()
+    {
+        foreach (BufferSlice slice in Slices)
+        {
+            slice.Buffer.Retain();
+        }
+
+        return [.. Slices];
+    }
+
     public void Dispose()
     {
         foreach (BufferSlice slice in Slices)

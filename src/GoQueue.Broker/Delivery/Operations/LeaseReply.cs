@@ -12,6 +12,9 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
 {
     private const int LeaseSize = 8 + 4 + 8 + 4;
 
+    /// <summary>Whether the lease is for a suspected poison message, which must be the only message of the poll.</summary>
+    public bool IsIsolated { get; init; }
+
     public OperationReply ToReply(IReadOnlyList<BufferSlice> slices)
     {
         ArrayBufferWriter<byte> to = new(12 + (Leases.Count * LeaseSize));
@@ -23,6 +26,11 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
             to.WriteInt32(lease.Count);
             to.WriteInt64(lease.Delivery);
             to.WriteInt32(lease.Attempt);
+        }
+
+        if (IsIsolated)
+        {
+            to.WriteBoolean(true);
         }
 
         return new OperationReply(default, to.WrittenMemory, slices);
@@ -39,6 +47,7 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
             leases[i] = new LeasedRange(new Offset(from.ReadNumber()), from.ReadInt32(), from.ReadInt64(), from.ReadInt32());
         }
 
-        return from.IsAtEnd ? new LeaseReply(expiresAt, leases) : null;
+        bool isIsolated = !from.IsAtEnd;
+        return (!isIsolated || from.ReadBoolean()) && from.IsAtEnd ? new LeaseReply(expiresAt, leases) { IsIsolated = isIsolated } : null;
     }
 }

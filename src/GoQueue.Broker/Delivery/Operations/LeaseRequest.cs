@@ -35,11 +35,15 @@ internal sealed record LeaseRequest(
     /// <summary>The latest delivery that the owner received from this partition: 0 if none, null if not reported.</summary>
     public long? Received { get; init; }
 
+    /// <summary>Whether the poll already has messages, so that it cannot isolate a suspect. Requires format level 2.</summary>
+    public bool HasMessages { get; init; }
+
     public static readonly TimeSpan Forever = TimeSpan.MaxValue;
 
     /// <summary>Short, so that one unresponsive leader does not delay a poll over many partitions.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
+    private const int HasMessagesBit = 0x80;
     private const long ForeverMillis = -2;
     private const int MaxConsumerBytes = 1024;
 
@@ -61,7 +65,7 @@ internal sealed record LeaseRequest(
         ArrayBufferWriter<byte> to = new(64);
         to.WriteGuid(Group.Value);
         to.WriteInt32(Epoch);
-        to.WriteByte((byte)((int)Start | ((int)Order << 1)));
+        to.WriteByte((byte)((int)Start | ((int)Order << 1) | (HasMessages ? HasMessagesBit : 0)));
         to.WriteInt32(MaxMessages);
         to.WriteInt32(MaxBytes);
         to.WriteInt32(MaxInFlight);
@@ -86,7 +90,7 @@ internal sealed record LeaseRequest(
         int epoch = from.ReadInt32();
         int begins = from.ReadByte();
         GroupStart start = (GroupStart)(begins & 1);
-        GroupOrder order = (GroupOrder)(begins >> 1);
+        GroupOrder order = (GroupOrder)((begins & ~HasMessagesBit) >> 1);
         int maxMessages = from.ReadInt32();
         int maxBytes = from.ReadInt32();
         int maxInFlight = from.ReadInt32();
@@ -120,6 +124,7 @@ internal sealed record LeaseRequest(
             )
             {
                 Order = order,
+                HasMessages = (begins & HasMessagesBit) != 0,
                 Received = received,
             };
     }

@@ -143,7 +143,14 @@ internal sealed class TestBroker : IAsyncDisposable
 
     /// <summary>For a delivery beside the broker's own, of a group without dead letters.</summary>
     public DeliveryServices NewDeliveryServices() =>
-        new(metadata, BrokerSide(), null!, new SplitParents(metadata, () => node.Api.Routes), new ReplicaOptions());
+        new(
+            metadata,
+            BrokerSide(),
+            null!,
+            new SplitParents(metadata, () => node.Api.Routes),
+            new PoisonIsolation(metadata, () => node.Api.Routes),
+            new ReplicaOptions()
+        );
 
     public PartitionLoop LoopOf(TopicPartition partition) => node.Replicas.Single(replica => replica.Partition == partition);
 

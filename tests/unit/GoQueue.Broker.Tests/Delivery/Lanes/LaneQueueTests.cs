@@ -50,7 +50,12 @@ public sealed class LaneQueueTests
         TestBroker broker = TestBroker.Open(disk);
         TopicPartition partition = await broker.CreateAsync(
             "orders",
-            new() { PriorityWeights = LaneWeights.Strict, RetryBackoffMillis = 0 }
+            new()
+            {
+                PriorityWeights = LaneWeights.Strict,
+                RetryBackoffMillis = 0,
+                MaxAttempts = 4,
+            }
         );
         await broker.PublishAsync(partition, Batches.Of(PriorityLane.Low, "low1", "low2"));
         await broker.PublishAsync(partition, Batches.Of(PriorityLane.High, "high1", "high2"));
