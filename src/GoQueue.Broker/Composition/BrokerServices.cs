@@ -66,7 +66,7 @@ internal sealed class BrokerServices
             Groups = groups,
             GroupAdmin = new GroupDeclarations(environment, metadata, Leader.Routes, SessionTime),
             Redrives = redrives,
-            Delayed = new DelayedRequests(Leader.Routes, Leader.Clock),
+            Delayed = new DelayedRequests(metadata, Leader.Routes, Leader.Clock),
             Schedules = new ScheduleRequests(Leader.Routes, new FormatGate(metadata, environment.Peers), Leader.Clock),
             Transactions = Leader.Coordinator,
             Quotas = Quotas,

@@ -40,7 +40,9 @@ internal sealed class LeaderServices
         BrokerEnvironment corrected = environment with { Time = Clock };
         Due = new DelayedDeliveryLoop(corrected, Clock, partitions, replica);
         SchemaGate schemas = new(environment, metadata, Documents);
-        ScheduleTable schedules = new(corrected, Due, schemas, OverQuota);
+        MovedMessageIds movedIds = new(metadata, partitions, () => Routes!, environment.Time);
+        movedIds.AddOperations(Operations);
+        ScheduleTable schedules = new(corrected, Due, schemas, OverQuota, movedIds);
         schedules.AddOperations(Operations);
 
         TransactionStorageQuota quota = new(OverQuota, Coordinator, environment);
@@ -52,7 +54,7 @@ internal sealed class LeaderServices
         PartitionRequests.AddOperations(Operations);
         BackupRequests.AddOperations(Operations, environment, metadata);
         FormatGate formats = new(metadata, environment.Peers);
-        Partitions = new PartitionRequests(partitions, environment, Operations, Transactions, schemas, OverQuota, formats);
+        Partitions = new PartitionRequests(partitions, environment, Operations, Transactions, schemas, OverQuota, formats, movedIds);
         Routes = PartitionRouter.Start(options, environment, Partitions, metadata);
         CursorRoutes = new StoredOffsetRoutes(Routes, metadata, Offsets, catchUp: null);
         Coordinator.Start(options.Node, Routes);

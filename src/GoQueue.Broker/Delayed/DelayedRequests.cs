@@ -6,6 +6,7 @@ using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Schedule;
 
@@ -13,6 +14,7 @@ namespace GoQueue.Broker.Delayed;
 
 /// <summary>Routes delayed-message requests to the partition leaders.</summary>
 internal sealed class DelayedRequests(
+    IMetadataLog metadata,
     IPartitionRoutes routes,
     TimeProvider time,
     ProducerIdentity? transaction = null,
@@ -22,11 +24,13 @@ internal sealed class DelayedRequests(
     /// <summary>Maximum lookups of a message that is being replaced concurrently.</summary>
     private const int MaxLookups = 5;
 
+    private const int MaxConcurrentLookups = 32;
+
     public UnixMillis Now => UnixMillis.From(time);
 
-    public IDelayedRequests In(ProducerIdentity transaction) => new DelayedRequests(routes, time, transaction, author);
+    public IDelayedRequests In(ProducerIdentity transaction) => new DelayedRequests(metadata, routes, time, transaction, author);
 
-    public IDelayedRequests By(ChangeAuthor author) => new DelayedRequests(routes, time, transaction, author);
+    public IDelayedRequests By(ChangeAuthor author) => new DelayedRequests(metadata, routes, time, transaction, author);
 
     public async ValueTask<PublishReceipt> ScheduleAsync(
         TopicPartition partition,
@@ -40,10 +44,78 @@ internal sealed class DelayedRequests(
             ScheduleOperation.Write(body, messages, knownPartitions, ProducerHeader.Encode(author.Name)).In(transaction),
             CancellationToken.None
         );
-        return reply.Error.Code != ErrorCode.None
-            ? PublishReceipt.Refused(reply.Error.Code, reply.Error.Detail)
-            : ScheduleOperation.ReadReply(reply.Body.Span)
-                ?? PublishReceipt.Refused(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a publish");
+        PublishReceipt receipt =
+            reply.Error.Code != ErrorCode.None
+                ? PublishReceipt.Refused(reply.Error.Code, reply.Error.Detail)
+                : ScheduleOperation.ReadReply(reply.Body.Span)
+                    ?? PublishReceipt.Refused(
+                        ErrorCode.Internal,
+                        $"the leader of {partition} returned an unexpected response to a publish"
+                    );
+        return receipt.IsOk && await CancelReplacedAsync(partition, messages, receipt) is { } error
+            ? PublishReceipt.Refused(
+                ErrorCode.OutcomeUnknown,
+                $"the message is stored, but the message that it replaces may still be pending; retry: {error.Detail}"
+            )
+            : receipt;
+    }
+
+    /// <summary>
+    /// Cancels the messages with the same schedule keys in the partitions that owned their keys before partitions were added. The new
+    /// messages are stored first, so a failure never loses both.
+    /// </summary>
+    private async ValueTask<Error?> CancelReplacedAsync(
+        TopicPartition partition,
+        IReadOnlyList<DelayedMessage> messages,
+        PublishReceipt receipt
+    )
+    {
+        if (!metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic) || topic.Partitions[^1].Origin is null)
+        {
+            return null;
+        }
+
+        // A duplicate of a message in a previous owner must not cancel its own original.
+        HashSet<int> storedElsewhere =
+        [
+            .. (receipt.Duplicates ?? []).Where(static one => one.Partition is not null).Select(static one => one.Index),
+        ];
+        List<(PartitionIndex Owner, byte[] ScheduleKey)> lookups = [];
+        foreach (DelayedMessage message in messages.Where((_, index) => !storedElsewhere.Contains(index)))
+        {
+            if (
+                DelayHeaders.ScheduleKeyOf(message.Batch.Span) is { Length: > 0 } scheduleKey
+                && RoutingKeys.OfDelayed(message.Batch.Span) is var key
+                && topic.PartitionOf(key) == partition.Partition
+            )
+            {
+                lookups.AddRange(KeyOwners.Previous(topic, key).Select(owner => (owner, scheduleKey)));
+            }
+        }
+
+        foreach ((PartitionIndex Owner, byte[] ScheduleKey)[] chunk in lookups.Chunk(MaxConcurrentLookups))
+        {
+            Task<Error>[] cancellations =
+            [
+                .. chunk.Select(one => CancelByKeyAsync(new TopicPartition(topic.Id, one.Owner), one.ScheduleKey)),
+            ];
+            await TaskWaiting.AllAsync(cancellations);
+            foreach (Task<Error> cancellation in cancellations)
+            {
+                if (await cancellation is { Code: not (ErrorCode.None or ErrorCode.AlreadyDelivered) } error)
+                {
+                    return error;
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<Error> CancelByKeyAsync(TopicPartition partition, byte[] scheduleKey)
+    {
+        Result<WaitingMessages> found = await QueryAsync(partition, new ScheduleQuery(Offset.None, 1, scheduleKey), CancellationToken.None);
+        return found.IsOk ? await CancelAsync(partition, found.Value.Messages[0].Offset, CancellationToken.None) : found.Error;
     }
 
     public async ValueTask<Result<WaitingMessages>> ListAsync(TopicImage topic, int maxMessages, CancellationToken cancellationToken)

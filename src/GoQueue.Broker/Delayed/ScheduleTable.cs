@@ -13,7 +13,13 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Broker.Delayed;
 
 /// <summary>Handles delayed-message operations for the partitions that this node leads.</summary>
-internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDeliveryLoop loop, SchemaGate schemas, OverQuotaTopics full)
+internal sealed class ScheduleTable(
+    BrokerEnvironment environment,
+    DelayedDeliveryLoop loop,
+    SchemaGate schemas,
+    OverQuotaTopics full,
+    MovedMessageIds movedIds
+)
 {
     private const int MaxListed = 10_000;
     private const int MaxListedBytes = 8 << 20;
@@ -193,6 +199,16 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
         ProducerIdentity? transaction
     )
     {
+        IEnumerable<DelayedMessage> withIds = transaction is null ? messages.Where(static message => !message.Id.IsNone) : [];
+        Result<Dictionary<IdHash, DeduplicatedMessage>?> moved = await movedIds.FindAsync(
+            partition.Partition,
+            withIds.Select(static message => (message.Id, RoutingKeys.OfDelayed(message.Batch.Span)))
+        );
+        if (!moved.IsOk)
+        {
+            return OperationReply.Refused(moved.Error);
+        }
+
         UnixMillis now = Now;
         (UnixMillis DueAt, ReadOnlyMemory<byte>)[] scheduled = [.. messages.Select(static message => (message.DeliverAt, message.Batch))];
         BatchIds? ids = transaction is null && messages.Any(static message => !message.Id.IsNone) ? IdsOf(messages, replaced.Count) : null;
@@ -202,7 +218,13 @@ internal sealed class ScheduleTable(BrokerEnvironment environment, DelayedDelive
             replaced,
             ids is null ? null : [.. messages.Select(static message => message.Id)]
         );
-        PublishReceipt receipt = await partition.AppendStateAsync(Within(transaction, records), leadership, ids, knownPartitions);
+        PublishReceipt receipt = await partition.AppendStateAsync(
+            Within(transaction, records),
+            leadership,
+            ids,
+            knownPartitions,
+            moved.Value
+        );
         // even if the outcome is unknown, the records may be stored
         loop.Expect(partition, scheduled.Min(static message => message.DueAt));
         bool isMisplaced = knownPartitions > 0 && receipt.Error.Code == ErrorCode.PreconditionFailed;

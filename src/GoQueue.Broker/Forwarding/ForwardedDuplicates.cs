@@ -23,7 +23,7 @@ internal static class ForwardedDuplicates
         for (int i = 0; i < repeats.Length; i++)
         {
             Span<byte> one = to.AsSpan(i * Size, Size);
-            BinaryPrimitives.WriteInt32LittleEndian(one, repeats[i].Index);
+            BinaryPrimitives.WriteInt32LittleEndian(one, repeats[i].PackedIndex);
             BinaryPrimitives.WriteInt64LittleEndian(one[4..], repeats[i].Offset.Value);
             BinaryPrimitives.WriteInt64LittleEndian(one[12..], repeats[i].Timestamp.Value);
         }
@@ -43,7 +43,7 @@ internal static class ForwardedDuplicates
         for (int i = 0; i < repeats.Length; i++)
         {
             ReadOnlySpan<byte> one = from.Slice(i * Size, Size);
-            repeats[i] = new DeduplicatedMessage(
+            repeats[i] = DeduplicatedMessage.Unpack(
                 BinaryPrimitives.ReadInt32LittleEndian(one),
                 new Offset(BinaryPrimitives.ReadInt64LittleEndian(one[4..])),
                 new UnixMillis(BinaryPrimitives.ReadInt64LittleEndian(one[12..]))

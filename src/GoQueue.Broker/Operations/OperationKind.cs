@@ -45,6 +45,9 @@ public enum OperationKind
     /// <summary>Returns the backlog per priority, by group.</summary>
     DescribeLanes = 50,
 
+    /// <summary>Looks up message ids for a partition that has taken over some of this partition's keys.</summary>
+    FindMessageIds = 60,
+
     /// <summary>Stores delayed messages.</summary>
     ScheduleMessages = 20,
 

@@ -32,7 +32,7 @@ public readonly record struct PublishReceipt(Error Error, Offset BaseOffset, Uni
         {
             if (repeat.Index == index)
             {
-                return new StoredMessage(repeat.Offset, repeat.Timestamp, IsDuplicate: true);
+                return new StoredMessage(repeat.Offset, repeat.Timestamp, IsDuplicate: true) { MovedTo = repeat.Partition };
             }
         }
 

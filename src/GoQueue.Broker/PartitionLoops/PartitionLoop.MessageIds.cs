@@ -101,6 +101,13 @@ internal sealed partial class PartitionLoop
             {
                 duplicates.Add(new DeduplicatedMessage(i, first.Offset, first.Timestamp));
             }
+            else if (
+                operation.Moved is { } originals
+                && originals.TryGetValue(hashes[goesWithNext ? i + 1 : i], out DeduplicatedMessage moved)
+            )
+            {
+                duplicates.Add(moved with { Index = i });
+            }
             else if (!goesWithNext)
             {
                 ids.Add(hashes[i], end + i);
@@ -135,7 +142,7 @@ internal sealed partial class PartitionLoop
         {
             Duplicates = [.. duplicates],
         };
-        operation.WaitsFor = duplicates.Max(static repeat => repeat.Offset).Next;
+        operation.WaitsFor = duplicates.Max(static repeat => repeat.Partition is null ? repeat.Offset.Next : Offset.Zero);
         ordered.Add(operation);
         return false;
     }
@@ -165,7 +172,8 @@ internal sealed partial class PartitionLoop
     {
         for (int i = 0; i < duplicates.Count; i++)
         {
-            duplicates[i] = duplicates[i].Offset < stored ? duplicates[i] : duplicates[i] with { Timestamp = timestamp };
+            bool isEarlier = duplicates[i].Offset < stored || duplicates[i].Partition is not null;
+            duplicates[i] = isEarlier ? duplicates[i] : duplicates[i] with { Timestamp = timestamp };
         }
 
         return duplicates.Count == 0 ? null : [.. duplicates];
@@ -177,25 +185,32 @@ internal sealed partial class PartitionLoop
     private DeduplicatedMessage[]? DuplicatesOf(PublishOperation operation, Offset stored)
     {
         duplicates.Clear();
-        if (!NeedsDeduplication(operation))
-        {
-            return null;
-        }
+        List<DeduplicatedMessage> found = NeedsDeduplication(operation) ? FindIds(operation.Ids!.Hashes, operation.Moved) : [];
+        duplicates.AddRange(found.Where(one => one.Partition is not null || one.Offset < stored + one.Index));
+        return duplicates.Count == 0 ? null : [.. duplicates];
+    }
 
+    /// <summary>Returns the stored messages that have these ids. Runs on the partition loop.</summary>
+    public List<DeduplicatedMessage> FindIds(ReadOnlySpan<IdHash> hashes, Dictionary<IdHash, DeduplicatedMessage>? moved)
+    {
+        List<DeduplicatedMessage> found = [];
         MessageIdPart ids = fold.State.MessageIds;
         int firstLive = ids.FirstLive(UnixMillis.From(time));
         PendingFiles files = fold.Files.Of(MessageIdPart.SectionNumber)!;
-        ReadOnlySpan<IdHash> hashes = operation.Ids!.Hashes;
         for (int i = 0; i < hashes.Length; i++)
         {
             IdHash id = hashes[i] == IdHash.OfNext ? hashes[i + 1] : hashes[i];
-            if (!id.IsNone && Find(ids, files, id, firstLive) is { } first && first.Offset < stored + i)
+            if (!id.IsNone && Find(ids, files, id, firstLive) is { } first)
             {
-                duplicates.Add(new DeduplicatedMessage(i, first.Offset, first.Timestamp));
+                found.Add(new DeduplicatedMessage(i, first.Offset, first.Timestamp));
+            }
+            else if (moved is not null && moved.TryGetValue(id, out DeduplicatedMessage original))
+            {
+                found.Add(original with { Index = i });
             }
         }
 
-        return duplicates.Count == 0 ? null : [.. duplicates];
+        return found;
     }
 
     /// <summary>Checks the files' filters, which rule out nearly all new ids without a lookup.</summary>

@@ -35,7 +35,8 @@ internal sealed partial class PartitionLoop
         LeaderEpoch? registeredIn = null,
         short since = -1,
         int knownPartitions = 0,
-        bool isRepublished = false
+        bool isRepublished = false,
+        Dictionary<IdHash, DeduplicatedMessage>? moved = null
     )
     {
         Error? bad = new PublishValidation(Topic, time, registeredIn is not null, isRepublished).Apply(ref batch, out BatchIds? ids)
@@ -53,6 +54,7 @@ internal sealed partial class PartitionLoop
         TraceReceived(operation);
         operation.Since = since;
         operation.HasMessages = true;
+        operation.Moved = moved;
         operation.KnownPartitions = acks == Acks.None ? 0 : knownPartitions;
         ValueTask<PublishReceipt> response =
             acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : operation.AsValueTask();
@@ -70,11 +72,18 @@ internal sealed partial class PartitionLoop
     /// <summary>Appends state records that contain messages, and completes on commit.</summary>
     /// <param name="ids">The message ids; ownership is transferred. Duplicates are omitted and listed in the receipt.</param>
     /// <param name="knownPartitions">See <see cref="PublishRequest"/>.</param>
-    public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn, BatchIds? ids, int knownPartitions = 0)
+    public ValueTask<PublishReceipt> AppendStateAsync(
+        SharedBuffer batch,
+        LeaderEpoch decidedIn,
+        BatchIds? ids,
+        int knownPartitions = 0,
+        Dictionary<IdHash, DeduplicatedMessage>? moved = null
+    )
     {
         PublishOperation operation = PublishOperation.Rent(batch, Acks.All, decidedIn, ids);
         operation.KnownPartitions = knownPartitions;
         operation.HasMessages = true;
+        operation.Moved = moved;
         return SubmitAsync(operation);
     }
 

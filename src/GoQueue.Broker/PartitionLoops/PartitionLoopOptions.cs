@@ -72,7 +72,8 @@ internal sealed record PartitionLoopOptions
         // added partitions have the highest indexes
         for (int i = topic.Partitions.Count - 1; i >= 0 && least == 0 && topic.Partitions[i].Origin is { } origin; i--)
         {
-            least = origin.Parent == partition ? i + 1 : 0;
+            // With murmur2, an addition moves keys out of every partition.
+            least = origin.Parent == partition || topic.Settings.Partitioner == Partitioner.Murmur2 ? i + 1 : 0;
         }
 
         bool awaits = false;

@@ -15,7 +15,8 @@ internal sealed class PartitionRequests(
     TransactionTable transactions,
     SchemaGate schemas,
     OverQuotaTopics full,
-    FormatGate formats
+    FormatGate formats,
+    MovedMessageIds movedIds
 ) : IPartitionRequests
 {
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request)
@@ -39,9 +40,9 @@ internal sealed class PartitionRequests(
     }
 
     private ValueTask<PublishReceipt> PublishAsync(PartitionLoop loop, in PublishRequest request) =>
-        TransactionTable.Concerns(request.Batch.Span)
-            ? transactions.PublishAsync(loop, request)
-            : loop.Publish(request.Batch, request.Acks, knownPartitions: request.KnownPartitions);
+        TransactionTable.Concerns(request.Batch.Span) ? transactions.PublishAsync(loop, request)
+        : movedIds.Concerns(request) ? movedIds.PublishAsync(loop, request)
+        : loop.Publish(request.Batch, request.Acks, knownPartitions: request.KnownPartitions);
 
     private async ValueTask<PublishReceipt> PublishCheckedAsync(PartitionLoop loop, PublishRequest request)
     {

@@ -42,6 +42,9 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
     /// <summary>The message ids for deduplication, or null. Owned by this operation until <see cref="Complete"/>.</summary>
     public BatchIds? Ids { get; private set; }
 
+    /// <summary>The ids that previous owners of the keys have stored, or null; see <see cref="MovedMessageIds"/>.</summary>
+    public Dictionary<IdHash, DeduplicatedMessage>? Moved { get; set; }
+
     /// <summary>None unless the topic is traced.</summary>
     public UnixMillis ReceivedAt { get; set; } = UnixMillis.None;
 
@@ -143,6 +146,7 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
         Places = default;
         Since = -1;
         KnownPartitions = 0;
+        Moved = null;
         if (Pool.Count < MaxPooled)
         {
             Pool.Enqueue(this);

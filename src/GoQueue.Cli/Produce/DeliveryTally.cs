@@ -64,7 +64,10 @@ internal sealed class DeliveryTally
             Interlocked.Add(ref duplicates, delivery.Duplicates.Length);
             foreach (DuplicateMessage duplicate in delivery.Duplicates)
             {
-                tally.Repeated = tally.Repeated.With(duplicate.Offset, duplicate.Offset);
+                if (duplicate.Partition is null) // otherwise the offset belongs to another partition
+                {
+                    tally.Repeated = tally.Repeated.With(duplicate.Offset, duplicate.Offset);
+                }
             }
 
             tally.Count += delivery.Count;

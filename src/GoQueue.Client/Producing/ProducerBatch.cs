@@ -224,7 +224,14 @@ internal sealed partial class ProducerBatch(
         {
             if (duplicate.Index == index)
             {
-                return new DeliveryReport(partition.Topic, partition.Index, duplicate.Offset, duplicate.Timestamp, replicas, flushed)
+                return new DeliveryReport(
+                    partition.Topic,
+                    duplicate.Partition ?? partition.Index,
+                    duplicate.Offset,
+                    duplicate.Timestamp,
+                    replicas,
+                    flushed
+                )
                 {
                     IsDuplicate = true,
                 };

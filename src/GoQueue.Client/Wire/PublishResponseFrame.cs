@@ -78,6 +78,9 @@ internal readonly struct PublishResponseFrame
                             repeat.Offset,
                             DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, repeat.TimestampMs))
                         )
+                        {
+                            Partition = repeat.HasPartition ? repeat.Partition : null,
+                        }
                     );
                     break;
                 default:

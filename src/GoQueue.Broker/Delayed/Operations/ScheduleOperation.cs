@@ -83,7 +83,7 @@ internal static class ScheduleOperation
         to.WriteInt32(receipt.Duplicates?.Length ?? 0);
         foreach (DeduplicatedMessage repeat in receipt.Duplicates ?? [])
         {
-            to.WriteInt32(repeat.Index);
+            to.WriteInt32(repeat.PackedIndex);
             to.WriteInt64(repeat.Offset.Value);
             to.WriteInt64(repeat.Timestamp.Value);
         }
@@ -104,7 +104,7 @@ internal static class ScheduleOperation
         DeduplicatedMessage[] repeats = new DeduplicatedMessage[from.ReadCount(RepeatBytes, int.MaxValue)];
         for (int i = 0; i < repeats.Length; i++)
         {
-            repeats[i] = new DeduplicatedMessage(from.ReadInt32(), new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64()));
+            repeats[i] = DeduplicatedMessage.Unpack(from.ReadInt32(), new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64()));
         }
 
         receipt =

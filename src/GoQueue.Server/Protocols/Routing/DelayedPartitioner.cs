@@ -88,7 +88,7 @@ internal static class DelayedPartitioner
             ? receipt with
             {
                 Duplicates = null,
-                Moved = [.. Enumerable.Range(0, messages).Select(i => known.Find(i) with { MovedTo = partition })],
+                Moved = [.. Enumerable.Range(0, messages).Select(i => known.Find(i) with { MovedTo = known.Find(i).MovedTo ?? partition })],
             }
             : receipt;
     }

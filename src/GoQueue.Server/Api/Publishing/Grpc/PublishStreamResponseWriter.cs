@@ -54,6 +54,12 @@ internal static class PublishStreamResponseWriter
 
         foreach (DeduplicatedMessage repeat in receipt.Duplicates ?? [])
         {
+            if (repeat.Partition is not null)
+            {
+                writer.Bytes(8, WithPartition(repeat).ToByteArray());
+                continue;
+            }
+
             writer.BytesPrefix(8, SizeOf(repeat));
             writer.Int64(1, repeat.Index);
             writer.Int64(2, repeat.Offset.Value);
@@ -66,8 +72,20 @@ internal static class PublishStreamResponseWriter
         message.Complete();
     }
 
+    /// <summary>Uses the generated class, which also writes partition 0. Such duplicates occur only after partitions were added.</summary>
+    private static V1.RepeatedMessage WithPartition(in DeduplicatedMessage repeat) =>
+        new()
+        {
+            Index = repeat.Index,
+            Offset = repeat.Offset.Value,
+            TimestampMs = repeat.Timestamp.Value,
+            Partition = repeat.Partition!.Value.Value,
+        };
+
     private static int SizeOf(in DeduplicatedMessage repeat) =>
-        WireSize.Int64(repeat.Index) + WireSize.Int64(repeat.Offset.Value) + WireSize.Int64(repeat.Timestamp.Value);
+        repeat.Partition is not null
+            ? WithPartition(repeat).CalculateSize()
+            : WireSize.Int64(repeat.Index) + WireSize.Int64(repeat.Offset.Value) + WireSize.Int64(repeat.Timestamp.Value);
 
     private static byte[] Encode(in LeaderHint leader) =>
         new V1.PartitionLeader

@@ -1,0 +1,25 @@
+using GoQueue.Core.Records;
+
+namespace GoQueue.Broker.Operations;
+
+/// <summary>Returns the bytes that determine the partition of a message, unless its producer names a partition.</summary>
+internal static class RoutingKeys
+{
+    /// <summary>Returns the key, or else the message id.</summary>
+    public static ReadOnlySpan<byte> Of(in Record record) =>
+        record.KeyIsNull && RecordId.TryGet(record, out ReadOnlySpan<byte> id) ? id : record.Key;
+
+    /// <summary>Returns the key, the schedule key or the message id of a valid single-message batch, in that order.</summary>
+    public static byte[] OfDelayed(ReadOnlySpan<byte> batch)
+    {
+        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+        foreach (Record record in reader)
+        {
+            return record.KeyIsNull && DelayHeaders.ScheduleKeyOf(batch) is { Length: > 0 } scheduleKey
+                ? scheduleKey
+                : Of(record).ToArray();
+        }
+
+        return [];
+    }
+}
