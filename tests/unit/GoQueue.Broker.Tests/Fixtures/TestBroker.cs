@@ -37,10 +37,11 @@ internal sealed class TestBroker : IAsyncDisposable
     private readonly IMetadataLog metadata;
     private readonly BrokerNode node;
     private readonly MemoryBudget memory;
-    private int ids = Environment.TickCount;
+    private static int ids; // shared, so that a restarted broker reuses no id
 
-    private TestBroker(VirtualDisk disk, Func<BrokerOptions, BrokerOptions>? configure, MemoryBudget memory)
+    private TestBroker(VirtualDisk disk, Func<BrokerOptions, BrokerOptions>? configure, MemoryBudget memory, DateTimeOffset? now)
     {
+        Time.SetUtcNow(now ?? Time.Start);
         this.memory = memory;
         Disk = disk;
         metrics = new BrokerMetrics(meters);
@@ -166,8 +167,9 @@ internal sealed class TestBroker : IAsyncDisposable
     public static TestBroker Open(
         VirtualDisk? disk = null,
         Func<BrokerOptions, BrokerOptions>? configure = null,
-        MemoryBudget? memory = null
-    ) => new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited);
+        MemoryBudget? memory = null,
+        DateTimeOffset? now = null
+    ) => new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited, now);
 
     /// <summary>The first partition of a fresh topic.</summary>
     public async Task<TopicPartition> CreateAsync(string name, TopicSettingsPatch? settings = null, int partitions = 1)
@@ -258,7 +260,7 @@ internal sealed class TestBroker : IAsyncDisposable
             Openers = Openings,
             Time = Time,
             IsMachineBusy = () => IsMachineBusy,
-            NewId = () => new Guid(++ids, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+            NewId = () => new Guid(Interlocked.Increment(ref ids), 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
             Logger = NullLogger.Instance,
             Metrics = metrics,
             Memory = memory,

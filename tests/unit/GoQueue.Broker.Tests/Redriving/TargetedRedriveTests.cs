@@ -1,0 +1,74 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Redriving;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Transactions;
+using GoQueue.Core;
+using GoQueue.Metadata.Topics;
+using GoQueue.Metadata.Transactions;
+using GoQueue.Testing;
+
+namespace GoQueue.Broker.Tests.Redriving;
+
+public sealed class TargetedRedriveTests
+{
+    private static readonly TopicSettingsPatch Compacted = new() { CleanupPolicy = CleanupPolicy.Compact, SegmentMillis = 1000 };
+
+    [Fact]
+    public async Task Compaction_keeps_the_original_and_the_copy_of_each_group()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.PublishAsync(await broker.CreateAsync("jobs", Compacted), Batches.Keyed("k=a"));
+        Worker[] workers = [await RejectAsync(broker, "mail"), await RejectAsync(broker, "stock"), new(broker.Groups, "new", "jobs")];
+
+        Assert.Equal(2, (await broker.RunRedriveAsync("jobs.dlq")).Sent);
+        await broker.CleanAsync("jobs");
+
+        foreach (Worker worker in workers)
+        {
+            Assert.Equal(["a"], await worker.ValuesAsync());
+        }
+    }
+
+    [Fact]
+    public async Task A_value_in_an_open_transaction_is_not_overwritten()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition jobs = await broker.CreateAsync("jobs", Compacted);
+        await broker.PublishAsync(jobs, Batches.Keyed("k=old"));
+        Worker worker = await RejectAsync(broker, "mail");
+        TransactionImage open = (await broker.Transactions.BeginAsync(new BeginRequest("writer", null, string.Empty), default)).Require();
+        ProducerIdentity producer = new(open.ProducerId, open.Epoch);
+        await broker.PublishAsync(jobs, Batches.Within(producer, 0, "new"));
+        Offset end = broker.LoopOf(jobs).LogEnd;
+
+        Task<Redrive> redriving = broker.RunRedriveAsync("jobs.dlq");
+        await Eventually.TrueAsync(() => broker.LoopOf(jobs).LogEnd >= end + 2, "the redrive has written its copy and a marker");
+        await broker.Transactions.EndAsync(new TransactionReference("writer", producer), isCommit: true, default);
+
+        Redrive job = await redriving;
+        Assert.Equal((RedriveState.Done, 0, 1), (job.State, job.Sent, job.Superseded));
+        Assert.Equal(["new"], await worker.ValuesAsync());
+    }
+
+    [Fact]
+    public async Task The_message_of_a_deleted_group_is_reported_and_stays()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.PublishAsync(await broker.CreateAsync("jobs"), Batches.Of("a"));
+        await RejectAsync(broker, "mail");
+        await broker.Groups.DeleteAsync("mail", default);
+
+        Redrive job = await broker.RunRedriveAsync("jobs.dlq");
+
+        Assert.Equal((RedriveState.Failed, ErrorCode.UnknownGroup), (job.State, Assert.Single(job.Failures!).Code));
+        Assert.Equal(1, (await broker.RunRedriveAsync("jobs.dlq", new RedriveChoice { AllGroups = true })).Sent);
+    }
+
+    private static async Task<Worker> RejectAsync(TestBroker broker, string group)
+    {
+        Worker worker = new(broker.Groups, group, "jobs");
+        Assert.Equal([ErrorCode.None], await worker.SettleAsync(Settlement.Reject, await worker.PollAsync()));
+        return worker;
+    }
+}
