@@ -31,6 +31,7 @@ internal static class AllChecks
             new AssignmentCheck(context),
             new HandoverCheck(context),
             new QueueCheck(context),
+            new RedriveCheck(context),
             new PriorityCheck(context),
             new DelayCheck(context),
             new RegisterCheck(context),

@@ -197,6 +197,12 @@ public static class AnomalyCatalog
             "Messages of one priority were not delivered for longer than the time limit while other messages of their partition were. "
                 + "Informational across a leader change, which restarts the wait."
         ),
+        new(
+            "Q11",
+            "wrong redrive",
+            Error,
+            "A group received a redriven message that it had not dead-lettered, received two copies of one dead letter, or received none."
+        ),
         new("D1", "early", Error, "A delayed message became visible before its due time."),
         new("D2", "lost delayed message", Error, "A delayed message was accepted and is due, but was never delivered."),
         new(

@@ -21,6 +21,10 @@ public sealed record Delivery
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRedelivered { get; init; }
 
+    /// <summary>The message is a copy from a targeted redrive.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRedriven { get; init; }
+
     public string? Key { get; init; }
 
     /// <summary>The priority that the server reported, if the workload checks it.</summary>
@@ -106,4 +110,8 @@ public sealed record DeadLettersValue : OperationValue
     public required string Group { get; init; }
 
     public required IReadOnlyList<MessageId> Messages { get; init; }
+
+    /// <summary>All these messages were redriven, and the group has no lag since then.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AreRedriven { get; init; }
 }

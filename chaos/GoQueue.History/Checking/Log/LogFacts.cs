@@ -53,7 +53,8 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
                 Polled(outcome, poll);
                 break;
             case ReceiveValue receive when outcome.Type == EventType.Ok:
-                foreach (Delivery delivery in receive.Deliveries)
+                // A redriven copy is not a duplicate; RedriveCheck counts the copies.
+                foreach (Delivery delivery in receive.Deliveries.Where(static delivery => !delivery.IsRedriven))
                 {
                     HistoryRecord record = new(delivery.Offset, delivery.Message) { Key = delivery.Key };
                     Observe(

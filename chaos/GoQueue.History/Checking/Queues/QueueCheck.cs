@@ -177,7 +177,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
     {
         QueueFacts queue = Queue(receive.Topic, receive.Group);
         queue.LastReceive = invocation;
-        foreach (Delivery delivery in receive.Deliveries)
+        foreach (Delivery delivery in receive.Deliveries.Where(static delivery => !delivery.IsRedriven))
         {
             int number = Context.Messages.Number(delivery.Message);
             QueuedFacts message = queue.Message(number);

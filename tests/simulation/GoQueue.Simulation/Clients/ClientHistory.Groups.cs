@@ -76,6 +76,37 @@ internal sealed partial class ClientHistory
         );
     }
 
+    /// <summary>Records the redriven copies that a poll of a group returned.</summary>
+    public void ReceivedRedriven(int client, TopicId topic, string group, IEnumerable<LeasedMessage> copies)
+    {
+        ReceiveValue receive = new()
+        {
+            Topic = Name(topic),
+            Group = group,
+            LeaseMillis = 0,
+        };
+        Begin(client, Operation.Receive, receive)
+            .Ok(_ =>
+                receive with
+                {
+                    Deliveries = [.. copies.Select(static copy => Describe(copy) with { IsRedriven = true, Priority = null })],
+                }
+            );
+    }
+
+    /// <summary>Records all dead letters of a group, after they were redriven and the group has caught up.</summary>
+    public void Redriven(TopicId topic, string group, IEnumerable<long> deadLetters) =>
+        list.Observe(
+            Operation.DeadLetters,
+            new DeadLettersValue
+            {
+                Topic = Name(topic),
+                Group = group,
+                Messages = [.. deadLetters.Select(Id)],
+                AreRedriven = true,
+            }
+        );
+
     private static Delivery Describe(LeasedMessage message) =>
         new()
         {

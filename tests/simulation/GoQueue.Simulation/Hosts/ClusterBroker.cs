@@ -54,6 +54,9 @@ internal sealed record ClusterShape
 
     /// <summary>What every node does wrong before its clients.</summary>
     public PlantedFault Fault { get; init; }
+
+    /// <summary>Whether the nodes run redrive jobs.</summary>
+    public bool RunsRedrives { get; init; }
 }
 
 /// <summary>A whole node: metadata quorum, controller, partitions, replication; composed as the server does it.</summary>
@@ -67,6 +70,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
     private IGroupRequests? groups;
     private IDelayedRequests? delayed;
     private ClusterMember? member;
+    private readonly CancellationTokenSource stopping = new();
 
     public bool IsServing => member is not null;
 
@@ -169,6 +173,11 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
         );
         node.OnPartitionFailure(partition => _ = member.ReportFailureAsync(partition));
         BrokerNode opened = node;
+        if (shape.RunsRedrives)
+        {
+            _ = opened.RedriveAsync(static _ => { }, stopping.Token);
+        }
+
         launch.Peers.OnLinkChange(change =>
         {
             if (change.State == PeerLinkState.Up)
@@ -181,6 +190,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
     /// <summary>In the order of the server: leaderships first, then the partitions, then what vouches for them.</summary>
     public async Task StopAsync()
     {
+        stopping.Cancel();
         if (metadata!.Image.Brokers.Any(broker => broker.Node != launch.Host.Node && broker.MayLead))
         {
             await member!.HandOverAsync();

@@ -13,6 +13,7 @@ internal static class AllScenarios
         BrokerScenarios.Disks,
         BrokerScenarios.Large,
         BrokerScenarios.Groups,
+        BrokerScenarios.Redrives,
         BrokerScenarios.Members,
         BrokerScenarios.Delays,
         BrokerScenarios.Transactions,

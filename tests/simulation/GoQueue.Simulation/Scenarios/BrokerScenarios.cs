@@ -86,6 +86,25 @@ internal static class BrokerScenarios
             Run("lingering", 3, seed, options with { Steps = 2 * options.Steps }, built, transactions: TransactionLoad.Many)
     );
 
+    /// <summary>Clocks do not jump, because the client relies on the deduplication window.</summary>
+    public static readonly Scenario Redrives = new(
+        "redrives",
+        "three whole brokers, two groups reject messages that are then redriven",
+        (seed, options, built) =>
+            Run(
+                "redrives",
+                3,
+                seed,
+                options with
+                {
+                    Steps = 2 * options.Steps,
+                },
+                built,
+                mix => mix with { ClockJump = false },
+                hasRedrives: true
+            )
+    );
+
     private static RunReport Run(
         string name,
         int nodes,
@@ -95,13 +114,14 @@ internal static class BrokerScenarios
         Func<FaultMix, FaultMix>? change = null,
         GroupLoad groups = GroupLoad.None,
         bool hasDelays = false,
-        TransactionLoad transactions = TransactionLoad.None
+        TransactionLoad transactions = TransactionLoad.None,
+        bool hasRedrives = false
     )
     {
         SimulationLoop loop = new(seed);
         built(loop);
         loop.LogLevel = options.IsWatched ? LogLevel.Debug : LogLevel.Warning;
-        ClusterRun run = new(loop, nodes, options, change ?? (mix => mix), groups, hasDelays, transactions);
+        ClusterRun run = new(loop, nodes, options, change ?? (mix => mix), groups, hasDelays, transactions, hasRedrives);
         string summary = run.Run(options);
         return new RunReport(name, seed, loop.Trace.Digest, loop.Steps, new TimeSpan(loop.Now), summary)
         {

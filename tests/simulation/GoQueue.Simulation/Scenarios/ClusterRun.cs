@@ -51,6 +51,7 @@ internal sealed class ClusterRun
     private readonly ReplicaChecker checker;
     private readonly MetadataObserver observer;
     private readonly bool hasCleaning;
+    private readonly bool hasRedrives;
     private readonly GroupLoad groups;
     private readonly string? historyFile;
     private MetadataImage newest = MetadataImage.Empty;
@@ -66,11 +67,13 @@ internal sealed class ClusterRun
         Func<FaultMix, FaultMix> change,
         GroupLoad groups,
         bool hasDelays,
-        TransactionLoad transactions
+        TransactionLoad transactions,
+        bool hasRedrives
     )
     {
         this.loop = loop;
         this.groups = groups;
+        this.hasRedrives = hasRedrives;
         historyFile = options.HistoryFile;
         network = new SimulatedNetwork(loop, new NetworkOptions(), nodes);
         shape = new SeededStream(loop.Seed, "shape");
@@ -120,7 +123,7 @@ internal sealed class ClusterRun
         nemesis = new Nemesis(loop, network, hosts, mix)
         {
             DiskLoss = new DiskLoss(hosts, () => checker.Newest),
-            HasRests = groups != GroupLoad.None,
+            HasRests = groups != GroupLoad.None || hasRedrives,
         };
         loop.Died = nemesis.Died;
         loop.Describe = Describe;
@@ -129,7 +132,7 @@ internal sealed class ClusterRun
         world.LookAtLeaders = observer.Look;
         int topics = 1 + shape.Below(3);
         clients.Add(new AdminClient(world, 0, topics, nodes));
-        int workers = 1 + shape.Below(3);
+        int workers = hasRedrives ? 0 : 1 + shape.Below(3); // other traffic would use up the steps before the first redrive
         SeededStream ids = new(loop.Seed, "message ids");
         for (int i = 0; i < workers; i++)
         {
@@ -159,6 +162,11 @@ internal sealed class ClusterRun
         for (int i = (int)transactions; i > 0; i--)
         {
             clients.Add(i == 1 ? new KeptTransactionClient(world, clients.Count) : new TransactionClient(world, clients.Count));
+        }
+
+        if (hasRedrives)
+        {
+            clients.Add(new RedriveClient(world, clients.Count));
         }
 
         if (mix.Administration)
@@ -227,6 +235,9 @@ internal sealed class ClusterRun
                 ? $" {committed} transactions committed and {transactions.Sum(static client => client.Aborted)} aborted,"
                 : "";
         string settled = groups != GroupLoad.None ? $" {SettledUnderFaults} of {world.Settled} messages settled under faults," : "";
+        settled += string.Concat(
+            clients.OfType<RedriveClient>().Select(static client => $" {client.JobsUnderFaults} redrives under faults,")
+        );
         return $"{hosts.Count} nodes,{settled}{ended}{(delayed > 0 ? $" {delayed} messages for later, {clients.OfType<RecurringClient>().Sum(client => client.Runs)} runs of schedules," : "")}{(removals > 0 ? $" {removals} removed and replaced," : "")}{(hasCleaning ? " logs are cleaned," : "")} {world.Operations} operations, {acknowledgedUnderFaults} of {world.Histories.Sum(history => history.Acknowledged)} acknowledged under faults, "
             + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {mix}";
     }
@@ -380,6 +391,7 @@ internal sealed class ClusterRun
             MetadataFault = Enum.TryParse(options.Bug, ignoreCase: true, out MetadataFault metadataFault)
                 ? metadataFault
                 : MetadataFault.None,
+            RunsRedrives = hasRedrives,
             IsMachineBusy = () => busyMachines?.IsBusy() ?? false,
             Genesis = new Genesis("simulated", [.. members.Take(Genesis.MaxVoters)], [.. members.Skip(Genesis.MaxVoters)]),
             Raft = new RaftOptions { SnapshotEveryEntries = 5 + shape.Below(200), Faults = raftBug },

@@ -239,6 +239,23 @@ internal static class QueueCases
         Clean("Q8", "its lease has not ended for long", static h =>
             Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(150).Receive(2).Queue(("0-0", QueuedState.Acquired))
         ),
+        Flagged("Q11", "a copy for another group", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Redriven(5)).DeadLetters()),
+        Flagged("Q11", "two copies", static h => Queue(h).Send(0, "0=0-0").Receive(1, 100, Redriven(5), Redriven(6)).DeadLetters("0-0")),
+        Flagged("Q11", "no copy", static h => Queue(h)
+                .Send(0, "0=0-0")
+                .See(
+                    Operation.DeadLetters,
+                    new DeadLettersValue
+                    {
+                        Topic = "t",
+                        Group = "g",
+                        Messages = [Id("0-0")],
+                        AreRedriven = true,
+                    }
+                )),
+        Clean("Q11", "one copy that is redelivered", static h =>
+            Queue(h).Send(0, "0=0-0").Receive(1, 100, Redriven(5)).Wait(200).Receive(1, 100, Redriven(5)).DeadLetters("0-0")
+        ),
         Flagged("Q9", "delivered with another priority", static h =>
             Lanes(h).Publish(0, "high", "0=0-0").Receive(1, Delivered("0-0") with { Priority = "normal" })
         ),
@@ -319,4 +336,6 @@ internal static class QueueCases
         Queue(script).Configure(static run => run with { DoLeasesSurviveFaults = false, ObservationBoundMillis = 100 });
 
     private static Script Fifo(Script script) => Queue(script).Topic(static topic => topic with { HasOrderedKeys = true });
+
+    private static Delivery Redriven(long offset) => Delivered("0-0") with { Offset = offset, IsRedriven = true };
 }
