@@ -70,10 +70,11 @@ internal static class DeadLetterCommands
     private static void AddPeek(CommandTree tree, Command group)
     {
         Argument<string> topic = tree.ExistingTopic("The source topic or its dead-letter topic.");
+        Option<string?> consumerGroup = DeadLetterSelection.GroupOption();
         Option<long?> max = OptionOf.Whole("--max", [], "Maximum number of dead letters to show. Default: 20.", "COUNT", 1, long.MaxValue);
         tree.Add(
             group,
-            new Command("peek", "Show dead letters without consuming them.") { topic, max },
+            new Command("peek", "Show dead letters without consuming them.") { topic, consumerGroup, max },
             new CommandText(
                 "The output starts at the first dead letter that has not been redriven. It can include later ones that were redriven "
                     + "individually.",
@@ -83,10 +84,12 @@ internal static class DeadLetterCommands
                     "count the dead letters by reason"
                 )
             ),
-            session => session.WithClientAsync(client => UnlessThereAreNoneAsync(session, client, session.Get(topic), async () =>
+            session =>
+                session.WithClientAsync(client =>
+                    UnlessThereAreNoneAsync(session, client, session.Get(topic), session.Get(consumerGroup), async selection =>
                     {
                         // A missing dead-letter topic gets a notice instead of an empty table.
-                        await client.Admin.DescribeTopicAsync(GoQueueDeadLetters.TopicOf(session.Get(topic)), session.Cancel);
+                        await client.Admin.DescribeTopicAsync(selection.Topic, session.Cancel);
                         long left = session.Get(max) ?? 20;
                         ResultTable table = new ResultTable(
                             "SOURCE",
@@ -98,7 +101,9 @@ internal static class DeadLetterCommands
                             "KEY",
                             "VALUE"
                         ).AlignRight("OFFSET", "ATTEMPTS", "REDRIVES");
-                        await foreach (DeadLetter deadLetter in client.DeadLetters.PeekAsync(session.Get(topic), session.Cancel))
+                        await foreach (
+                            DeadLetter deadLetter in client.DeadLetters.PeekAsync(selection.Topic, session.Cancel).Where(selection.Matches)
+                        )
                         {
                             if (session.Format == OutputFormat.Table)
                             {
@@ -130,7 +135,8 @@ internal static class DeadLetterCommands
                         }
 
                         return ExitCode.Ok;
-                    }))
+                    })
+                )
         );
     }
 
@@ -142,23 +148,31 @@ internal static class DeadLetterCommands
         Session session,
         GoQueueClient client,
         string topic,
-        Func<Task<ExitCode>> work
+        string? group,
+        Func<DeadLetterSelection, Task<ExitCode>> work
     )
     {
+        DeadLetterSelection selection = await DeadLetterSelection.ResolveAsync(client, topic, group, session.Cancel);
         try
         {
-            await WarnOfOpenTransactionsAsync(session, client, topic);
-            return await work();
+            await WarnOfOpenTransactionsAsync(session, client, selection.Topic);
+            return await work(selection);
         }
         catch (GoQueueException unknown) when (unknown.Code == ErrorCode.UnknownTopic)
         {
             IReadOnlyList<TopicDescription> all = await client.Admin.ListTopicsAsync(session.Cancel);
-            if (!all.Any(one => one.Name == topic) || all.Any(one => one.Name == GoQueueDeadLetters.TopicOf(topic)))
+            if (!all.Any(one => one.Name == topic) || all.Any(one => one.Name == selection.Topic))
             {
                 throw;
             }
 
             session.Notices.Info($"topic {topic} has no dead letters");
+            HashSet<string> defaults = [.. all.Select(static one => one.Name + ".dlq")];
+            if (group is null && all.Any(one => GoQueueDeadLetters.IsDeadLetterTopic(one.Name) && !defaults.Contains(one.Name)))
+            {
+                session.Notices.Info("this excludes groups that have their own dead-letter topic; use --group, or see `goqueue dlq list`");
+            }
+
             return ExitCode.Ok;
         }
     }

@@ -20,6 +20,7 @@ internal static class RedriveCommand
     private static void AddRedrive(CommandTree tree, Command group)
     {
         Argument<string> topic = tree.ExistingTopic("The source topic or its dead-letter topic.");
+        Option<string?> consumerGroup = DeadLetterSelection.GroupOption();
         Option<string?> reason = OptionOf.Text("--reason", "Select only dead letters whose reason contains this text.", "TEXT");
         Option<string?> key = OptionOf.Text("--key", "Select only dead letters with this key.", "KEY");
         Option<string?> to = OptionOf.Text("--to", "Redrive to this topic instead of the source topic.", "TOPIC");
@@ -44,6 +45,7 @@ internal static class RedriveCommand
             new Command("redrive", "Republish dead letters to their source topic.")
             {
                 topic,
+                consumerGroup,
                 reason,
                 key,
                 to,
@@ -66,32 +68,38 @@ internal static class RedriveCommand
             ),
             session =>
                 session.WithClientAsync(client =>
-                    DeadLetterCommands.UnlessThereAreNoneAsync(session, client, session.Get(topic), async () =>
-                    {
-                        RedrivesPlanRequest ask = new() { Topic = GoQueueDeadLetters.TopicOf(session.Get(topic)) };
-                        Give(session.Get(reason), text => ask.ReasonPart = text);
-                        Give(session.Get(key), text => ask.Key = text);
-                        ask.AllGroups = session.Get(allGroups);
-                        Give(session.Get(to), text => ask.TargetTopic = text);
-                        Give(session.Get(rate), number => ask.Rate = number);
-                        Give(session.Get(max), number => ask.Max = number);
-                        Give(session.Get(maxRedrives), number => ask.MaxRedrives = (int)number);
-                        Redrive plan = await client.Redrives.PlanAsync(ask, session.Cancel);
-                        if (session.Get(dryRun) || session.Get(detach))
+                    DeadLetterCommands.UnlessThereAreNoneAsync(
+                        session,
+                        client,
+                        session.Get(topic),
+                        session.Get(consumerGroup),
+                        async selection =>
                         {
-                            Redrive shown = session.Get(dryRun) ? plan : await client.Redrives.StartAsync(plan.Id, session.Cancel);
-                            session.Results.Write(RedriveResult.OfOne(shown));
-                            session.Notices.Info(
-                                session.Get(dryRun)
-                                    ? $"nothing was redriven; run the plan with `goqueue dlq start {plan.Id}`"
-                                    : "the redrive continues in the background; see `goqueue dlq jobs`"
-                            );
+                            RedrivesPlanRequest ask = selection.ToRequest();
+                            Give(session.Get(reason), text => ask.ReasonPart = text);
+                            Give(session.Get(key), text => ask.Key = text);
+                            ask.AllGroups = session.Get(allGroups);
+                            Give(session.Get(to), text => ask.TargetTopic = text);
+                            Give(session.Get(rate), number => ask.Rate = number);
+                            Give(session.Get(max), number => ask.Max = number);
+                            Give(session.Get(maxRedrives), number => ask.MaxRedrives = (int)number);
+                            Redrive plan = await client.Redrives.PlanAsync(ask, session.Cancel);
+                            if (session.Get(dryRun) || session.Get(detach))
+                            {
+                                Redrive shown = session.Get(dryRun) ? plan : await client.Redrives.StartAsync(plan.Id, session.Cancel);
+                                session.Results.Write(RedriveResult.OfOne(shown));
+                                session.Notices.Info(
+                                    session.Get(dryRun)
+                                        ? $"nothing was redriven; run the plan with `goqueue dlq start {plan.Id}`"
+                                        : "the redrive continues in the background; see `goqueue dlq jobs`"
+                                );
+                                return ExitCode.Ok;
+                            }
+
+                            Write(session, await new RedriveWatch(session, client, ask).RunAsync(plan));
                             return ExitCode.Ok;
                         }
-
-                        Write(session, await new RedriveWatch(session, client, ask).RunAsync(plan));
-                        return ExitCode.Ok;
-                    })
+                    )
                 )
         );
     }
@@ -99,6 +107,7 @@ internal static class RedriveCommand
     private static void AddDiscard(CommandTree tree, Command group)
     {
         Argument<string> topic = tree.ExistingTopic("The source topic or its dead-letter topic.");
+        Option<string?> consumerGroup = DeadLetterSelection.GroupOption();
         Option<string?> reason = OptionOf.Text("--reason", "Select only dead letters whose reason contains this text.", "TEXT");
         Option<string?> key = OptionOf.Text("--key", "Select only dead letters with this key.", "KEY");
         Option<long?> max = OptionOf.Whole("--max", [], "Stop after this many messages.", "COUNT", 1, long.MaxValue);
@@ -111,6 +120,7 @@ internal static class RedriveCommand
             new Command("discard", "Permanently discard dead letters, so that they are never redriven.")
             {
                 topic,
+                consumerGroup,
                 reason,
                 key,
                 max,
@@ -124,7 +134,14 @@ internal static class RedriveCommand
             session =>
                 session.WithClientAsync(async client =>
                 {
-                    RedrivesPlanRequest ask = new() { Topic = GoQueueDeadLetters.TopicOf(session.Get(topic)), Discard = true };
+                    DeadLetterSelection selection = await DeadLetterSelection.ResolveAsync(
+                        client,
+                        session.Get(topic),
+                        session.Get(consumerGroup),
+                        session.Cancel
+                    );
+                    RedrivesPlanRequest ask = selection.ToRequest();
+                    ask.Discard = true;
                     Give(session.Get(reason), text => ask.ReasonPart = text);
                     Give(session.Get(key), text => ask.Key = text);
                     Give(session.Get(max), number => ask.Max = number);

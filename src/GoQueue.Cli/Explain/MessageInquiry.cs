@@ -78,7 +78,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             return new Finding("unknown", $"the partition leader does not respond: {unknown}");
         }
 
-        if (await FindDeadLetterAsync(name) is { } deadLetter)
+        if (await FindDeadLetterAsync(name, group.Settings?.DeadLetterTopic) is { } deadLetter)
         {
             return new Finding(
                 "dead-lettered",
@@ -162,7 +162,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
     }
 
     /// <summary>Finds the dead-lettered copy. It keeps the original timestamp, so the search starts at that time.</summary>
-    private async Task<DeadLetter?> FindDeadLetterAsync(string group)
+    private async Task<DeadLetter?> FindDeadLetterAsync(string group, string? groupTopic)
     {
         if (GoQueueDeadLetters.IsDeadLetterTopic(topic))
         {
@@ -172,7 +172,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         await using GoQueueConsumer reader = client.CreateConsumer(
             new ConsumerOptions
             {
-                Topic = GoQueueDeadLetters.TopicOf(topic),
+                Topic = groupTopic ?? GoQueueDeadLetters.TopicOf(topic),
                 Start = message is null ? StartPosition.Earliest : StartPosition.AtTime(message.Timestamp),
                 StopAtEnd = true,
             }

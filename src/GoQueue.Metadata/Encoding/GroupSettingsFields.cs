@@ -47,7 +47,7 @@ internal static class GroupSettingsFields
         new(
             static group => group.DeadLetterTopic is not null,
             static (to, group) => to.WriteText(group.DeadLetterTopic!),
-            static (ref from, group) => group with { DeadLetterTopic = from.ReadText(TopicName.MaxLength) }
+            static (ref from, group) => group with { DeadLetterTopic = from.ReadText(TopicName.MaxStoredLength) }
         ),
         new(static group => group.DurableLeases, null, static (ref _, group) => group with { DurableLeases = true }),
         new(static group => group.ExpiresWhenIdle, null, static (ref _, group) => group with { ExpiresWhenIdle = true }),
