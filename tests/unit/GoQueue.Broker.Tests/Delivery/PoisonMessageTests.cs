@@ -1,3 +1,5 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Records;
@@ -73,5 +75,57 @@ public sealed class PoisonMessageTests
         Assert.Equal(["a", "b", "c", "d", "e"], processed.Order(StringComparer.Ordinal));
         Assert.Equal(["poison"], await new Worker(broker.Groups, "readers", "jobs.dlq").ValuesAsync());
         Assert.Equal(Math.Max(2, maxAttempts), crashes);
+    }
+
+    [Fact]
+    public async Task A_consumer_holds_one_suspect_across_all_leaders()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync(TopicSettings.Default with { MaxAttempts = 2 }, partitions: 2);
+        await cluster.ElectAsync("n2"); // partition 1 stays on n1
+        BrokerApi api = cluster["n3"].Broker.Api;
+        foreach (int index in (int[])[0, 1])
+        {
+            TopicPartition partition = cluster.Partition with { Partition = new PartitionIndex(index) };
+            Assert.True((await api.Routes.PublishAsync(new PublishRequest(partition, Batches.Of("a", "b"), Acks.All))).IsOk);
+        }
+
+        Worker worker = new(api.Groups, "workers", "orders");
+        List<Delivered> batch = [];
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                batch.AddRange(await worker.PollAsync(visibility: TimeSpan.FromHours(1)));
+                return batch.Count == 4;
+            },
+            "all messages are leased"
+        );
+        await worker.SettleAsync(
+            Settlement.Extend,
+            batch.DistinctBy(static one => one.Partition).Select(static one => one with { Receipt = one.Receipt with { Count = 2 } }),
+            TimeSpan.FromMilliseconds(1)
+        );
+
+        for (int i = 0; i < batch.Count; i++)
+        {
+            Delivered suspect = Assert.Single(await worker.PollAsync(visibility: TimeSpan.FromHours(1), wait: TimeSpan.FromSeconds(30)));
+            Assert.Empty(await worker.PollAsync());
+            await worker.AckAsync(suspect);
+        }
+    }
+
+    [Fact]
+    public async Task Suspects_are_delivered_in_order_of_priority()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition jobs = await broker.CreateAsync("jobs", new TopicSettingsPatch { MaxAttempts = 2 });
+        await broker.PublishAsync(jobs, Batches.Of(PriorityLane.Low, "low"));
+        await broker.PublishAsync(jobs, Batches.Of(PriorityLane.High, "high"));
+        Worker worker = new(broker.Groups, "workers", "jobs");
+        await worker.PollAsync(visibility: Visibility);
+
+        broker.Time.Advance(Visibility);
+
+        Assert.Equal("high", (await worker.NextAsync(Visibility)).Value);
     }
 }
