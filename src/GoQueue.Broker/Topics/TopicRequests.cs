@@ -183,7 +183,7 @@ internal sealed partial class TopicRequests(
             if (!wasOvertaken)
             {
                 return changed.IsOk && command is AlterTopicCommand
-                    ? await AlterDeadLetterTopicAsync(changed.Value, cancellationToken)
+                    ? await AlterDeadLetterTopicAsync(topic.Settings, changed.Value, cancellationToken)
                     : changed;
             }
         }
@@ -191,8 +191,12 @@ internal sealed partial class TopicRequests(
         return TooManyConflicts(name);
     }
 
-    /// <summary>Applies the size limit and the retention of a changed topic to its dead-letter topic. Returns the changed topic.</summary>
-    private async ValueTask<Result<TopicImage>> AlterDeadLetterTopicAsync(TopicImage source, CancellationToken cancellationToken)
+    /// <summary>Applies the settings of a changed topic to its dead-letter topic. Returns the changed topic.</summary>
+    private async ValueTask<Result<TopicImage>> AlterDeadLetterTopicAsync(
+        TopicSettings before,
+        TopicImage source,
+        CancellationToken cancellationToken
+    )
     {
         if (!metadata.Image.TryGetTopic(DeadLetterTopic.Of(source.Name), out TopicImage? deadLetters) || PatchOf(deadLetters) is null)
         {
@@ -215,7 +219,7 @@ internal sealed partial class TopicRequests(
         // Reads the source again, because a concurrent request may have changed it.
         TopicSettingsPatch? PatchOf(TopicImage topic) =>
             metadata.Image.TryGetTopic(source.Id, out TopicImage? current)
-                ? DeadLetterSettings.Follow(current.Settings, topic.Settings)
+                ? DeadLetterSettings.Follow(before, current.Settings, topic)
                 : null;
     }
 

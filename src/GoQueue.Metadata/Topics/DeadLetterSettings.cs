@@ -18,12 +18,20 @@ public static class DeadLetterSettings
 
     /// <summary>Returns the change to a dead-letter topic after a change to its source, or null if none is needed.</summary>
     /// <param name="source">The settings of the source after the change.</param>
-    public static TopicSettingsPatch? Follow(TopicSettings source, TopicSettings deadLetters)
+    public static TopicSettingsPatch? Follow(TopicSettings before, TopicSettings source, TopicImage topic)
     {
+        // A new replication factor needs a reassignment, which also sets the minimum.
+        TopicSettings deadLetters = topic.Settings;
+        bool followsMinimum =
+            source.MinInSyncReplicas != before.MinInSyncReplicas
+            && source.ReplicationFactor == deadLetters.ReplicationFactor
+            && topic.Partitions.All(partition => partition.Target.Count >= source.MinInSyncReplicas);
+
         // The size limit never shrinks, because the source may still hold larger messages.
         int sizeLimit = Math.Max(SizeLimitOf(source), deadLetters.MaxMessageBytes);
         TopicSettingsPatch patch = (deadLetters.InheritsRetention ? RetentionOf(source) : TopicSettingsPatch.Nothing) with
         {
+            MinInSyncReplicas = followsMinimum ? source.MinInSyncReplicas : null,
             MaxMessageBytes = sizeLimit,
             SegmentBytes = Math.Max(sizeLimit, deadLetters.SegmentBytes),
         };

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
@@ -129,5 +130,18 @@ public sealed class DeadLetterLimitTests
         Assert.Equal(9000, Settings().RetentionMillis);
 
         TopicSettings Settings() => broker.Topics.Describe("jobs.dlq").Value.Settings;
+    }
+
+    [Fact]
+    public async Task A_dead_letter_topic_follows_the_minimum_of_in_sync_replicas()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
+        ITopicRequests topics = cluster.Leader.Broker.Api.Topics;
+        (await topics.CreateAsync(CreateTopic.ForDeadLettersOf(topics.Describe("orders").Value), default)).Require();
+
+        (await topics.AlterAsync("orders", new TopicSettingsPatch { MinInSyncReplicas = 3 }, null, default)).Require();
+
+        Assert.Equal(3, topics.Describe("orders.dlq").Value.Settings.MinInSyncReplicas);
     }
 }
