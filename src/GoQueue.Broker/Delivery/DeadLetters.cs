@@ -156,6 +156,7 @@ internal sealed class DeadLetters(
     /// </summary>
     internal async ValueTask<Result<TopicImage>> GetOrCreateTopicAsync(TopicImage source, string name)
     {
+        await FollowSourceAsync(name);
         Task<Result<TopicImage>>? made;
         lock (creating)
         {
@@ -180,6 +181,24 @@ internal sealed class DeadLetters(
             {
                 creating.Remove(name);
             }
+        }
+    }
+
+    /// <summary>
+    /// Updates a dead-letter topic whose source was re-created, or whose last update was interrupted. A failure does not block
+    /// dead-lettering; the next call retries.
+    /// </summary>
+    private async ValueTask FollowSourceAsync(string name)
+    {
+        MetadataImage image = metadata.Image;
+        if (
+            image.TryGetTopic(name, out TopicImage? target)
+            && DeadLetterTopic.SourceOf(name) is { } sourceName
+            && image.TryGetTopic(sourceName, out TopicImage? source)
+            && DeadLetterSettings.Follow(source.Settings, source.Settings, target) is { } patch
+        )
+        {
+            await topics.AlterAsync(name, patch, target.Version, CancellationToken.None);
         }
     }
 

@@ -144,4 +144,22 @@ public sealed class DeadLetterLimitTests
 
         Assert.Equal(3, topics.Describe("orders.dlq").Value.Settings.MinInSyncReplicas);
     }
+
+    [Fact]
+    public async Task A_dead_letter_topic_follows_a_source_that_was_created_again()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        Worker worker = new(broker.Groups, "workers", "jobs");
+        foreach (long retention in (long[])[1000, -1])
+        {
+            await broker.PublishAsync(
+                await broker.CreateAsync("jobs", new TopicSettingsPatch { RetentionMillis = retention }),
+                Batches.Of("a")
+            );
+            await worker.SettleAsync(Settlement.Reject, await worker.PollAsync());
+
+            Assert.Equal(retention, broker.Topics.Describe("jobs.dlq").Value.Settings.RetentionMillis);
+            await broker.Topics.DeleteAsync("jobs", default);
+        }
+    }
 }

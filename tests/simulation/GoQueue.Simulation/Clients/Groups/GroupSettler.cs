@@ -110,6 +110,12 @@ internal sealed class GroupSettler(ClientWorld world, int number) : GroupClient(
                     node => node.Partitions.FetchAsync(new FetchRequest(id, from, 1 << 20, TimeSpan.Zero), CancellationToken.None),
                     Patience
                 );
+                if (answer is { IsKnown: true, Value: { Error.Code: ErrorCode.OffsetOutOfRange } expired } && expired.LogStartOffset > from)
+                {
+                    position = expired.LogStartOffset; // the topic inherits the retention of its source
+                    continue;
+                }
+
                 if (answer is not { IsKnown: true, Value: { IsOk: true } result })
                 {
                     stuckOn = $"reading the dead letters of {source} in {id}: {(answer.IsKnown ? answer.Value!.Error : "no answer")}";
