@@ -365,6 +365,11 @@ public sealed class PartitionState
     /// <param name="record">A record of that batch, or of the transaction that it commits.</param>
     private void ApplyRecord(in RecordBatchHeader header, in StateRecord record)
     {
+        if (record.Type == StateRecordTypes.DelayedPurged)
+        {
+            Schedule.InvalidateDelivery(); // its batches may mix purged messages with others
+        }
+
         int index = 0;
         while (index < parts.Length && !parts[index].Takes(record.Type))
         {

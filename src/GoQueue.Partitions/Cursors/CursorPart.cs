@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
@@ -9,13 +10,14 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Partitions.Cursors;
 
 /// <summary>
-/// Holds each consumer group's cursor: the committed offset, and the settled and failed ranges above it. Leases exist only in the leader's
-/// memory; losing one causes a redelivery.
+/// Holds each consumer group's cursor: the committed offset, and the settled and failed ranges above it. Only durable leases are part of it.
+/// Other leases exist in the leader's memory, and losing one causes a redelivery.
 /// </summary>
 public sealed class CursorPart : IStatePart
 {
     private readonly Dictionary<GroupId, GroupCursor> cursors = [];
     private readonly HiddenOffsets hidden = new();
+    private volatile ImmutableSortedDictionary<GroupId, GroupCursor> purging = ImmutableSortedDictionary<GroupId, GroupCursor>.Empty;
 
     internal CursorPart() { }
 
@@ -25,6 +27,11 @@ public sealed class CursorPart : IStatePart
     short IStatePart.Section => 2;
 
     short IStatePart.SectionVersion => CursorSection.Version;
+
+    short IStatePart.WrittenVersion => CursorSection.VersionOf(cursors.Values);
+
+    /// <summary>The cursors that have a <see cref="GroupCursor.Purge"/>. Thread-safe.</summary>
+    public ImmutableSortedDictionary<GroupId, GroupCursor> Purging => purging;
 
     /// <summary>All groups and their cursors. Use only on the partition loop.</summary>
     public IReadOnlyCollection<KeyValuePair<GroupId, GroupCursor>> All => cursors;
@@ -38,6 +45,20 @@ public sealed class CursorPart : IStatePart
 
     /// <summary>Returns the offset after the last message before <paramref name="end"/>, skipping trailing state records.</summary>
     public Offset EndOfMessages(Offset end) => hidden.BeginBefore(end);
+
+    /// <summary>Returns whether only the log can tell if the offset holds a message.</summary>
+    public bool IsApproximate(Offset offset) => hidden.IsApproximate(offset);
+
+    /// <summary>Returns the first offset in <c>[from, end)</c> that may hold an unsettled message, or <paramref name="end"/>.</summary>
+    public Offset FirstUnsettled(GroupCursor cursor, Offset from, Offset end)
+    {
+        while (from < end && hidden.Skip(cursor.SkipSettled(from)) is var next && next > from)
+        {
+            from = next;
+        }
+
+        return Offset.Min(from, end);
+    }
 
     /// <summary>Messages before <paramref name="end"/> that the group has not settled.</summary>
     /// <param name="logStart">Messages below this offset are deleted and not counted.</param>
@@ -92,10 +113,15 @@ public sealed class CursorPart : IStatePart
     }
 
     bool IStatePart.Takes(short recordType) =>
-        recordType is (>= StateRecordTypes.CursorOpened and <= StateRecordTypes.CursorClosed) or StateRecordTypes.CursorRestored;
+        recordType is (>= StateRecordTypes.CursorOpened and <= StateRecordTypes.MessagesLost) or StateRecordTypes.CursorRestored;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
+        if (!purging.IsEmpty && DeliveredMessages.TryRead(header, out PendingKey last))
+        {
+            SettlePurged(new Offset(last.Second), new OffsetRange(header.BaseOffset, header.NextOffset));
+        }
+
         if (header.IsControl && hidden.Add(header.BaseOffset, header.NextOffset) && hidden.MayBeCoarser)
         {
             hidden.Coarsen(cursors.Count == 0 ? header.BaseOffset : cursors.Values.Min(static cursor => cursor.Start));
@@ -114,6 +140,9 @@ public sealed class CursorPart : IStatePart
             StateRecordTypes.CursorCommitted => Commit(ref from, known),
             StateRecordTypes.MessagesSettled => Settle(ref from, known),
             StateRecordTypes.MessagesFailed => Fail(ref from, known, record.Time),
+            StateRecordTypes.MessagesLeased => Lease(DurableLease.Read(ref from), known),
+            StateRecordTypes.DelayedPurged => Purge(DelayedPurge.Read(ref from), known),
+            StateRecordTypes.MessagesLost => Lose(from.ReadNumber(), known),
             _ => null,
         };
         if (from.IsBroken)
@@ -130,6 +159,11 @@ public sealed class CursorPart : IStatePart
             cursors.Remove(group); // closed, or settled after it was closed
         }
 
+        if ((known?.Purge ?? changed?.Purge) is not null)
+        {
+            purging = changed?.Purge is null ? purging.Remove(group) : purging.SetItem(group, changed);
+        }
+
         return true;
     }
 
@@ -140,7 +174,40 @@ public sealed class CursorPart : IStatePart
         return to => CursorSection.Write(stretches, frozen, to);
     }
 
-    bool IStatePart.TryRead(short version, ReadOnlySpan<byte> section) => CursorSection.TryRead(section, hidden, cursors);
+    bool IStatePart.TryRead(short version, ReadOnlySpan<byte> section)
+    {
+        bool isValid = CursorSection.TryRead(version, section, hidden, cursors);
+        purging = cursors.Where(static one => one.Value.Purge is not null).ToImmutableSortedDictionary();
+        return isValid;
+    }
+
+    /// <summary>The leader delivers a purged delayed message in a batch of its own, so the id of the last message decides.</summary>
+    private void SettlePurged(Offset id, OffsetRange batch)
+    {
+        foreach ((GroupId group, GroupCursor cursor) in purging)
+        {
+            if (cursor.Purge!.Covers(id))
+            {
+                cursors[group] = cursors[group].Settle(batch.First, batch.End, hidden);
+                purging = purging.SetItem(group, cursors[group]);
+            }
+        }
+    }
+
+    /// <summary>A lease record can follow the settlement of its message, because requests append concurrently.</summary>
+    private static GroupCursor? Lease(DurableLease[] changes, GroupCursor? cursor) =>
+        cursor is null
+            ? null
+            : cursor with
+            {
+                Leases = cursor.Leases.Apply(Array.FindAll(changes, lease => !cursor.IsSettled(lease.Message))),
+            };
+
+    private static GroupCursor? Purge(DelayedPurge purge, GroupCursor? cursor) =>
+        cursor is null || cursor.Purge?.Before >= purge.Before ? cursor : cursor with { Purge = purge };
+
+    private static GroupCursor? Lose(long messages, GroupCursor? cursor) =>
+        cursor is null ? null : cursor with { Lost = Math.Min(cursor.Lost + messages, long.MaxValue / 4) };
 
     private static GroupCursor Open(ref FieldReader from, GroupCursor? known)
     {
@@ -179,6 +246,7 @@ public sealed class CursorPart : IStatePart
     {
         UnixMillis retryAt = new(from.ReadInt64());
         int rest = (int)Math.Clamp(retryAt.Value - now.Value, 0, int.MaxValue);
+        List<DurableLease>? ended = cursor is { Leases.IsEmpty: false } ? [] : null;
         for (int left = from.ReadCount((2 * sizeof(long)) + sizeof(int), int.MaxValue); left > 0; left--)
         {
             FailedMessages run = new(new Offset(from.ReadNumber()), new Offset(from.ReadNumber()), from.ReadInt32(), retryAt, rest);
@@ -188,10 +256,11 @@ public sealed class CursorPart : IStatePart
                 return null;
             }
 
+            ended?.AddRange(cursor!.Leases.Within(run.First, run.End));
             cursor = cursor?.Fail(run);
         }
 
-        return cursor;
+        return ended is null ? cursor : cursor! with { Leases = cursor.Leases.Revoke(ended) };
     }
 
     private static int ReadEpoch(ref FieldReader from)

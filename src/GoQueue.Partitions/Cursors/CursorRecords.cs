@@ -64,6 +64,30 @@ public static class CursorRecords
         return StateRecord.Write(StateRecordTypes.MessagesFailed, now, value.WrittenSpan);
     }
 
+    /// <summary>Builds the record that grants, extends or releases durable leases.</summary>
+    public static SharedBuffer Leased(GroupId group, IEnumerable<DurableLease> leases, UnixMillis now)
+    {
+        ArrayBufferWriter<byte> value = Begin(group);
+        DurableLease.Write(value, [.. leases.DistinctBy(static lease => lease.Message).OrderBy(static lease => lease.Message)]);
+        return StateRecord.Write(StateRecordTypes.MessagesLeased, now, value.WrittenSpan);
+    }
+
+    /// <summary>Builds the record that purges pending delayed messages for one group.</summary>
+    public static SharedBuffer DelayedPurged(GroupId group, DelayedPurge purge, UnixMillis now)
+    {
+        ArrayBufferWriter<byte> value = Begin(group);
+        purge.Write(value);
+        return StateRecord.Write(StateRecordTypes.DelayedPurged, now, value.WrittenSpan);
+    }
+
+    /// <summary>Builds the record that adds to the count of unsettled messages that retention has deleted.</summary>
+    public static SharedBuffer Lost(GroupId group, long messages, UnixMillis now)
+    {
+        ArrayBufferWriter<byte> value = Begin(group);
+        value.WriteInt64(messages);
+        return StateRecord.Write(StateRecordTypes.MessagesLost, now, value.WrittenSpan);
+    }
+
     /// <summary>Builds the record that removes a deleted group's cursor.</summary>
     public static SharedBuffer Closed(GroupId group, UnixMillis now) =>
         StateRecord.Write(StateRecordTypes.CursorClosed, now, Begin(group).WrittenSpan);

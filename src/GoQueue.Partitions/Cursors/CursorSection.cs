@@ -11,12 +11,16 @@ namespace GoQueue.Partitions.Cursors;
 /// </summary>
 internal static class CursorSection
 {
-    public const short Version = 1;
+    public const short Version = 2;
 
     private const int StretchSize = 8 + 8 + 8;
     private const int CursorSize = 16 + 8 + 4 + 4 + 4;
     private const int RangeSize = 8 + 8;
     private const int FailureSize = 8 + 8 + 4 + 8 + 4;
+
+    /// <summary>Returns 1, which format level 1 reads, unless a cursor has durable leases, a purge or lost messages.</summary>
+    public static short VersionOf(IEnumerable<GroupCursor> cursors) =>
+        cursors.Any(static cursor => !cursor.Leases.IsEmpty || cursor.Purge is not null || cursor.Lost > 0) ? Version : (short)1;
 
     public static void Write(HiddenOffsets.Stretch[] hidden, KeyValuePair<GroupId, GroupCursor>[] cursors, IBufferWriter<byte> to)
     {
@@ -30,6 +34,7 @@ internal static class CursorSection
 
         Array.Sort(cursors, static (one, other) => one.Key.CompareTo(other.Key));
         to.WriteInt32(cursors.Length);
+        bool isExtended = VersionOf(cursors.Select(static one => one.Value)) > 1;
         foreach ((GroupId group, GroupCursor cursor) in cursors)
         {
             to.WriteGuid(group.Value);
@@ -51,11 +56,19 @@ internal static class CursorSection
                 to.WriteInt64(run.RetryAt.Value);
                 to.WriteInt32(run.BackoffMillis);
             }
+
+            if (isExtended)
+            {
+                to.WriteInt64(cursor.Lost);
+                DurableLease.Write(to, cursor.Leases);
+                to.WriteBoolean(cursor.Purge is not null);
+                cursor.Purge?.Write(to);
+            }
         }
     }
 
     /// <summary>Reads a section into empty collections. Returns false if it is truncated or invalid.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> section, HiddenOffsets hidden, Dictionary<GroupId, GroupCursor> cursors)
+    public static bool TryRead(short version, ReadOnlySpan<byte> section, HiddenOffsets hidden, Dictionary<GroupId, GroupCursor> cursors)
     {
         FieldReader from = new(section);
         for (int left = from.ReadCount(StretchSize, HiddenOffsets.MaxStretches); left > 0; left--)
@@ -76,12 +89,20 @@ internal static class CursorSection
                 return false;
             }
 
-            cursors.Add(group, cursor);
+            cursors.Add(group, version > 1 ? ReadExtension(ref from, cursor) : cursor);
             previous = group;
         }
 
-        return from.IsAtEnd;
+        return from.IsAtEnd && (version < 2 || version == VersionOf(cursors.Values));
     }
+
+    private static GroupCursor ReadExtension(ref FieldReader from, GroupCursor cursor) =>
+        cursor with
+        {
+            Lost = from.ReadNumber(),
+            Leases = cursor.Leases.Union(DurableLease.Read(ref from)),
+            Purge = from.ReadBoolean() ? DelayedPurge.Read(ref from) : null,
+        };
 
     private static GroupCursor? ReadCursor(ref FieldReader from, HiddenOffsets hidden)
     {

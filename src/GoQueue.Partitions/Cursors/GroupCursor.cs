@@ -28,6 +28,41 @@ public sealed record GroupCursor
     /// <summary>The failed, unsettled ranges, sorted.</summary>
     public IReadOnlyList<FailedMessages> Failures => Failed;
 
+    /// <summary>The durable leases of unsettled messages, sorted.</summary>
+    public ImmutableSortedSet<DurableLease> Leases { get; internal init; } = DurableLeaseSet.Empty;
+
+    /// <summary>Null unless the group has purged delayed messages since its last offset reset.</summary>
+    public DelayedPurge? Purge { get; internal init; }
+
+    /// <summary>The number of messages that retention deleted before the group settled them, since its last offset reset.</summary>
+    public long Lost { get; internal init; }
+
+    /// <summary>Returns the cursor of a group that has settled exactly the messages below an offset.</summary>
+    public static GroupCursor At(Offset start) => new(start, 0);
+
+    /// <summary>Returns the first offset at or after the given one that is not in a settled range.</summary>
+    public Offset SkipSettled(Offset from)
+    {
+        from = Offset.Max(from, Start);
+        int at = Ahead.IndexOf(new OffsetRange(from, from));
+        at = at >= 0 ? at : ~at - 1;
+        return at >= 0 ? Offset.Max(from, Ahead[at].End) : from;
+    }
+
+    /// <summary>Counts the offsets of a range that are not settled.</summary>
+    public long CountUnsettledOffsets(OffsetRange range)
+    {
+        Offset first = SkipSettled(range.First);
+        long count = Math.Max(0, range.End - first);
+        int at = Ahead.IndexOf(new OffsetRange(first, first));
+        for (at = at >= 0 ? at : ~at; at < Ahead.Count && Ahead[at].First < range.End; at++)
+        {
+            count -= Offset.Min(Ahead[at].End, range.End) - Ahead[at].First;
+        }
+
+        return count;
+    }
+
     public bool IsSettled(Offset message)
     {
         int at = Ahead.IndexOf(new OffsetRange(message, message));
@@ -76,6 +111,7 @@ public sealed record GroupCursor
             Ahead = ahead.ToImmutable(),
             MessagesAhead = ahead.Count == 0 ? 0 : messages,
             Failed = Without(Failed, Start, next),
+            Leases = Leases.Without(Start, next),
         };
     }
 
@@ -117,6 +153,7 @@ public sealed record GroupCursor
             Ahead = ahead.Add(whole),
             MessagesAhead = messages + hidden.CountMessages(whole),
             Failed = Without(Failed, first, end),
+            Leases = Leases.Without(first, end),
         };
     }
 

@@ -96,6 +96,13 @@ internal sealed class HiddenOffsets
         stretches.RemoveRange(kept + 1, count - kept - 1);
     }
 
+    /// <summary>Returns the end of the exact range that contains the offset, or the offset itself.</summary>
+    public Offset Skip(Offset from) =>
+        LastFrom(from) is >= 0 and var at && stretches[at].IsExact ? Offset.Max(from, stretches[at].End) : from;
+
+    /// <summary>Returns whether the offset is in a merged range, which does not record which of its offsets are hidden.</summary>
+    public bool IsApproximate(Offset offset) => LastFrom(offset) is >= 0 and var at && !stretches[at].IsExact && offset < stretches[at].End;
+
     /// <summary>Hidden offsets in <c>[from, to)</c>.</summary>
     public long Count(Offset from, Offset to) => to <= from ? 0 : Before(to) - Before(from);
 

@@ -7,11 +7,12 @@ namespace GoQueue.Partitions.Cursors;
 /// <summary>One group's cursor in a backup: the version and the bytes of a snapshot section that holds only this cursor.</summary>
 public static class SavedCursor
 {
-    /// <summary>Omits the assignment epoch, which would fence the members of the restored group.</summary>
+    /// <summary>Omits the leases, and the assignment epoch, which would fence the members of the restored group.</summary>
     public static void Write(GroupCursor cursor, IBufferWriter<byte> to)
     {
-        to.WriteInt16(CursorSection.Version);
-        CursorSection.Write([], [new(default, cursor with { Epoch = 0 })], to);
+        GroupCursor saved = cursor with { Epoch = 0, Leases = DurableLeaseSet.Empty };
+        to.WriteInt16(CursorSection.VersionOf([saved]));
+        CursorSection.Write([], [new(default, saved)], to);
     }
 
     public static bool IsValid(ReadOnlySpan<byte> saved)
@@ -27,7 +28,7 @@ public static class SavedCursor
         short version = from.ReadInt16();
         if (
             version is >= 1 and <= CursorSection.Version
-            && CursorSection.TryRead(from.ReadRest(), new HiddenOffsets(), cursors)
+            && CursorSection.TryRead(version, from.ReadRest(), new HiddenOffsets(), cursors)
             && cursors.TryGetValue(default, out GroupCursor? cursor)
         )
         {

@@ -10,6 +10,9 @@ internal static class StateRecordTypes
     public const short MessagesSettled = 112;
     public const short MessagesFailed = 113;
     public const short CursorClosed = 114;
+    public const short MessagesLeased = 115;
+    public const short DelayedPurged = 116;
+    public const short MessagesLost = 117;
     public const short CursorRestored = 119;
 
     public const short MessageScheduled = 120;

@@ -66,6 +66,9 @@ public sealed partial class SchedulePart : IStatePart
 
     public void Watch() => LowestChange = PendingKey.Highest;
 
+    /// <summary>Makes the leader discard any delivery that it is preparing.</summary>
+    internal void InvalidateDelivery() => Changed(PendingKey.Lowest);
+
     /// <summary>Returns whether a recently appended change found its message still pending.</summary>
     public bool HadEffect(Offset record) => effective.Contains(record);
 
