@@ -43,6 +43,8 @@ public record BrokerApi
 
     public required IGroupAdminRequests GroupAdmin { get; init; }
 
+    public required IPurgeRequests Purges { get; init; }
+
     public required IRedriveRequests Redrives { get; init; }
 
     public required IDelayedRequests Delayed { get; init; }

@@ -32,4 +32,18 @@ internal static partial class Log
         PartitionIndex partition,
         Error error
     );
+
+    [LoggerMessage(
+        2090,
+        LogLevel.Warning,
+        "Retention deleted {Messages} messages of {Topic}/{Partition} that group {Group} had not processed; to keep such messages, set "
+            + "keepUnsettled on the topic"
+    )]
+    public static partial void UnsettledMessagesDeleted(
+        ILogger logger,
+        long messages,
+        string topic,
+        PartitionIndex partition,
+        string group
+    );
 }

@@ -62,4 +62,13 @@ public enum DeliberateBugs
 
     /// <summary>Every group receives the messages that were redriven for one group.</summary>
     RedriveToAllGroups = 1 << 18,
+
+    /// <summary>A new leader does not restore durable leases.</summary>
+    ForgetDurableLeases = 1 << 20,
+
+    /// <summary>Retention by acknowledgement deletes up to a group's last settled message instead of its first unsettled one.</summary>
+    DeleteUnsettled = 1 << 21,
+
+    /// <summary>A purge leaves the delayed messages.</summary>
+    PurgeKeepsDelayed = 1 << 22,
 }

@@ -11,6 +11,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Planning;
 using GoQueue.Broker.Producers;
+using GoQueue.Broker.Purging;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Replication;
@@ -64,6 +65,7 @@ internal sealed class BrokerServices
             Offsets = new OffsetRequests(environment, metadata, Leader.Offsets, Membership, groups, Leader.Routes),
             Producers = new ProducerRequests(metadata),
             Groups = groups,
+            Purges = new PurgeRequests(environment, metadata, Leader.CursorRoutes),
             GroupAdmin = new GroupDeclarations(environment, metadata, Leader.Routes, SessionTime),
             Redrives = redrives,
             Delayed = new DelayedRequests(metadata, Leader.Routes, Leader.Clock),

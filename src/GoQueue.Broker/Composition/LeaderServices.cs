@@ -5,6 +5,7 @@ using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Purging;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Topics;
@@ -44,6 +45,8 @@ internal sealed class LeaderServices
         movedIds.AddOperations(Operations);
         ScheduleTable schedules = new(corrected, Due, schemas, OverQuota, movedIds);
         schedules.AddOperations(Operations);
+        new PurgeTable(Deliveries, new DelayedPurges(schedules, corrected, replica), metadata, environment.Time).AddOperations(Operations);
+        new BacklogTable(metadata, environment.Time).AddOperations(Operations);
 
         TransactionStorageQuota quota = new(OverQuota, Coordinator, environment);
         Transactions = new TransactionTable(Coordinator, environment, Deliveries, schedules, replica, quota);

@@ -243,7 +243,8 @@ internal sealed class DuePartition(PartitionLoop partition, BrokerEnvironment en
         IReadOnlyList<ScheduledMessage> messages = chunk.Messages;
         UnixMillis began = UnixMillis.From(environment.Time);
         UnixMillis written = began > messages[^1].DueAt ? began : messages[^1].DueAt;
-        IReadOnlyList<SharedBuffer> visible = VisibleBatches.Of(messages, written);
+        Offset purgedBefore = partition.PurgingCursors.Values.Select(static cursor => cursor.Purge!.Before).DefaultIfEmpty().Max();
+        IReadOnlyList<SharedBuffer> visible = VisibleBatches.Of(messages, written, purgedBefore: purgedBefore);
         if (replica.Has(DeliberateBugs.DeliverTwice))
         {
             visible = [.. VisibleBatches.Of(messages, written, isMarked: false), .. visible];

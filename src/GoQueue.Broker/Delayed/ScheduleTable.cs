@@ -62,6 +62,9 @@ internal sealed class ScheduleTable(
         operations.Add(OperationKind.DescribeDelays, call => call.Body.IsEmpty ? DescribeAsync(call.Partition) : call.RejectAsync());
     }
 
+    /// <summary>Blocks the cancellation, replacement and rescheduling of messages until the result is disposed.</summary>
+    public ValueTask<IDisposable> BlockChangesAsync() => messageGates.EnterAllAsync();
+
     /// <summary>Wakes the scheduler, because messages that the transaction scheduled or blocked may now be due.</summary>
     public void TransactionEnded(PartitionLoop partition)
     {

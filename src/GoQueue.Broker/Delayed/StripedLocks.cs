@@ -20,6 +20,8 @@ internal sealed class StripedLocks
         return new Entered(taken);
     }
 
+    public ValueTask<IDisposable> EnterAllAsync() => EnterAsync(Enumerable.Range(0, Count).Select(static gate => (long)gate));
+
     private sealed class Entered(SemaphoreSlim[] taken) : IDisposable
     {
         public void Dispose() => Array.ForEach(taken, static gate => gate.Release());

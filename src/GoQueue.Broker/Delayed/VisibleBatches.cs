@@ -18,7 +18,13 @@ internal static class VisibleBatches
 
     /// <param name="now">The record timestamp. Retention and TTL start when a message becomes visible.</param>
     /// <param name="isMarked">Whether the batches remove their messages from the schedule. False only for an injected test bug.</param>
-    public static IReadOnlyList<SharedBuffer> Of(IReadOnlyList<ScheduledMessage> messages, UnixMillis now, bool isMarked = true)
+    /// <param name="purgedBefore">A message scheduled below this offset gets its own batch, which the groups that purged it skip.</param>
+    public static IReadOnlyList<SharedBuffer> Of(
+        IReadOnlyList<ScheduledMessage> messages,
+        UnixMillis now,
+        bool isMarked = true,
+        Offset purgedBefore = default
+    )
     {
         List<SharedBuffer> batches = [];
         using RecordBatchBuilder builder = new();
@@ -35,7 +41,8 @@ internal static class VisibleBatches
             foreach (Record waiting in reader)
             {
                 Record record = waiting.WithoutLastHeader(DelayHeaders.Producer, out _);
-                if (builder.Count > 0 && its == lane && builder.TryAppendCopy(now, record, DeliverAt, dueAt, MaxBatchBytes))
+                bool mayShare = its == lane && message.Id >= purgedBefore && last.Second >= purgedBefore.Value;
+                if (builder.Count > 0 && mayShare && builder.TryAppendCopy(now, record, DeliverAt, dueAt, MaxBatchBytes))
                 {
                     continue;
                 }

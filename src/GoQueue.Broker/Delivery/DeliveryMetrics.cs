@@ -22,6 +22,7 @@ internal sealed class DeliveryMetrics : IDisposable
     private readonly Counter<long> deadLetters;
     private readonly Counter<long> deadLettersRejected;
     private readonly Counter<long> redriven;
+    private readonly Counter<long> lost;
 
     public DeliveryMetrics(IMeterFactory meters)
     {
@@ -58,6 +59,11 @@ internal sealed class DeliveryMetrics : IDisposable
             "goqueue.groups.redriven.messages",
             null,
             "Dead-lettered messages that this node has redriven."
+        );
+        lost = meter.CreateCounter<long>(
+            "goqueue.groups.lost.messages",
+            null,
+            "Messages that retention deleted before a group had processed them."
         );
         BrokerMetrics.InitializeToZero(delivered, redelivered, acknowledged, failed, expired, deadLetters, deadLettersRejected, redriven);
         meter.CreateObservableGauge(
@@ -113,6 +119,9 @@ internal sealed class DeliveryMetrics : IDisposable
     public void DeadLettersRejected(int messages) => deadLettersRejected.Add(messages);
 
     public void Redriven(int messages) => redriven.Add(messages);
+
+    public void Lost(string group, string topic, long messages) =>
+        lost.Add(messages, new KeyValuePair<string, object?>("group", group), new KeyValuePair<string, object?>("topic", topic));
 
     public void Dispose() => meter.Dispose();
 }

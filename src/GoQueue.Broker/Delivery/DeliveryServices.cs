@@ -75,6 +75,14 @@ internal sealed class DeliveryServices(
     public IReadOnlyList<OffsetRange> SettledOf(GroupCursor cursor) =>
         options.Has(DeliberateBugs.ForgetSettledMessages) ? [] : cursor.Settled;
 
+    /// <summary>Returns the durable leases that a new leader starts with, except those of messages that were rejected meanwhile.</summary>
+    public DurableLease[] LeasesOf(GroupCursor cursor) =>
+        options.Has(DeliberateBugs.ForgetDurableLeases)
+            ? []
+            : [.. cursor.Leases.Where(lease => cursor.FailureOf(lease.Message) is not { Failures: >= DeliveryAttempts.Rejection })];
+
+    public GroupOrder OrderOf(GroupId group) => metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Order : GroupOrder.None;
+
     public void LogDeadLetterRejection(TopicPartition partition, string group, Error reason)
     {
         if (reason.Code != ErrorCode.ShuttingDown && metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic))

@@ -228,6 +228,20 @@ internal sealed class DeliveryTable(DeliveryServices services)
         IReadOnlyList<SettleOutcome> outcomes = [];
         if ((await OpenAsync(partition, operation.Group, null, 0)).TryGet(out GroupDelivery? delivery, out Error error))
         {
+            if (delivery.Before.Count > 0 && services.SettingsOf(operation.Group).DurableLeases)
+            {
+                if (await delivery.MustAwaitOthersAsync())
+                {
+                    return OperationReply.Refused(
+                        ErrorCode.OffsetNotAvailable,
+                        "the new partition leader is waiting for open transactions"
+                    );
+                }
+
+                Drop((partition.Partition, operation.Group), delivery);
+                return await SettleAsync(partition, operation, transaction);
+            }
+
             outcomes = await delivery.SettleAsync(operation, transaction);
         }
 
@@ -377,6 +391,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             return known;
         }
 
+        isOrdered = (order ?? services.OrderOf(group)) == GroupOrder.Key; // restored leases must not be loaded twice
         Result<(GroupLeases Leases, ProducerIdentity[] Before)> leases = await LoadAsync(
             partition,
             group,
@@ -391,7 +406,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         }
 
         // Concurrent first requests load identical state; only one result is kept.
-        found.Leases.Counted = (consumer, change) => services.Consumers.Add(group, consumer, change);
+        found.Leases.StartCounting((consumer, change) => services.Consumers.Add(group, consumer, change));
         found.Leases.SuspectsCounted = (consumer, change) => services.Poison.Held.Add(group, consumer, change);
         // no parent check once the group has started
         GroupDelivery fresh = new(group, found.Leases, new GroupPartitionView(partition, group, services), leadership, services)
@@ -443,7 +458,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
         services.DeadLetters.TakeOver(partition, known.Value.Before);
         if (known.Value.Place is { } place)
         {
-            return (GroupPosition.Load(place, services.SettledOf(place), now, wall, isOrdered), known.Value.Before);
+            // Open transactions may settle leased messages, so the leases are restored by the reload that follows them.
+            DurableLease[] leased = known.Value.Before.Length == 0 ? services.LeasesOf(place) : [];
+            return (GroupPosition.Load(place, services.SettledOf(place), leased, now, wall, isOrdered), known.Value.Before);
         }
 
         if (start is null)

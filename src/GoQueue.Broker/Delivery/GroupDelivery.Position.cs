@@ -11,6 +11,7 @@ internal sealed partial class GroupDelivery
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);
 
     private readonly List<Task> commits = []; // in flight; guarded by gate
+    private readonly UnchangedCommits unchanged = new();
 
     /// <summary>
     /// Commits or resets the offset; returns None on success. Discard this object after a reset and reload it from the partition state.
@@ -80,10 +81,12 @@ internal sealed partial class GroupDelivery
             );
         }
 
-        PublishReceipt committed = await partition.AppendStateAsync(
-            CursorRecords.Committed(group, operation.Next, operation.Epoch, operation.IsReset, Wall),
-            leadership
-        );
+        PublishReceipt committed = await unchanged.IsStoredAsync(partition, leadership, operation)
+            ? default
+            : await partition.AppendStateAsync(
+                CursorRecords.Committed(group, operation.Next, operation.Epoch, operation.IsReset, Wall),
+                leadership
+            );
         if (committed.IsOk && !operation.IsReset)
         {
             lock (gate)

@@ -35,9 +35,14 @@ internal sealed partial class GroupDelivery
     {
         SettleOutcome[] outcomes = new SettleOutcome[operation.Receipts.Count];
         List<SettlingMessages> taken = SettlingMessages.Joined(Take(operation, outcomes));
-        if (taken.Count == 0 || operation.Settlement == Settlement.Extend)
+        if (taken.Count == 0) // every receipt was rejected, extended or released
         {
-            return outcomes;
+            Receipt[] changed = services.SettingsOf(group).DurableLeases
+                ? [.. operation.Receipts.Where((_, i) => outcomes[i].Error.Code == ErrorCode.None)]
+                : [];
+            return changed.Length > 0 && await ReplicateAsync(0, changed) is { Code: not ErrorCode.None } unsure
+                ? Array.ConvertAll(outcomes, one => one.Error.Code == ErrorCode.None ? new SettleOutcome(unsure, UnixMillis.None) : one)
+                : outcomes;
         }
 
         if (transaction is { } known)
@@ -132,7 +137,11 @@ internal sealed partial class GroupDelivery
                 }
 
                 activity.Settled(consumer, operation.Settlement, run.Count, now);
-                if (operation.Settlement != Settlement.Extend)
+                if (operation.Settlement == Settlement.Withdraw)
+                {
+                    GiveBack(run with { History = run.History with { Deliveries = run.History.Deliveries - 1 } });
+                }
+                else if (operation.Settlement != Settlement.Extend)
                 {
                     taken.Add(new SettlingMessages(run, [i]));
                 }

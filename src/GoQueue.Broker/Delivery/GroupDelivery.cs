@@ -32,6 +32,7 @@ internal sealed partial class GroupDelivery(
     // Compacted offsets that the scan skipped. They are settled so that they do not count as lag. Guarded by gate.
     private readonly List<OffsetRange> holes = [];
     private readonly DeadLetterCircuitBreaker circuitBreaker = new();
+    private StateRecordSettler? stateRecords; // used only by ticks
     private readonly SemaphoreSlim owner = new(1, 1); // serializes an exclusive group's polls
     private long newest; // id of the latest delivery to the owner; guarded by gate
     private double bytesPerMessage = 1024; // estimate from the last read; races are harmless
@@ -133,6 +134,12 @@ internal sealed partial class GroupDelivery(
             return OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
         }
 
+        if (services.SettingsOf(group).DurableLeases && await ReplicateAsync(poll.Delivery, null) is { Code: not ErrorCode.None } failed)
+        {
+            GiveBack(poll);
+            return OperationReply.Refused(failed);
+        }
+
         RecordResult(poll);
         TimeSpan now = Now;
         UnixMillis expiresAt =
@@ -146,6 +153,20 @@ internal sealed partial class GroupDelivery(
             poll.ByLane
         );
         return poll.ToReply(expiresAt, isByLane);
+    }
+
+    /// <summary>Commits the leases of a new delivery, or else those of the changed receipts.</summary>
+    private async ValueTask<Error> ReplicateAsync(long delivery, Receipt[]? changed)
+    {
+        SharedBuffer record;
+        lock (gate)
+        {
+            record = changed is null
+                ? DurableLeases.Granted(group, leases, delivery, services.Time)
+                : DurableLeases.Changed(group, leases, changed, services.Time);
+        }
+
+        return (await partition.AppendStateAsync(record, leadership)).Error;
     }
 
     /// <summary>Returns whether redeliveries must go first. Required for exclusive members, which commit by offset.</summary>
@@ -177,6 +198,7 @@ internal sealed partial class GroupDelivery(
         Expire();
         DeadLetterRejected();
         MeasureSettledAhead();
+        (stateRecords ??= new StateRecordSettler(partition, group, leadership, services.Time)).Tick();
         _ = DecideAsync(); // in case a transaction's end was missed or written by the previous leader
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Offsets;
 using GoQueue.Broker.PartitionLoops;
@@ -76,7 +77,8 @@ internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable par
             {
                 if (image.TryGetGroup(id, out GroupImage? group))
                 {
-                    lags[(group.Name, topic.Name)] = lags.GetValueOrDefault((group.Name, topic.Name)) + messages;
+                    long live = await Backlog.WithoutExpiredAsync(routes, led[i].Partition, id, messages, cancellationToken);
+                    lags[(group.Name, topic.Name)] = lags.GetValueOrDefault((group.Name, topic.Name)) + live;
                     read.Add((id, led[i].Partition));
                 }
             }

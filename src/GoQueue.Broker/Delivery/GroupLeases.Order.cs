@@ -24,6 +24,18 @@ internal sealed partial class GroupLeases
 
     public bool MayLookFurther => Held < MaxHeld;
 
+    public uint? KeyOf(Offset message) => keyOf.TryGetValue(message, out uint key) ? key : null;
+
+    /// <summary>Marks the key of a restored lease as in flight, so that its later messages wait.</summary>
+    public void RestoreKey(Offset message, uint? key)
+    {
+        if (IsOrdered && key is { } hash)
+        {
+            (CollectionsMarshal.GetValueRefOrAddDefault(keyStates, hash, out _) ??= new KeyOrderState()).ActiveCount++;
+            keyOf.Add(message, hash);
+        }
+    }
+
     /// <summary>Restores the failure history from a previous leader, for use when the scan reaches these messages.</summary>
     public void RestoreFailures(in MessageRun run, TimeSpan until)
     {

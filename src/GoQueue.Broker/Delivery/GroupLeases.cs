@@ -7,8 +7,8 @@ namespace GoQueue.Broker.Delivery;
 
 /// <summary>
 /// Tracks a group's leases in one partition, in the leader's memory. Messages below <see cref="Next"/> are settled, leased, being settled
-/// or awaiting redelivery; the rest are unscanned. A new leader starts from the partition state: leased messages are redelivered, and
-/// settled messages stay settled.
+/// or awaiting redelivery; the rest are unscanned. A new leader starts from the partition state: leased messages are redelivered
+/// unless their leases are durable, and settled messages stay settled.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -94,6 +94,9 @@ internal sealed partial class GroupLeases
             .Values.SelectMany(static parts => parts)
             .Select(static lease => new OffsetRange(lease.First, lease.End))
             .Concat(rejected.UnorderedItems.Select(static item => new OffsetRange(item.Element.First, item.Element.End)));
+
+    /// <summary>Returns the leases that remain of one delivery.</summary>
+    public IReadOnlyList<Lease> Of(long delivery) => deliveries.GetValueOrDefault(delivery) ?? [];
 
     public int InFlightIn(PriorityLane lane) => inFlightIn[(int)lane];
 
@@ -335,6 +338,16 @@ internal sealed partial class GroupLeases
         }
 
         return back;
+    }
+
+    /// <summary>Starts reporting changes to the consumer counts, beginning with the leases that were restored.</summary>
+    public void StartCounting(Action<string, int> counted)
+    {
+        Counted = counted;
+        foreach (Lease lease in deliveries.Values.SelectMany(static parts => parts))
+        {
+            counted(lease.Consumer, lease.Count);
+        }
     }
 
     /// <summary>Removes these leases from the consumer counts after a leader change or offset reset.</summary>

@@ -1,8 +1,11 @@
+using System.Collections.Immutable;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Purging;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Lanes;
 
 namespace GoQueue.Broker.Delivery;
@@ -28,6 +31,8 @@ internal sealed class GroupPartitionView(ILeaderPartition partition, GroupId gro
 
     public LeasedBatches Leased => partition.Leased;
 
+    public ImmutableSortedDictionary<GroupId, GroupCursor> PurgingCursors => partition.PurgingCursors;
+
     private bool ReadsUncommitted => services.SettingsOf(group).ReadUncommitted;
 
     public Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look) => partition.InspectAsync(look);
@@ -40,8 +45,16 @@ internal sealed class GroupPartitionView(ILeaderPartition partition, GroupId gro
     public ValueTask<Result<PartitionOffsets>> OffsetsAsync(CancellationToken cancellationToken) =>
         partition.OffsetsAsync(cancellationToken);
 
-    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>
-        partition.FetchAsync(ReadsUncommitted ? request with { MayReadUncommitted = true } : request, cancellationToken);
+    public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken)
+    {
+        FetchResult read = await partition.FetchAsync(
+            ReadsUncommitted ? request with { MayReadUncommitted = true } : request,
+            cancellationToken
+        );
+        return read.Slices.Count > 0 && PurgingCursors.TryGetValue(group, out GroupCursor? cursor)
+            ? PurgedBatches.Hide(read, cursor, StableEnd)
+            : read;
+    }
 
     public ValueTask WaitForCommitAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken) =>
         partition.WaitForCommitAsync(position, timeout, cancellationToken);

@@ -43,15 +43,31 @@ internal sealed record GroupPosition(Offset Start, long Lag)
     /// </summary>
     /// <param name="now">The monotonic time that corresponds to <paramref name="wall"/>.</param>
     /// <param name="isOrdered">Whether the group keeps the order of each key.</param>
-    public static GroupLeases Load(GroupCursor cursor, IReadOnlyList<OffsetRange> settled, TimeSpan now, UnixMillis wall, bool isOrdered)
+    public static GroupLeases Load(
+        GroupCursor cursor,
+        IReadOnlyList<OffsetRange> settled,
+        DurableLease[] leased,
+        TimeSpan now,
+        UnixMillis wall,
+        bool isOrdered
+    )
     {
+        FailedMessages[] failures = [.. DurableLeases.Unleased(cursor.Failures, leased)];
+
         // The scan skips failed messages, which are queued separately. With key ordering, the scan must see them to order them.
-        IEnumerable<OffsetRange> failed = cursor
-            .Failures.Where(run => !isOrdered || HistoryOf(run).IsRejected)
+        IEnumerable<OffsetRange> failed = failures
+            .Where(run => !isOrdered || HistoryOf(run).IsRejected)
             .Select(run => new OffsetRange(run.First, run.End));
-        OffsetRange[] ahead = [.. settled.Concat(failed).OrderBy(range => range.First)];
+        OffsetRange[] ahead =
+        [
+            .. settled
+                .Concat(failed)
+                .Concat(leased.Select(static lease => new OffsetRange(lease.Message, lease.Message.Next)))
+                .OrderBy(range => range.First),
+        ];
         GroupLeases leases = new(cursor.Start, cursor.Epoch, ahead) { IsOrdered = isOrdered };
-        foreach (FailedMessages run in cursor.Failures)
+        DurableLeases.Restore(leases, cursor, leased, now, wall);
+        foreach (FailedMessages run in failures)
         {
             // clocks of leaders differ
             TimeSpan rest = TimeSpan.FromMilliseconds(Math.Clamp(run.RetryAt.Value - wall.Value, 0, run.BackoffMillis));

@@ -118,7 +118,13 @@ internal sealed partial class GroupRequests
             ? error
             : membership.Describe(image) with
             {
-                Partitions = await PartitionsOfAsync(image, cancellationToken),
+                Partitions = await BacklogTable.CompleteAsync(
+                    routes,
+                    image.Id,
+                    await PartitionsOfAsync(image, cancellationToken),
+                    time,
+                    cancellationToken
+                ),
             };
 
     public async ValueTask<Result<GroupDescription>> DescribeMembersAsync(string group, CancellationToken cancellationToken) =>

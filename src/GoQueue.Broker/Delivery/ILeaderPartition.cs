@@ -1,8 +1,10 @@
+using System.Collections.Immutable;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Lanes;
 
 namespace GoQueue.Broker.Delivery;
@@ -33,6 +35,9 @@ internal interface ILeaderPartition
 
     /// <summary>Reads leased messages, including those that retention or compaction has removed.</summary>
     LeasedBatches Leased { get; }
+
+    /// <summary>The cursors of the groups that have purged delayed messages.</summary>
+    ImmutableSortedDictionary<GroupId, GroupCursor> PurgingCursors { get; }
 
     /// <summary>Reads the partition state on the partition loop. Returns an error if the partition has failed or is closed.</summary>
     Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look);

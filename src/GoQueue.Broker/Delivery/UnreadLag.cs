@@ -107,7 +107,13 @@ internal sealed class UnreadLag(IPartitionRoutes routes)
                 }
                 else if (GroupPosition.StartOf(group, topic, partition.Index) == GroupStart.Earliest)
                 {
-                    messages += reply?.Lag ?? 0;
+                    messages += await Backlog.WithoutExpiredAsync(
+                        routes,
+                        new TopicPartition(topic.Id, partition.Index),
+                        group.Id,
+                        reply?.Lag ?? 0,
+                        cancellationToken
+                    );
                 }
             }
         }

@@ -23,4 +23,10 @@ internal static class EffectiveCursors
                     .Where(static stored => !stored.Offset.IsNone)
                     .Select(stored => KeyValuePair.Create(stored.Group, new GroupCursor(Offset.Min(stored.Offset, end), 0)))
             );
+
+    /// <summary>Returns one group's cursor or stored offset. A group that has neither has settled nothing.</summary>
+    public static GroupCursor CursorOf(this OffsetRegistry offsets, GroupId group, TopicPartition partition, PartitionState state) =>
+        offsets.Find(group, partition) is { } stored ? GroupCursor.At(Offset.Max(stored.Offset, Offset.Zero))
+        : state.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor
+        : GroupCursor.At(Offset.Zero);
 }

@@ -2,6 +2,7 @@ using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Purging;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -67,7 +68,8 @@ internal sealed class StoredOffsetRoutes(
                 or OperationKind.ForgetGroup
                 or OperationKind.DescribePosition
                 or OperationKind.DescribeMessages
-                or OperationKind.CountUnsettled;
+                or OperationKind.CountUnsettled
+                or OperationKind.Purge;
 
     private async ValueTask<OperationReply> OperateAsync(
         GroupId group,
@@ -99,6 +101,7 @@ internal sealed class StoredOffsetRoutes(
             case OperationKind.DescribeMessages when stored is not null && GroupMessagesQuery.Read(operation.Body.Span) is { } query:
                 return GroupMessagesQuery.Reply(new GroupMessages(Offset.Max(stored.Offset, Offset.None), query.UpTo, [], [], []));
             case OperationKind.DescribeMessages:
+            case OperationKind.Purge when PurgeOperation.Read(operation.Body.Span) is { IsDryRun: true }:
             case OperationKind.CountUnsettled when stored is null:
                 break;
             case OperationKind.CountUnsettled when UnsettledQuery.Read(operation.Body.Span) is { } query:

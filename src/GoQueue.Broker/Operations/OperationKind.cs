@@ -33,6 +33,12 @@ public enum OperationKind
     /// <summary>Like <see cref="CountLeased"/>, for suspected poison messages.</summary>
     CountSuspects = 10,
 
+    /// <summary>Purges a partition for one group or for all readers, or counts what a purge would remove.</summary>
+    Purge = 11,
+
+    /// <summary>Returns the numbers of a group's expired and lost messages.</summary>
+    DescribeBacklog = 12,
+
     /// <summary>Returns a group's delivery state for individual messages.</summary>
     DescribeMessages = 85,
 

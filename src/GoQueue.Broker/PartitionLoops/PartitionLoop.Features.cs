@@ -1,8 +1,10 @@
+using System.Collections.Immutable;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Lanes;
 
 namespace GoQueue.Broker.PartitionLoops;
@@ -28,6 +30,8 @@ internal sealed partial class PartitionLoop : ILeaderPartition
     public LanePart Lanes => fold.State.Lanes;
 
     public LeasedBatches Leased => Maintenance.Leased;
+
+    public ImmutableSortedDictionary<GroupId, GroupCursor> PurgingCursors => fold.State.Cursors.Purging;
 
     public async Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look)
     {

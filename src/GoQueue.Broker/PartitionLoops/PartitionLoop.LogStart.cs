@@ -22,19 +22,17 @@ internal sealed partial class PartitionLoop
         TopicSettings topic = options.Topic;
         promiseBlockedByDisk = false;
         now = options.Pause.TimeFor(now, topic.RetentionMillis);
-        if (
-            Status.Role == ReplicaRole.Leader
-            && topic.CleanupPolicy.Deletes()
-            && partitionLog.FindExpired(topic.RetentionMillis, topic.RetentionBytes, Status.HighWatermark, now) > Status.PromisedStart
-        )
-        {
-            Promise(
-                partitionLog.SealExpired(topic.RetentionMillis, topic.RetentionBytes, fold.PrepareDeletableEnd(Status.HighWatermark), now)
-            );
-        }
-        else if (KeepPromise())
+        Offset promised = Status.PromisedStart;
+        Offset start = retention.FindStart(options, Status, now);
+        Promise(start);
+        if (start == promised && KeepPromise())
         {
             replication.Positioned(this); // the promise had been blocked by a full disk
+        }
+
+        if (start > promised)
+        {
+            CommitInternalBatches(retention.ReportLoss(promised, start));
         }
 
         if (Status.Role != ReplicaRole.None && partitionLog.HasSegmentsBelow(Status.LogStart))

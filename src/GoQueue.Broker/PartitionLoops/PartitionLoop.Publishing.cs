@@ -263,6 +263,12 @@ internal sealed partial class PartitionLoop
                     return false;
                 }
 
+                if (Topic.KeepUnsettled && retention.CheckCapacity(options, Status, operation.Batch.Span) is { } full)
+                {
+                    RejectIfStillLeader(operation, full);
+                    return false;
+                }
+
                 if (!TakeIds(operation, end))
                 {
                     return false;

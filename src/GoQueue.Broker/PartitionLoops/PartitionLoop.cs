@@ -56,6 +56,7 @@ internal sealed partial class PartitionLoop : ITurn
     private readonly BrokerReplication replication;
     private readonly RegisteredEpoch registration;
     private readonly PartitionFold fold;
+    private readonly LeaderRetention retention;
 
     private List<PublishOperation> taken = [];
     private int takenNext; // earlier entries of `taken` are sequenced or completed
@@ -82,6 +83,7 @@ internal sealed partial class PartitionLoop : ITurn
         partitionLog.OnCorruption = WatchIfNeeded;
         this.fold = fold;
         disk = new PartitionDisk(partition, environment);
+        retention = new LeaderRetention(partition, partitionLog, fold, replication.Metadata, environment);
         Synchronized = new SynchronizedReplica(partition, replica, new LogEpochs(partitionLog), end => fold.Transactions.Stable.At(end));
         inbox = new PartitionInbox(partition, this, environment.Committers, environment.Time);
         Reader = new Reader(partition, partitionLog, fold, Synchronized, Listeners, inbox, replication.Proofs, environment);

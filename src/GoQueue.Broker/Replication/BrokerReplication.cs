@@ -31,6 +31,7 @@ internal sealed class BrokerReplication
     {
         this.options = options;
         this.environment = environment;
+        Metadata = metadata;
         Throttle = new ReassignmentThrottle(environment.Time);
         fetchers = environment.Peers is { } peers ? new FetcherTable(options.Replication, environment, peers, Throttle) : null;
         proposals = new InSyncProposals(options.Node, options.Replication, environment, metadata);
@@ -43,6 +44,8 @@ internal sealed class BrokerReplication
     public ReassignmentThrottle Throttle { get; }
 
     public LeadershipProofs Proofs { get; }
+
+    public IMetadataLog Metadata { get; }
 
     public WatchedPartitions Watched { get; } = new();
 

@@ -32,6 +32,7 @@ internal static class GroupCommands
         AddDescribe(tree, group);
         GroupActivityCommands.AddTo(tree, group);
         AddReset(tree, group);
+        PurgeCommand.AddForGroup(tree, group, Name());
         AddPause(
             tree,
             group,

@@ -71,6 +71,11 @@ internal static class GroupResult
             .Add("lag", LagText(group.Positions));
         JsonObject document = ToJson(group);
         GroupSettingsResult.AddTo(facts, document, group.Start, group.Settings);
+        if (group.Positions.Sum(static position => position.Lost) is > 0 and var lost)
+        {
+            facts.Add("lost", $"{Text(lost)} unprocessed messages were deleted by retention");
+        }
+
         foreach (ConsumerGroupPosition position in group.Positions.Where(static position => position.DeadLetterError is not null))
         {
             facts.Add("dead-letter error", $"{position.Partition}: {position.DeadLetterError}");
@@ -151,6 +156,7 @@ internal static class GroupResult
                 ["inFlight"] = position.InFlight,
                 ["error"] = position.Error,
                 ["deadLetterError"] = position.DeadLetterError,
+                ["lost"] = position.Lost,
             }),
         };
 

@@ -30,6 +30,7 @@ internal static class TopicCommands
         AddAlter(tree, group);
         AddPartitions(tree, group);
         DeleteMessagesCommand.AddTo(tree, group);
+        PurgeCommand.AddForTopic(tree, group);
         DeletedTopicCommands.AddTo(tree, group);
     }
 

@@ -108,6 +108,17 @@ internal sealed record TopicSetting(string Key, string Name)
             ToJson = settings => get(settings),
         };
 
+    /// <summary>A flag whose value may be omitted, which means true.</summary>
+    public static TopicSetting Switch(string key, string name, string help, Func<TopicConfiguration, bool?> get, Setter<bool?> set) =>
+        Flag(key, name, help, get, set) with
+        {
+            CreateOption = () =>
+            {
+                Option<bool> option = OptionOf.Flag("--" + name, help);
+                return (option, (settings, session) => session.IsGiven(option) ? set(settings, session.Get(option)) : settings);
+            },
+        };
+
     public static TopicSetting Choice<T>(
         string key,
         string name,

@@ -299,5 +299,20 @@ internal static class TopicSettingTable
                     },
             placeholder: "HINTS"
         ),
+        TopicSetting.Switch(
+            "keepUnsettled",
+            "keep-unsettled",
+            "Keep messages until every group has settled them; at the size limit, reject publishes. Default: false.",
+            static topic => topic.KeepUnsettled,
+            static (topic, value) => topic with { KeepUnsettled = value }
+        ),
+        TopicSetting.Duration(
+            "deleteSettledAfterMs",
+            "delete-settled-after",
+            "Delete messages this long after every group has settled them; requires a declared group. Default: -1, never.",
+            static topic => topic.DeleteSettledAfter,
+            static (topic, value) => topic with { DeleteSettledAfter = value },
+            unlimited: true
+        ),
     ];
 }

@@ -113,6 +113,9 @@ public sealed record ConsumerGroupPosition(
     /// broker retries. Null if no message is waiting to be moved.
     /// </summary>
     public string? DeadLetterError { get; init; }
+
+    /// <summary>The number of messages that retention deleted before the group had processed them, since its last offset reset.</summary>
+    public long Lost { get; init; }
 }
 
 /// <summary>A group's committed offset before and after a reset.</summary>

@@ -493,6 +493,34 @@ public sealed class GoQueueAdmin : IGoQueueAdmin
         );
 
     /// <summary>
+    /// Permanently deletes all messages of a topic, including leased and delayed messages. Recurring schedules are kept. Error codes:
+    /// UnknownTopic, PreconditionFailed for a compacted topic or while a transaction stays open.
+    /// </summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="dryRun">True to count the messages without purging them.</param>
+    /// <param name="planned">The result of a dry run. If given, the messages published since that dry run are kept.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<IReadOnlyList<PartitionPurge>> PurgeTopicAsync(
+        string topic,
+        bool dryRun = false,
+        IReadOnlyList<PartitionPurge>? planned = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        GroupsPurgeTopicRequest request = new()
+        {
+            Topic = topic,
+            DryRun = dryRun,
+            Planned = { PartitionPurge.ToWire(planned) },
+        };
+        bool isRepeatable = dryRun || planned is not null;
+        GroupsPurgeTopicResponse response = await caller
+            .CallAsync("/goqueue.v1.Groups/PurgeTopic", request, GroupsPurgeTopicResponse.Parser, isRepeatable, cancellationToken)
+            .ConfigureAwait(false);
+        return [.. response.Partitions.Select(PartitionPurge.FromWire)];
+    }
+
+    /// <summary>
     /// Counts the messages in a partition, excluding the broker's internal records, which also use offsets. Error codes: UnknownTopic,
     /// UnknownPartition, NotLeader, OffsetNotAvailable.
     /// </summary>

@@ -325,6 +325,37 @@ public sealed class GoQueueGroupAdmin : IGoQueueGroupAdmin
     public Task<GroupsPauseResponse> PauseAsync(GroupsPauseRequest request, CancellationToken cancellationToken = default) =>
         CallAsync("Pause", request, GroupsPauseResponse.Parser, cancellationToken);
 
+    /// <summary>
+    /// Discards a group's backlog in one topic, including leased and delayed messages. Other groups are not affected. Error codes:
+    /// UnknownGroup, UnknownTopic, PreconditionFailed while a transaction stays open.
+    /// </summary>
+    /// <param name="group">The group name.</param>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="dryRun">True to count the messages without purging them.</param>
+    /// <param name="planned">The result of a dry run. If given, the messages published since that dry run are kept.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<IReadOnlyList<PartitionPurge>> PurgeAsync(
+        string group,
+        string topic,
+        bool dryRun = false,
+        IReadOnlyList<PartitionPurge>? planned = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        GroupsPurgeRequest request = new()
+        {
+            Group = group,
+            Topic = topic,
+            DryRun = dryRun,
+            Planned = { PartitionPurge.ToWire(planned) },
+        };
+        bool isRepeatable = dryRun || planned is not null;
+        GroupsPurgeResponse response = await caller
+            .CallAsync("/goqueue.v1.Groups/Purge", request, GroupsPurgeResponse.Parser, isRepeatable, cancellationToken)
+            .ConfigureAwait(false);
+        return [.. response.Partitions.Select(PartitionPurge.FromWire)];
+    }
+
     /// <summary>Resumes delivery to a paused group. Error codes: UnknownGroup.</summary>
     /// <param name="group">The group name.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

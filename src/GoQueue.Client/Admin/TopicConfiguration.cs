@@ -236,4 +236,16 @@ public sealed record TopicConfiguration
 
     /// <summary>Kafka topic configs that are stored without effect: none, or NAME=VALUE pairs separated by semicolons.</summary>
     public string? KafkaHints { get; init; }
+
+    /// <summary>
+    /// Whether retention keeps messages until every group has settled them. At the size limit, publishes then fail with QuotaExceeded.
+    /// Default false.
+    /// </summary>
+    public bool? KeepUnsettled { get; init; }
+
+    /// <summary>
+    /// Deletes messages this long after every group has settled them, if a group is declared with the topic. Default
+    /// <see cref="Timeout.InfiniteTimeSpan"/>: never.
+    /// </summary>
+    public TimeSpan? DeleteSettledAfter { get; init; }
 }

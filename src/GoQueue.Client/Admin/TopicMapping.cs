@@ -138,6 +138,16 @@ internal static class TopicMapping
             wire.TimestampAfterMaxMs = Millis(timestampAfterMax);
         }
 
+        if (configuration.KeepUnsettled is { } keepUnsettled)
+        {
+            wire.KeepUnsettled = keepUnsettled;
+        }
+
+        if (configuration.DeleteSettledAfter is { } deleteSettledAfter)
+        {
+            wire.DeleteSettledAfterMs = Millis(deleteSettledAfter);
+        }
+
         if (configuration.MinCleanableDirtyRatio is { } ratio)
         {
             wire.MinCleanableDirtyRatio = ratio;
@@ -256,6 +266,8 @@ internal static class TopicMapping
                 TimestampBeforeMax = settings.HasTimestampBeforeMaxMs ? Duration(settings.TimestampBeforeMaxMs) : null,
                 TimestampAfterMax = settings.HasTimestampAfterMaxMs ? Duration(settings.TimestampAfterMaxMs) : null,
                 MinCleanableDirtyRatio = settings.HasMinCleanableDirtyRatio ? settings.MinCleanableDirtyRatio : null,
+                KeepUnsettled = settings.HasKeepUnsettled ? settings.KeepUnsettled : null,
+                DeleteSettledAfter = settings.HasDeleteSettledAfterMs ? Duration(settings.DeleteSettledAfterMs) : null,
                 KafkaHints = settings.KafkaHints.Length > 0 ? settings.KafkaHints : null,
             };
 

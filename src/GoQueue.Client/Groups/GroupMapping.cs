@@ -103,6 +103,7 @@ internal static class GroupMapping
         )
         {
             DeadLetterError = partition.HasDeadLetterError ? partition.DeadLetterError : null,
+            Lost = partition.Lost,
         };
 
     public static PartitionAssignor FromWire(Assignor assignor) =>

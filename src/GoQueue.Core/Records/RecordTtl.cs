@@ -41,4 +41,11 @@ public static class RecordTtl
             && consumed == header.Value.Length
             && ttlMillis >= 0;
     }
+
+    /// <summary>Returns false if no record of the batch can have a TTL. Does not decode the batch.</summary>
+    public static bool MayBeIn(ReadOnlySpan<byte> batch)
+    {
+        RecordBatchHeader header = new(batch);
+        return !header.IsControl && (header.Compression != CompressionCodec.None || batch.IndexOf("goqueue-ttl-ms"u8) >= 0);
+    }
 }

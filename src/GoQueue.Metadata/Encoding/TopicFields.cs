@@ -26,6 +26,9 @@ internal static class TopicFields
     /// <summary>Stores <see cref="TopicSettings.InheritsRetention"/> in the byte of the subject strategy.</summary>
     private const int InheritsRetentionFlag = 0x10;
 
+    /// <summary>Set in the subject strategy byte if the settings of retention by acknowledgement follow that byte.</summary>
+    private const int SettledFieldsFlag = 0x20;
+
     /// <summary>Whether the settings have a field that level 1 lacks, or a value that level 1 rejects.</summary>
     public static bool NeedsLevelTwo(TopicSettings settings) =>
         HasLevelTwoFields(settings)
@@ -77,7 +80,22 @@ internal static class TopicFields
         {
             bool hasLogFields = TopicLogFields.AreSet(settings);
             int inherits = settings.InheritsRetention ? InheritsRetentionFlag : 0;
-            to.WriteByte(checked((byte)((int)settings.SchemaSubject.Strategy | inherits | (hasLogFields ? LogFieldsFlag : 0))));
+            to.WriteByte(
+                checked(
+                    (byte)(
+                        (int)settings.SchemaSubject.Strategy
+                        | inherits
+                        | (hasLogFields ? LogFieldsFlag : 0)
+                        | (HasSettledFields(settings) ? SettledFieldsFlag : 0)
+                    )
+                )
+            );
+            if (HasSettledFields(settings))
+            {
+                to.WriteBoolean(settings.KeepUnsettled);
+                to.WriteInt64(settings.DeleteSettledAfterMillis);
+            }
+
             to.WriteText(settings.SchemaSubject.Name ?? string.Empty);
             if (hasLogFields)
             {
@@ -195,12 +213,23 @@ internal static class TopicFields
 
     /// <summary>Whether a setting of format level 2 differs from its default. Otherwise, those settings are not written.</summary>
     private static bool HasLevelTwoFields(TopicSettings settings) =>
-        settings.SchemaSubject != SchemaSubject.Any || settings.InheritsRetention || TopicLogFields.AreSet(settings);
+        settings.SchemaSubject != SchemaSubject.Any || settings.InheritsRetention || HasSettledFields(settings) || TopicLogFields.AreSet(settings);
+
+    private static bool HasSettledFields(TopicSettings settings) => settings.KeepUnsettled || settings.DeleteSettledAfterMillis != -1;
 
     private static TopicSettings ReadLevelTwoSettings(ref FieldReader from, TopicSettings settings)
     {
         byte packed = from.ReadByte();
-        SubjectStrategy strategy = (SubjectStrategy)(packed & ~LogFieldsFlag & ~InheritsRetentionFlag);
+        SubjectStrategy strategy = (SubjectStrategy)(packed & ~SettledFieldsFlag & ~LogFieldsFlag & ~InheritsRetentionFlag);
+        if ((packed & SettledFieldsFlag) != 0)
+        {
+            settings = settings with { KeepUnsettled = from.ReadBoolean(), DeleteSettledAfterMillis = from.ReadInt64() };
+            if (!HasSettledFields(settings))
+            {
+                from.Break();
+            }
+        }
+
         string subject = from.ReadText(SubjectName.MaxLength);
         settings = settings with { SchemaSubject = new SchemaSubject(strategy, subject.Length == 0 ? null : subject) };
         settings = settings with { InheritsRetention = (packed & InheritsRetentionFlag) != 0 };

@@ -148,6 +148,12 @@ public sealed record TopicSettings
     /// <summary>Kafka topic configs that are stored without effect.</summary>
     public KafkaHints KafkaHints { get; init; }
 
+    /// <summary>Whether retention keeps messages until every group has settled them. A full partition then rejects publishes.</summary>
+    public bool KeepUnsettled { get; init; }
+
+    /// <summary>Deletes messages this long after every group has settled them, in ms; -1 for never. Requires a declared group.</summary>
+    public long DeleteSettledAfterMillis { get; init; } = -1;
+
     /// <summary>Like <see cref="Validate"/>, with Kafka's wider bounds for retention, segments and the message size.</summary>
     public Error? ValidateStored() => Validate(this);
 
@@ -252,6 +258,9 @@ public sealed record TopicSettings
             TimestampAfterMaxMillis >= -1 ? null : $"a limit of {TimestampAfterMaxMillis} ms for future timestamps: use -1 or at least 0"
         );
         Report(MinCleanableDirtyRatio is >= 0 and <= 1 ? null : $"a dirty ratio of {MinCleanableDirtyRatio}: use 0 to 1");
+        Report(
+            DeleteSettledAfterMillis >= -1 ? null : $"deleting settled messages after {DeleteSettledAfterMillis} ms: use -1 or at least 0"
+        );
         Report(KafkaHints.IsValid ? null : $"the Kafka tuning hints exceed {KafkaHints.MaxLength} characters");
         return wrong.Count == 0 ? null : new Error(ErrorCode.InvalidConfiguration, string.Join("; ", wrong));
 

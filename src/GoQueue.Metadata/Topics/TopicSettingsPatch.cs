@@ -77,6 +77,10 @@ public sealed record TopicSettingsPatch
 
     public double? MinCleanableDirtyRatio { get; init; }
 
+    public bool? KeepUnsettled { get; init; }
+
+    public long? DeleteSettledAfterMillis { get; init; }
+
     /// <summary>Replaces all hints.</summary>
     public KafkaHints? KafkaHints { get; init; }
 
@@ -133,6 +137,8 @@ public sealed record TopicSettingsPatch
             TimestampBeforeMaxMillis = TimestampBeforeMaxMillis ?? settings.TimestampBeforeMaxMillis,
             TimestampAfterMaxMillis = TimestampAfterMaxMillis ?? settings.TimestampAfterMaxMillis,
             MinCleanableDirtyRatio = MinCleanableDirtyRatio ?? settings.MinCleanableDirtyRatio,
+            KeepUnsettled = KeepUnsettled ?? settings.KeepUnsettled,
+            DeleteSettledAfterMillis = DeleteSettledAfterMillis ?? settings.DeleteSettledAfterMillis,
             KafkaHints = HintChanges.Aggregate(KafkaHints ?? settings.KafkaHints, static (hints, change) =>
                 hints.With(change.Hint, change.Value)
             ),

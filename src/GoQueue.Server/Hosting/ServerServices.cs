@@ -51,6 +51,7 @@ internal static class ServerServices
         services.AddFeature<TransactionCalls>();
         services.AddFeature<GroupCalls>();
         services.AddFeature<GroupDeclarationCalls>();
+        services.AddFeature<PurgeCalls>();
         services.AddFeature<TraceCalls>();
         services.AddFeature<MonitoringCalls>();
         services.AddFeature<TenantCalls>();

@@ -22,6 +22,8 @@ public sealed class TopicLogSettingsTests
             new() { TimestampAfterMaxMillis = 0 },
             new() { MinCleanableDirtyRatio = 0.1 },
             new() { KafkaHints = hints },
+            new() { KeepUnsettled = true },
+            new() { DeleteSettledAfterMillis = 0 },
             new() { RetentionMillis = 0 },
             new() { SegmentMillis = 1 },
             new() { SegmentBytes = 1 << 20, MaxMessageBytes = 2 << 20 },

@@ -23,7 +23,7 @@ public sealed record GroupPartition(
 )
 {
     /// <summary>Like <see cref="Committed"/>, but the offset after the last message if the group has nothing left to receive.</summary>
-    public Offset Done => Lag == 0 && !Committed.IsNone ? Offset.Max(Committed, End) : Committed;
+    public Offset Done => Lag + Expired == 0 && !Committed.IsNone ? Offset.Max(Committed, End) : Committed;
 
     /// <summary>The error that currently blocks dead-lettering, or null. Blocked messages stay in the partition and are retried.</summary>
     public string? DeadLetterError { get; init; }
@@ -33,4 +33,10 @@ public sealed record GroupPartition(
 
     /// <summary>An open transaction may move the position.</summary>
     public bool IsUndecided { get; init; }
+
+    /// <summary>Unsettled messages whose TTL has expired. They are not part of <see cref="Lag"/>.</summary>
+    public long Expired { get; init; }
+
+    /// <summary>The number of messages that retention deleted before the group settled them.</summary>
+    public long Lost { get; init; }
 }

@@ -17,4 +17,7 @@ public enum Settlement
 
     /// <summary>The TTL has expired; dead-lettered if the topic is configured for that, otherwise discarded.</summary>
     Expire = 5,
+
+    /// <summary>Releases messages that were never sent to the consumer, without counting a delivery. Requires format level 2.</summary>
+    Withdraw = 6,
 }

@@ -56,7 +56,7 @@ internal static class ExpiredMessages
         {
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
             {
-                if (!MayExpire(batch))
+                if (!RecordTtl.MayBeIn(batch))
                 {
                     continue;
                 }
@@ -74,11 +74,5 @@ internal static class ExpiredMessages
         }
 
         return over;
-    }
-
-    private static bool MayExpire(ReadOnlySpan<byte> batch)
-    {
-        RecordBatchHeader header = new(batch);
-        return !header.IsControl && (header.Compression != CompressionCodec.None || batch.IndexOf("goqueue-ttl-ms"u8) >= 0);
     }
 }

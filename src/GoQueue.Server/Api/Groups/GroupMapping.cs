@@ -253,6 +253,7 @@ internal sealed class GroupMapping(IMetadataView metadata)
             Lag = partition.Lag,
             LagSeconds = partition.LagMillis / 1000.0,
             InFlight = partition.InFlight,
+            Lost = partition.Lost,
         };
         if (partition.Member is { } member)
         {

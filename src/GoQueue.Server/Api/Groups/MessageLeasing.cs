@@ -1,5 +1,6 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
@@ -26,8 +27,11 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
         "received is malformed: send the value from the poll response unchanged"
     );
 
-    /// <summary>After this many polls that find only expired messages, the caller gets an empty response and polls again.</summary>
-    private const int MaxEmptyPolls = 64;
+    /// <summary>After this many attempts that find only expired messages, a poll leases more messages at a time to skip them faster.</summary>
+    private const int PollsBeforeWidening = 4;
+
+    /// <summary>How long a poll skips expired messages, unless its wait time is longer. The next poll continues from there.</summary>
+    private static readonly TimeSpan MaxSkipTime = TimeSpan.FromSeconds(10);
 
     /// <summary>Leases messages. The caller disposes the result. Codes: InvalidArgument and those of the broker.</summary>
     public async ValueTask<Result<PollResult>> PollAsync(HttpContext http, PollRequest request, CancellationToken callerGone)
@@ -72,6 +76,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
         }
 
         long started = time.GetTimestamp();
+        int width = request.MaxMessages;
         for (int polls = 1; ; polls++)
         {
             TimeSpan left = request.MaxWait - time.GetElapsedTime(started);
@@ -79,6 +84,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
                 request with
                 {
                     MaxWait = left > TimeSpan.Zero ? left : TimeSpan.Zero,
+                    MaxMessages = width,
                 },
                 callerGone
             );
@@ -95,9 +101,27 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
                 callerGone.ThrowIfCancellationRequested();
             }
 
-            if (living.MessageCount > 0 || found.MessageCount == 0 || polls == MaxEmptyPolls)
+            if (living.MessageCount > request.MaxMessages)
+            {
+                if (await WithdrawAsync(request.Group, living) is { Code: not ErrorCode.None } failed)
+                {
+                    living.Dispose();
+                    return new Error(ErrorCode.OutcomeUnknown, failed.Detail);
+                }
+
+                (width, polls) = (request.MaxMessages, 0);
+            }
+            else if (
+                living.MessageCount > 0
+                || found.MessageCount == 0
+                || (left <= TimeSpan.Zero && time.GetElapsedTime(started) >= MaxSkipTime)
+            )
             {
                 return living;
+            }
+            else if (polls >= PollsBeforeWidening && broker.Image.Level >= FormatLevel.Two)
+            {
+                width = Math.Min(2 * width, MaxMessages);
             }
 
             living.Dispose();
@@ -190,6 +214,26 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
 
         request = known is null ? request : request with { Receipts = known };
         return null;
+    }
+
+    /// <summary>In reverse order, because releasing a message revokes the later leases of its key.</summary>
+    private async ValueTask<Error> WithdrawAsync(string group, PollResult polled)
+    {
+        Receipt?[] receipts =
+        [
+            .. polled.Partitions.SelectMany(partition => partition.Leases.Reverse().Select(lease => (Receipt?)ReceiptOf(partition, lease))),
+        ];
+        Result<IReadOnlyList<SettleOutcome>> outcomes = await broker.Api.Groups.SettleAsync(
+            new SettleRequest(group, Settlement.Withdraw, receipts),
+            CancellationToken.None
+        );
+        return outcomes.IsOk
+            ? outcomes
+                .Value.FirstOrDefault(static one =>
+                    one.Error.Code is not (ErrorCode.None or ErrorCode.LeaseExpired or ErrorCode.UnknownReceipt)
+                )
+                .Error
+            : outcomes.Error;
     }
 
     private async ValueTask<PollResult> EndExpiredAsync(string group, PollResult polled)

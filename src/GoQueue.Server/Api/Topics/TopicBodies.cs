@@ -156,6 +156,14 @@ internal record TopicSettingsBody
 
     [Description("Kafka topic configs that are stored without effect: none, or NAME=VALUE pairs separated by semicolons. Default none.")]
     public string? KafkaHints { get; init; }
+
+    [Description(
+        "Whether retention keeps messages until every group has settled them. At retentionBytes, publishes then fail. Default false."
+    )]
+    public bool? KeepUnsettled { get; init; }
+
+    [Description("Deletes messages this long after every group has settled them, if a group is declared; -1 for never. Default -1.")]
+    public long? DeleteSettledAfterMs { get; init; }
 }
 
 /// <summary>Body of POST /v1/topics. Settings can be in <c>settings</c> or at the top level.</summary>

@@ -200,6 +200,26 @@ internal static class SeedCommands
             new(OffsetChangeKind.Reset, Group, [new(new(Id(1), new(0)), new Offset(5), 1, "note")]),
             new(OffsetChangeKind.Commit, Group, [new(new(Id(1), new(1)), new Offset(6))]) { Transaction = Txn(1001) },
         ]),
+        new DeclareGroupCommand(
+            new CreateGroupCommand(
+                new GroupId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 19)),
+                "declared",
+                GroupType.Shared,
+                Assignor.Sticky,
+                GroupStart.Latest,
+                new UnixMillis(7)
+            ),
+            0,
+            new GroupSettings
+            {
+                Topics = ["orders"],
+                MaxAttempts = 4,
+                RetryScheduleMillis = [5, 6],
+                DeadLetterTopic = "own.dlq",
+                DurableLeases = true,
+                Properties = GroupSettings.Empty.Properties.Add("a", "1"),
+            }
+        ),
     ];
 
     public static byte[] Encode(MetadataCommand command)

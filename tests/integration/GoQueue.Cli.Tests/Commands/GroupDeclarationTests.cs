@@ -70,4 +70,27 @@ public sealed class GroupDeclarationTests(RunningBroker broker) : IClassFixture<
         Assert.Equal(2, (await client.Groups.DescribeAsync(topic)).Positions[0].Lag);
         Assert.Equal(0, (await client.Groups.DescribeAsync(topic + "-future")).Positions[0].Lag);
     }
+
+    [Fact]
+    public async Task A_saved_purge_plan_applies_only_to_its_target_and_keeps_later_messages()
+    {
+        string topic = await broker.CreateTopicAsync();
+        await broker.RunAsync("group", "create", topic, topic);
+        await broker.RunAsync("produce", topic, "--count", "5");
+        byte[] plan = (await broker.RunAsync("group", "purge", topic, topic, "--dry-run", "-o", "json")).Output;
+        await broker.RunAsync("produce", topic, "-m", "later");
+
+        Assert.Contains(
+            "different topic or group",
+            (await broker.RunWithInputAsync(plan, "topic", "purge", topic, "--file", "-")).Error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "5 messages",
+            (await broker.RunWithInputAsync(plan, "group", "purge", topic, topic, "--file", "-")).Error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains("6 messages", (await broker.RunAsync("topic", "purge", topic)).Error, StringComparison.Ordinal);
+        Assert.Empty((await broker.RunAsync("consume", topic)).Text);
+    }
 }

@@ -56,6 +56,8 @@ public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IClassFix
         new("timestampAfterMaxMs", 4000, "--timestamp-after-max=4s", "message.timestamp.after.max.ms"),
         new("minCleanableDirtyRatio", 0.1, "--min-cleanable-dirty-ratio=0.1", "min.cleanable.dirty.ratio"),
         new("kafkaHints", "compression.type=lz4", "--kafka-hints=Compression.Type = LZ4;", "compression.type", "lz4"),
+        new("keepUnsettled", true, "--keep-unsettled"),
+        new("deleteSettledAfterMs", 3_600_000, "--delete-settled-after=1h"),
     ];
 
     private readonly HttpClient http = new() { BaseAddress = new Uri($"http://{broker.Http}/v1/topics/") };

@@ -81,7 +81,7 @@ public sealed class TopicSettingTextTests
         };
 
         Assert.Equal(
-            """{"retentionMs":-1,"retentionBytes":null,"segmentBytes":5,"segmentMs":null,"cleanupPolicy":"delete","maxMessageBytes":null,"flushMode":"none","flushIntervalMs":1000,"replicationFactor":null,"minInSyncReplicas":null,"uncleanLeaderElection":null,"maxAttempts":null,"visibilityMs":null,"retryBackoffMs":null,"retryBackoffType":null,"deadLetter":null,"deadLetterExpired":null,"timestampType":null,"timestampDifferenceMs":null,"deduplicationWindowMs":null,"priorityWeights":null,"priorityUnit":null,"schemaValidation":null,"schemaSubject":null,"partitioner":null,"tracing":null,"deleteRetentionMs":null,"minCompactionLagMs":null,"maxCompactionLagMs":null,"timestampBeforeMaxMs":null,"timestampAfterMaxMs":null,"minCleanableDirtyRatio":null,"kafkaHints":null}""",
+            """{"retentionMs":-1,"retentionBytes":null,"segmentBytes":5,"segmentMs":null,"cleanupPolicy":"delete","maxMessageBytes":null,"flushMode":"none","flushIntervalMs":1000,"replicationFactor":null,"minInSyncReplicas":null,"uncleanLeaderElection":null,"maxAttempts":null,"visibilityMs":null,"retryBackoffMs":null,"retryBackoffType":null,"deadLetter":null,"deadLetterExpired":null,"timestampType":null,"timestampDifferenceMs":null,"deduplicationWindowMs":null,"priorityWeights":null,"priorityUnit":null,"schemaValidation":null,"schemaSubject":null,"partitioner":null,"tracing":null,"deleteRetentionMs":null,"minCompactionLagMs":null,"maxCompactionLagMs":null,"timestampBeforeMaxMs":null,"timestampAfterMaxMs":null,"minCleanableDirtyRatio":null,"kafkaHints":null,"keepUnsettled":null,"deleteSettledAfterMs":null}""",
             TopicSettingText.ToJson(settings).ToJsonString()
         );
     }

@@ -50,6 +50,8 @@ public sealed class GrpcServicesTests
             TimestampAfterMaxMs = 5,
             MinCleanableDirtyRatio = 0.25,
             KafkaHints = "preallocate=true",
+            KeepUnsettled = true,
+            DeleteSettledAfterMs = 5,
         };
         Topic made = (
             await host.Client.UnaryAsync<CreateTopicResponse>(

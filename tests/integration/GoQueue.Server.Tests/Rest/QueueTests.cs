@@ -176,6 +176,44 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         Assert.Empty(await PollAsync("named"));
     }
 
+    [Theory]
+    [InlineData("none")]
+    [InlineData("key")]
+    public async Task Expired_messages_are_not_lag_and_a_poll_for_one_message_skips_them(string order)
+    {
+        string topic = "backlog-" + order;
+        await node.CreateTopicAsync(topic);
+        await node.SendAsync("PUT", $"/v1/groups/{topic}", $$$"""{"order":"{{{order}}}","settings":{"topics":["{{{topic}}}"]}}""");
+        string expired = string.Concat(Enumerable.Repeat("""{"key":"k","value":"old","headers":{"goqueue-ttl-ms":"0"}},""", 300));
+        await node.SendAsync(
+            "POST",
+            $"/v1/topics/{topic}/batch",
+            $$"""{"messages":[{{expired}}{"key":"k","value":"a"},{{expired}}{"key":"k","value":"b"},{"key":"k","value":"c"}]}"""
+        );
+
+        Assert.Equal(
+            3,
+            (await node.SendAsync("GET", $"/v1/groups/{topic}")).Json.GetProperty("partitions")[0].GetProperty("lag").GetInt64()
+        );
+        foreach (string value in (string[])["a", "b", "c"])
+        {
+            JsonElement message = Assert.Single(await PollAsync(topic, ",\"max\":1"));
+            Assert.Equal((value, 1), (message.GetProperty("value").GetString(), message.GetProperty("attempt").GetInt32()));
+            await SettleAsync(topic, "ack", [Receipt(message)]);
+        }
+    }
+
+    [Fact]
+    public async Task A_purge_with_dry_run_in_the_query_or_the_body_deletes_nothing()
+    {
+        await node.CreateTopicAsync("preview");
+        await node.PublishAsync("preview", """{"value":"a"}""");
+
+        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", "/v1/topics/preview/purge?dryRun=true", "{}")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", "/v1/topics/preview/purge", """{"dryRun":true}""")).Status);
+        Assert.Single(await PollAsync("preview"));
+    }
+
     [Fact]
     public async Task What_has_outlived_its_time_is_dropped_unless_the_topic_keeps_it()
     {

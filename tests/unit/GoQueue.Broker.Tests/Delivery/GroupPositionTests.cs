@@ -38,6 +38,7 @@ public sealed class GroupPositionTests
         GroupLeases leases = GroupPosition.Load(
             cursor,
             cursor.Settled,
+            [],
             TimeSpan.FromHours(1),
             new UnixMillis(then.Value + (secondsLater * 1000L)),
             isOrdered: false

@@ -115,6 +115,8 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public IGroupAdminRequests GroupAdmin => node.Api.GroupAdmin;
 
+    public IPurgeRequests Purges => node.Api.Purges;
+
     /// <summary>The same over partitions that answer otherwise.</summary>
     public IGroupRequests GroupsOver(Func<IPartitionRoutes, IPartitionRoutes> change) =>
         new GroupRequests(

@@ -74,6 +74,8 @@ internal static class GrpcCalls
         Method("Groups/Create", Operators | Consumers, """{"definition":{"group":"$newGroup","settings":{"topics":["$topic"]}}}"""),
         Method("Groups/Declare", Operators | Consumers, """{"definition":{"group":"$idleGroup","settings":{"topics":["$topic"]}}}"""),
         Method("Groups/Alter", Operators, """{"group":"$idleGroup","settings":{"topics":["$topic"]}}"""),
+        Method("Groups/Purge", Operators, """{"group":"$idleGroup","topic":"$topic"}"""),
+        Method("Groups/PurgeTopic", Operators, """{"topic":"$topic"}"""),
         Method("Groups/ResetOffsets", Operators, """{"group":"$idleGroup","topic":"$topic","start":"GROUP_START_LATEST"}"""),
         Method("Groups/Pause", Operators, """{"group":"$group"}"""),
         Method("Redrives/Plan", Processors, """{"topic":"$deadLetters","targetTopic":"$topic"}"""),

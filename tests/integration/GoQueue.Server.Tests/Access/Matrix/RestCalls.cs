@@ -69,6 +69,8 @@ internal static partial class RestCalls
         Route("POST /v1/groups", Operators | Consumers, """{"group":"$newGroup","settings":{"topics":["$topic"]}}"""),
         Route("PUT /v1/groups/{group=$idleGroup}", Operators | Consumers, """{"settings":{"topics":["$topic"]}}"""),
         Route("PATCH /v1/groups/{group=$idleGroup}", Operators, """{"settings":{"topics":["$topic"]}}"""),
+        Route("POST /v1/groups/{group=$idleGroup}/purge", Operators, """{"topic":"$topic"}"""),
+        Route("POST /v1/topics/{topic}/purge", Operators, "{}"),
         Route("POST /v1/groups/{group=$idleGroup}/reset-offsets", Operators, """{"topic":"$topic","to":"latest"}"""),
         Route("POST /v1/groups/{group}/pause", Operators, "{}"),
         Route("GET /v1/groups", Authenticated).With("group"),

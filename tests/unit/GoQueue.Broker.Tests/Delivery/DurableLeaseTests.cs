@@ -1,0 +1,74 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+using GoQueue.Storage.Directories;
+
+namespace GoQueue.Broker.Tests.Delivery;
+
+/// <summary>Leases that survive a failover or a restart.</summary>
+public sealed class DurableLeaseTests
+{
+    private static readonly GroupSettings Durable = DeclaredGroups.OfOrders with { DurableLeases = true, VisibilityMillis = 600_000 };
+
+    [Fact]
+    public async Task After_a_failover_a_job_stays_leased_and_its_receipt_works()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
+        await cluster["n1"].PublishAsync(Batches.Of("a", "b", "released"));
+        await cluster["n2"].Broker.Api.GroupAdmin.DeclareAsync(Durable);
+        Worker worker = new(cluster["n2"].Broker.Api.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> jobs = await worker.PollAsync(wait: TimeSpan.FromSeconds(30));
+        await worker.SettleAsync(Settlement.Extend, [jobs[2]], TimeSpan.Zero);
+
+        await cluster["n1"].CrashAsync();
+        await cluster.FenceAsync("n1");
+
+        Assert.Equal("released", Assert.Single(await worker.PollAsync(wait: TimeSpan.FromSeconds(30))).Value);
+        Assert.Equal([ErrorCode.None], await worker.AckAsync(jobs[0] with { Receipt = jobs[0].Receipt with { Count = 2 } }));
+    }
+
+    [Fact]
+    public async Task After_a_restart_a_lease_ends_at_its_extended_time_and_keeps_its_attempt()
+    {
+        VirtualDisk disk = new();
+        await using (TestBroker before = TestBroker.Open(disk))
+        {
+            await before.PublishAsync(await before.CreateAsync("orders"), Batches.Of("a"));
+            await before.GroupAdmin.DeclareAsync(Durable);
+            Worker first = new(before.Groups, "billing", "orders");
+            await first.SettleAsync(Settlement.Return, await first.PollAsync(), TimeSpan.Zero);
+            await first.SettleAsync(Settlement.Extend, await first.PollAsync(visibility: TimeSpan.FromSeconds(1)), TimeSpan.FromSeconds(9));
+        }
+
+        await using TestBroker broker = TestBroker.Open(disk);
+        Worker worker = new(broker.Groups, "billing", "orders");
+        broker.Time.Advance(TimeSpan.FromSeconds(8));
+        Assert.Empty(await worker.PollAsync());
+        broker.Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(3, (await worker.NextAsync(TimeSpan.FromSeconds(1))).Attempt);
+    }
+
+    [Fact]
+    public async Task A_restored_lease_blocks_its_key_and_a_revoked_lease_is_not_restored()
+    {
+        VirtualDisk disk = new();
+        IReadOnlyList<Delivered> jobs;
+        await using (TestBroker before = TestBroker.Open(disk))
+        {
+            await before.PublishAsync(await before.CreateAsync("orders"), Batches.Keyed("x=x1", "y=y1", "y=y2", "x=x2"));
+            await before.GroupAdmin.DeclareAsync(Durable, order: GroupOrder.Key);
+            Worker first = new(before.Groups, "billing", "orders");
+            jobs = await first.PollAsync(max: 3);
+            await first.SettleAsync(Settlement.Return, [jobs[1]], TimeSpan.Zero);
+        }
+
+        await using TestBroker broker = TestBroker.Open(disk);
+        Worker worker = new(broker.Groups, "billing", "orders");
+        Assert.Equal([ErrorCode.UnknownReceipt], await worker.AckAsync(jobs[2]));
+        Assert.Equal("y1 y2", await worker.PollValuesAsync());
+        Assert.Equal([ErrorCode.None], await worker.AckAsync(jobs[0]));
+        Assert.Equal("x2", await worker.PollValuesAsync());
+    }
+}

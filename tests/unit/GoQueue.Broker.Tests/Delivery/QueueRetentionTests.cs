@@ -1,0 +1,161 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Metadata.Topics;
+using GoQueue.Storage.Directories;
+using GoQueue.Testing;
+
+namespace GoQueue.Broker.Tests.Delivery;
+
+/// <summary>What retention does with messages that a group has or has not settled.</summary>
+public sealed class QueueRetentionTests
+{
+    [Fact]
+    public async Task Deleted_unsettled_messages_are_counted_once_and_the_count_survives_a_restart()
+    {
+        VirtualDisk disk = new();
+        await using (TestBroker broker = TestBroker.Open(disk))
+        {
+            TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { RetentionMillis = 1000 });
+            await broker.PublishAsync(partition, Batches.Of("a", "b", "c"));
+            Worker worker = new(broker.Groups, "billing", "orders");
+            await worker.AckAsync((await worker.PollAsync())[1]);
+
+            Assert.InRange(await StartAfterAsync(broker, partition, 2), 3, 10);
+            await StartAfterAsync(broker, partition, 2);
+        }
+
+        await using TestBroker restarted = TestBroker.Open(disk);
+        GroupPartition position = await restarted.Groups.PositionOfAsync();
+        Assert.Equal((2, 0), (position.Lost, position.Lag));
+    }
+
+    [Fact]
+    public async Task Unsettled_messages_outlive_the_retention_time_until_every_group_has_settled_them()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new TopicSettingsPatch { RetentionMillis = 1000, KeepUnsettled = true }
+        );
+        await broker.PublishAsync(partition, Batches.Of("a"));
+        Assert.Equal(0, await StartAfterAsync(broker, partition, 2));
+
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        await DrainAsync(broker, "audit");
+        Assert.Equal(0, await StartAfterAsync(broker, partition, 2));
+
+        await DrainAsync(broker, "billing");
+        Assert.Equal(broker.LoopOf(partition).LogEnd.Value, await StartAfterAsync(broker, partition, 2));
+    }
+
+    [Fact]
+    public async Task Settled_messages_are_deleted_after_the_delay_and_only_for_a_declared_group()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { DeleteSettledAfterMillis = 3000 });
+        await broker.PublishAsync(partition, Batches.Of("a", "b", "c"));
+        Worker worker = new(broker.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> jobs = await worker.PollAsync();
+        await worker.AckAsync(jobs[0], jobs[2]);
+        await StartAfterAsync(broker, partition, 0);
+        Assert.Equal(0, await StartAfterAsync(broker, partition, 4));
+
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        await StartAfterAsync(broker, partition, 0);
+        Assert.Equal(0, await StartAfterAsync(broker, partition, 2));
+        Assert.Equal(1, await StartAfterAsync(broker, partition, 1));
+    }
+
+    [Fact]
+    public async Task A_full_partition_rejects_publishes_until_the_group_catches_up()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new TopicSettingsPatch { RetentionBytes = 1 << 20, KeepUnsettled = true }
+        );
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        List<PublishReceipt> receipts = [];
+        for (int i = 0; i < 20; i++)
+        {
+            receipts.Add(await broker.PublishAsync(partition, Batches.Of(new string('x', 100_000))));
+        }
+
+        Assert.Equal(ErrorCode.QuotaExceeded, receipts[^1].Error.Code);
+        Assert.Contains("group billing", receipts[^1].Error.Detail, StringComparison.Ordinal);
+        await StartAfterAsync(broker, partition, 0);
+        Assert.Equal(receipts.Count(receipt => receipt.IsOk), await DrainAsync(broker, "billing"));
+        Assert.True((await broker.PublishAsync(partition, Batches.Of("a"))).IsOk);
+    }
+
+    [Fact]
+    public async Task A_late_group_releases_messages_that_are_interleaved_with_many_state_records()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { DeleteSettledAfterMillis = 0 });
+        for (int i = 0; i < 300; i++)
+        {
+            await broker.PublishAsync(partition, Batches.Of("a"));
+            await DrainAsync(broker, "audit");
+        }
+
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        Assert.Equal(300, await DrainAsync(broker, "billing"));
+
+        await Eventually.TrueAsync(async () => await StartAfterAsync(broker, partition, 1) >= 600, "all messages are deleted");
+        GroupPartition position = await broker.Groups.PositionOfAsync();
+        Assert.Equal((0, 0), (position.Lag, position.Lost));
+    }
+
+    [Fact]
+    public void A_settlement_counts_only_after_its_record_is_committed_and_not_after_a_reset()
+    {
+        SettledOffsets offsets = new(new LeaderEpoch(1));
+        offsets.Observe(new Offset(5), logEnd: new Offset(10), highWatermark: new Offset(9));
+        Assert.Equal(0, offsets.Committed.Value);
+        offsets.Observe(new Offset(8), logEnd: new Offset(12), highWatermark: new Offset(10));
+        Assert.Equal(5, offsets.SettledFor(0, TimeSpan.Zero).Value);
+        offsets.Observe(new Offset(2), logEnd: new Offset(13), highWatermark: new Offset(10));
+        Assert.Equal(2, offsets.SettledFor(0, TimeSpan.Zero).Value);
+    }
+
+    [Fact]
+    public async Task An_unchanged_commit_writes_nothing()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        await broker.PublishAsync(partition, Batches.Of("a", "b"));
+
+        Offset end = await CommitAsync(1);
+        Assert.Equal((end, end, end.Next), (await CommitAsync(1), await CommitAsync(0), await CommitAsync(2)));
+
+        async Task<Offset> CommitAsync(long next)
+        {
+            CommitRequest commit = new("billing", null, [new CommittedPosition(partition, new Offset(next))]);
+            Assert.Equal(ErrorCode.None, (await broker.Groups.CommitAsync(commit, CancellationToken.None)).Code);
+            return broker.LoopOf(partition).LogEnd;
+        }
+    }
+
+    private static async Task<int> DrainAsync(TestBroker broker, string group)
+    {
+        Worker worker = new(broker.Groups, group, "orders");
+        int count = 0;
+        while (await worker.PollAsync() is { Count: > 0 } jobs)
+        {
+            count += (await worker.AckAsync(jobs)).Count(code => code == ErrorCode.None);
+        }
+
+        return count;
+    }
+
+    private static async Task<long> StartAfterAsync(TestBroker broker, TopicPartition partition, int seconds)
+    {
+        broker.Time.Advance(TimeSpan.FromSeconds(seconds));
+        await broker.LoopOf(partition).MaintainAsync();
+        return (await broker.OffsetsAsync(partition)).LogStart.Value;
+    }
+}
