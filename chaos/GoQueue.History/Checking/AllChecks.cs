@@ -34,6 +34,7 @@ internal static class AllChecks
             new RedriveCheck(context),
             new PriorityCheck(context),
             new DelayCheck(context),
+            new PurgeCheck(context),
             new RegisterCheck(context),
             new LeaderCheck(context),
             new RaftCheck(context),

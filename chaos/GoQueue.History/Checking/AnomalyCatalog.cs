@@ -203,6 +203,12 @@ public static class AnomalyCatalog
             Error,
             "A group received a redriven message that it had not dead-lettered, received two copies of one dead letter, or received none."
         ),
+        new(
+            "Q12",
+            "purged message delivered",
+            Error,
+            "A message that was accepted before a purge began was delivered after the purge had succeeded."
+        ),
         new("D1", "early", Error, "A delayed message became visible before its due time."),
         new("D2", "lost delayed message", Error, "A delayed message was accepted and is due, but was never delivered."),
         new(

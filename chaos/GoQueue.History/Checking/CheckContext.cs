@@ -34,6 +34,8 @@ internal sealed class CheckContext
 
     public LeaderTimes Leaders { get; } = new();
 
+    public List<RecordedPurge> Purges { get; } = [];
+
     /// <summary>Reasons why the verdict is at best unknown.</summary>
     public List<string> Doubts { get; } = [];
 

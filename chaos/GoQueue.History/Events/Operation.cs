@@ -28,6 +28,7 @@ public enum Operation : byte
     Nack,
     Reject,
     Extend,
+    Purge,
 
     // Delayed messages.
     Schedule,

@@ -26,6 +26,7 @@ public static class Operations
         Asked<SettleValue>(Operation.Nack, "nack"),
         Asked<SettleValue>(Operation.Reject, "reject"),
         Asked<SettleValue>(Operation.Extend, "extend"),
+        Asked<PurgeValue>(Operation.Purge, "purge"),
         Asked<ScheduleValue>(Operation.Schedule, "schedule"),
         Asked<CancelValue>(Operation.Cancel, "cancel"),
         Asked<TopicValue>(Operation.Create, "create"),

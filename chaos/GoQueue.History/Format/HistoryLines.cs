@@ -49,6 +49,7 @@ internal sealed record EndLine
 [JsonSerializable(typeof(DeadLettersValue))]
 [JsonSerializable(typeof(ScheduleValue))]
 [JsonSerializable(typeof(CancelValue))]
+[JsonSerializable(typeof(PurgeValue))]
 [JsonSerializable(typeof(DelayedStateValue))]
 [JsonSerializable(typeof(TopicValue))]
 [JsonSerializable(typeof(ConfigValue))]

@@ -124,6 +124,10 @@ public sealed record TopicConfiguration
     /// <summary>Messages of one key are delivered in order by queues (Q7).</summary>
     public bool HasOrderedKeys { get; init; }
 
+    /// <summary>The groups have durable leases, so a leader change does not excuse concurrent leases (Q3).</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasDurableLeases { get; init; }
+
     /// <summary>Whether queues deliver by priority to consumers that take turns, so that overtaking can be counted (Q9, Q10).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasPriorities { get; init; }

@@ -129,6 +129,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         {
             bool isExcused =
                 !Context.Configuration.DoLeasesSurviveFaults
+                && !(one.Id == "Q3" && Context.TopicOf(one.Partition) is { HasDurableLeases: true })
                 && Context.Leaders.MayHaveChanged(
                     one.Partition,
                     one.Since,
@@ -516,7 +517,11 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                         message.AckOffset
                     );
                 }
-                else if (queue.StateEvent is { Value: QueueStateValue { Stuck: 0 } } state && !isThere)
+                else if (
+                    queue.StateEvent is { Value: QueueStateValue { Stuck: 0 } } state
+                    && !isThere
+                    && !MayBePurged(topic.Name, group, message.SentEvent)
+                )
                 {
                     Report(
                         "Q1",
@@ -529,6 +534,9 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
             }
         }
     }
+
+    private bool MayBePurged(string topic, string group, long sent) =>
+        Context.Purges.Exists(purge => purge.Affects(topic, group) && sent < purge.Ended);
 
     /// <summary>A finding that a change of the leader may excuse.</summary>
     /// <param name="Since">The invocation time of the earlier receive, in nanoseconds.</param>

@@ -2,6 +2,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.History.Events;
 using GoQueue.History.Format;
+using GoQueue.Metadata.Topics;
 using GoQueue.Simulation.Clients.Groups;
 
 namespace GoQueue.Simulation.Clients;
@@ -24,6 +25,28 @@ internal sealed partial class ClientHistory
             }
         );
 
+    /// <summary>Registers a topic whose groups have durable leases.</summary>
+    public void CreatedQueue(TopicImage topic, IReadOnlyList<string> groups, bool hasOrderedKeys)
+    {
+        topics[topic.Id] = Describe(topic) with { Queues = groups, HasDurableLeases = true, HasOrderedKeys = hasOrderedKeys };
+        Created(topic, hasOrderedKeys);
+    }
+
+    /// <summary>Records a receive as a process of its own, so that its leases are compared with those of every other receive.</summary>
+    public RecordedCall Receive(TopicId topic, string group, TimeSpan lease) =>
+        BeginBeside(
+            Operation.Receive,
+            new ReceiveValue
+            {
+                Topic = Name(topic),
+                Group = group,
+                LeaseMillis = (long)lease.TotalMilliseconds,
+            }
+        );
+
+    public RecordedCall Purge(TopicId topic, string? group) =>
+        BeginBeside(Operation.Purge, new PurgeValue { Topic = Name(topic), Group = group });
+
     public static OperationValue Received(OperationValue asked, IEnumerable<LeasedMessage> messages) =>
         (ReceiveValue)asked with
         {
@@ -32,7 +55,7 @@ internal sealed partial class ClientHistory
 
     /// <summary>One message of a request that settles many: each has its own outcome.</summary>
     /// <param name="lease">Of an extension.</param>
-    public RecordedCall Settle(Settlement settlement, in LeasedMessage message, TimeSpan? lease)
+    public RecordedCall Settle(Settlement settlement, in LeasedMessage message, TimeSpan? lease, string group = SharedGroup)
     {
         Operation operation = settlement switch
         {
@@ -46,7 +69,7 @@ internal sealed partial class ClientHistory
             new SettleValue
             {
                 Topic = Name(message.Partition.Topic),
-                Group = SharedGroup,
+                Group = group,
                 Messages = [new SettledMessage(Id(message.Value), ReceiptOf(message))],
                 LeaseMillis = (long?)lease?.TotalMilliseconds,
             }
@@ -54,14 +77,14 @@ internal sealed partial class ClientHistory
     }
 
     /// <summary>At the end: the group has nothing left there, and these were given up.</summary>
-    public void Emptied(TopicId topic, IEnumerable<long> deadLetters)
+    public void Emptied(TopicId topic, IEnumerable<long> deadLetters, string group = SharedGroup)
     {
         list.Observe(
             Operation.DeadLetters,
             new DeadLettersValue
             {
                 Topic = Name(topic),
-                Group = SharedGroup,
+                Group = group,
                 Messages = [.. deadLetters.Select(Id)],
             }
         );
@@ -70,7 +93,7 @@ internal sealed partial class ClientHistory
             new QueueStateValue
             {
                 Topic = Name(topic),
-                Group = SharedGroup,
+                Group = group,
                 Messages = [],
             }
         );

@@ -20,7 +20,7 @@ internal sealed class Nemesis(SimulationLoop loop, SimulatedNetwork network, IRe
     /// Now and then everything works for a while. What consumers of groups do takes several requests: where faults come faster than they
     /// end, nothing is ever done that the next one could undo.
     /// </summary>
-    public bool HasRests { get; init; }
+    public bool HasRests { get; set; }
 
     private int MaxDown => mix.Majority ? hosts.Count : Math.Max(1, (hosts.Count - 1) / 2);
 

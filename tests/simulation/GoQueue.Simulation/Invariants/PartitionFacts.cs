@@ -268,14 +268,18 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
                 "L13",
                 $"{Name(host)} wants to begin at {now.Promised} instead of {before.Promised}; its high watermark is {now.HighWatermark}, its topic is cleaned by {topic.Settings.CleanupPolicy}"
             );
-            Committed.CheckExpired(
-                before.Promised,
-                now.Promised,
-                topic.Settings.RetentionMillis,
-                UnixMillis.From(process.Time),
-                arrivals[host],
-                Name(host)
-            );
+            // Purges and settlements also advance the start of a queue. The history checks those deletions (Q1).
+            if (!topic.Settings.KeepUnsettled)
+            {
+                Committed.CheckExpired(
+                    before.Promised,
+                    now.Promised,
+                    topic.Settings.RetentionMillis,
+                    UnixMillis.From(process.Time),
+                    arrivals[host],
+                    Name(host)
+                );
+            }
         }
 
         bool isNewest =

@@ -18,6 +18,7 @@ internal static class AllScenarios
         BrokerScenarios.Delays,
         BrokerScenarios.Transactions,
         BrokerScenarios.Lingering,
+        BrokerScenarios.Queues,
     ];
 
     /// <summary>The scenario of this name, or none.</summary>

@@ -44,6 +44,25 @@ internal static class BrokerScenarios
         (seed, options, built) => Run("groups", 3, seed, options with { Steps = 2 * options.Steps }, built, groups: GroupLoad.Shared)
     );
 
+    /// <summary>Clocks do not jump, because a durable lease ends at a wall-clock time. A repeated request would publish twice.</summary>
+    public static readonly Scenario Queues = new(
+        "queues",
+        "three whole brokers, declared groups with durable leases, purges and retention by acknowledgement",
+        (seed, options, built) =>
+            Run(
+                "queues",
+                3,
+                seed,
+                options with
+                {
+                    Steps = 2 * options.Steps,
+                },
+                built,
+                mix => mix with { ClockJump = false, RepeatedRequests = false },
+                static run => run.UseDeclaredQueues()
+            )
+    );
+
     public static readonly Scenario Members = new(
         "members",
         "three whole brokers, members of a group have partitions of their own",
@@ -112,6 +131,7 @@ internal static class BrokerScenarios
         RunOptions options,
         Action<SimulationLoop> built,
         Func<FaultMix, FaultMix>? change = null,
+        Action<ClusterRun>? prepare = null,
         GroupLoad groups = GroupLoad.None,
         bool hasDelays = false,
         TransactionLoad transactions = TransactionLoad.None,
@@ -122,6 +142,7 @@ internal static class BrokerScenarios
         built(loop);
         loop.LogLevel = options.IsWatched ? LogLevel.Debug : LogLevel.Warning;
         ClusterRun run = new(loop, nodes, options, change ?? (mix => mix), groups, hasDelays, transactions, hasRedrives);
+        prepare?.Invoke(run);
         string summary = run.Run(options);
         return new RunReport(name, seed, loop.Trace.Digest, loop.Steps, new TimeSpan(loop.Now), summary)
         {

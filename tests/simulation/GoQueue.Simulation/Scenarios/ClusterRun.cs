@@ -28,6 +28,9 @@ namespace GoQueue.Simulation.Scenarios;
 /// </summary>
 internal sealed class ClusterRun
 {
+    /// <summary>Above the numbers of all other clients.</summary>
+    private const int FirstQueueClient = 50;
+
     /// <summary>Members come and go within a run.</summary>
     private static readonly GroupOptions ShortSessions = new()
     {
@@ -192,6 +195,15 @@ internal sealed class ClusterRun
     /// <inheritdoc cref="RunReport.Lingered"/>
     public int? Lingered => busyMachines?.Lingered;
 
+    /// <summary>Replaces the plain producers and consumers, which would use most of the steps, with clients of declared groups.</summary>
+    public void UseDeclaredQueues()
+    {
+        clients.Add(new DeclaredQueueClient(world, FirstQueueClient, purges: false));
+        clients.Add(new DeclaredQueueClient(world, FirstQueueClient + 1, purges: true));
+        clients.RemoveAll(static client => client is ProducerClient or ConsumerClient);
+        nemesis.HasRests = true;
+    }
+
     /// <summary>Runs the whole of it; what it did, in a few words.</summary>
     public string Run(RunOptions options)
     {
@@ -238,6 +250,9 @@ internal sealed class ClusterRun
         settled += string.Concat(
             clients.OfType<RedriveClient>().Select(static client => $" {client.JobsUnderFaults} redrives under faults,")
         );
+        settled += string.Concat(
+            clients.OfType<DeclaredQueueClient>().Select(static queue => $" {queue.Acknowledged} acks and {queue.Purged} purges,")
+        );
         return $"{hosts.Count} nodes,{settled}{ended}{(delayed > 0 ? $" {delayed} messages for later, {clients.OfType<RecurringClient>().Sum(client => client.Runs)} runs of schedules," : "")}{(removals > 0 ? $" {removals} removed and replaced," : "")}{(hasCleaning ? " logs are cleaned," : "")} {world.Operations} operations, {acknowledgedUnderFaults} of {world.Histories.Sum(history => history.Acknowledged)} acknowledged under faults, "
             + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {mix}";
     }
@@ -255,6 +270,9 @@ internal sealed class ClusterRun
         world.Network.Use(null);
         acknowledgedUnderFaults = world.Histories.Sum(history => history.Acknowledged);
         SettledUnderFaults = groups != GroupLoad.None ? world.Settled : null;
+        SettledUnderFaults ??= clients.Exists(static client => client is DeclaredQueueClient)
+            ? clients.OfType<DeclaredQueueClient>().Sum(static client => client.Acknowledged)
+            : null;
         AwaitOpenTransactions();
         Liveness.Await(loop, world, clients, TimeSpan.FromSeconds(60));
         checker.CheckKeys();

@@ -530,6 +530,8 @@ internal sealed class Script
             }
         );
 
+    public Script Purge(int process, string? group = null) => Do(process, Operation.Purge, new PurgeValue { Topic = "t", Group = group });
+
     public Script Cancel(int process, string message) =>
         Do(
             process,

@@ -185,6 +185,7 @@ internal static class SampleEvents
                 Due = 99,
                 Producer = "p",
             },
+            Operation.Purge => new PurgeValue { Topic = "t", Group = "g" },
             Operation.Cancel => new CancelValue
             {
                 Topic = "t",

@@ -77,6 +77,21 @@ internal static class QueueCases
                 .Receive(2, Delivered("0-0", 2))
                 .Leader("1", 0)
         ),
+        Flagged("Q3", "a leader change does not excuse a lost durable lease", static h =>
+            Forgetful(h)
+                .Topic(static topic => topic with { HasDurableLeases = true })
+                .Send(0, "0=0-0")
+                .Receive(1, Delivered("0-0"))
+                .Receive(2, Delivered("0-0", 2))
+                .Leader("2", 1)
+        ),
+        Flagged("Q12", "delivered after a purge", static h => Queue(h).Send(0, "0=0-0").Purge(2).Receive(1, Delivered("0-0"))),
+        Flagged("Q12", "a delayed message", static h => Queue(h).Schedule(0, "0=0-0", 0).Purge(2).Receive(1, Delivered("0-0"))),
+        Clean("Q12", "published after the purge", static h => Queue(h).Purge(2).Send(0, "0=0-0").Receive(1, Delivered("0-0"))),
+        Clean("Q12", "another group was purged", static h => Queue(h).Send(0, "0=0-0").Purge(2, "other").Receive(1, Delivered("0-0"))),
+        Clean("Q12", "the outcome is unknown", static h => Queue(h).Send(0, "0=0-0").IsUnknown().Purge(2).Receive(1, Delivered("0-0"))),
+        Clean("Q1", "purged", static h => Queue(h).Send(0, "0=0-0").Purge(2).Queue()),
+        Flagged("Q1", "published after a purge", static h => Queue(h).Purge(2).Send(0, "0=0-0").Queue()),
         Flagged("Q3", "the leader changed before", static h =>
             Forgetful(h).Leader("2", 1).Wait(200).Send(0, "0=0-0").Receive(1, Delivered("0-0")).Receive(2, Delivered("0-0", 2))
         ),

@@ -1,0 +1,230 @@
+using GoQueue.Broker;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Topics;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Core.Scheduling;
+using GoQueue.History.Events;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+using GoQueue.Simulation.Hosts;
+
+namespace GoQueue.Simulation.Clients.Groups;
+
+/// <summary>
+/// Runs a topic with retention by acknowledgement and two declared groups with durable leases. The history shows a deleted unsettled
+/// message as Q1, a lost lease as Q3 and an incomplete purge as Q12.
+/// </summary>
+/// <param name="purges">Whether the client also publishes delayed messages and purges the topic or its first group.</param>
+internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool purges) : SimulatedClient(world, number, "queue")
+{
+    private const int MaxDelayMillis = 1500;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);
+
+    private readonly string topic = $"queue-{number}";
+    private readonly string[] groups = [$"queue-{number}-a", $"queue-{number}-b"];
+    private TopicPartition partition;
+    private bool isProducing = true;
+    private Error lastError;
+
+    public int Acknowledged { get; private set; }
+
+    public int Purged { get; private set; }
+
+    public override string ToString() => $"{topic}: {lastError}";
+
+    protected override async Task WorkAsync()
+    {
+        TopicSettingsPatch settings = new()
+        {
+            RetentionMillis = 1000,
+            KeepUnsettled = true,
+            DeleteSettledAfterMillis = Random.Coin() ? 0 : -1,
+            ReplicationFactor = 3,
+        };
+        TopicImage created = await RetryAsync(async api =>
+            api.Topics.Describe(topic) is { IsOk: true } known
+                ? known
+                : await api.Topics.CreateAsync(new CreateTopic(topic, 1, settings), CancellationToken.None)
+        );
+        partition = new TopicPartition(created.Id, new PartitionIndex(0));
+        GroupOrder order = Random.Below(3) == 0 ? GroupOrder.Key : GroupOrder.None;
+        World.History.CreatedQueue(created, groups, hasOrderedKeys: order == GroupOrder.Key && !purges);
+        GroupSettings durable = new()
+        {
+            Topics = [topic],
+            DurableLeases = true,
+            MaxAttempts = 1000,
+            RetryScheduleMillis = [20],
+        };
+        foreach (string group in groups)
+        {
+            await RetryAsync(api =>
+                api.GroupAdmin.DeclareAsync(new(group, DeclareMode.CreateOrUpdate, _ => durable) { Order = order }, CancellationToken.None)
+            );
+        }
+
+        await TaskWaiting.AllAsync([
+            ProduceAsync(),
+            PurgeAsync(),
+            ConsumeAsync(groups[0]),
+            ConsumeAsync(groups[0]),
+            ConsumeAsync(groups[1]),
+        ]);
+        foreach (string group in groups)
+        {
+            while (
+                (await RetryAsync(api => api.Groups.DescribeAsync(group, topic, CancellationToken.None)))[0]
+                    is not { Lag: 0, Error.Code: ErrorCode.None }
+            )
+            {
+                await ProcessAsync(group);
+            }
+
+            World.History.Emptied(partition.Topic, [], group);
+        }
+    }
+
+    private async Task ProduceAsync()
+    {
+        using RecordBatchBuilder builder = new();
+        for (long counter = 0; !World.IsStopping; counter++)
+        {
+            long value = MessageValue.Of(Number, counter);
+            UnixMillis now = UnixMillis.From(Process.Time);
+            using SharedBuffer built = MessageValue.Batch(builder, now, value, 1, ProducerId.None, -1, -1);
+            byte[] batch = built.Span.ToArray();
+            int delay = purges && Random.Coin() ? 1 + Random.Below(MaxDelayMillis) : 0;
+            ClientHistory.RecordedCall call =
+                delay > 0
+                    ? World.History.Schedule(Number, partition, value, delay, isCompacted: false)
+                    : World.History.Send(Number, partition, value, 1, isCompacted: false);
+            Result<Offset> stored = await CallAsync<Offset>(async api =>
+            {
+                PublishReceipt receipt =
+                    delay > 0
+                        ? await api.Delayed.ScheduleAsync(partition, [new DelayedMessage(new UnixMillis(now.Value + delay), batch)])
+                        : await api.Routes.PublishAsync(new PublishRequest(partition, SharedBuffer.CopyOf(batch), Acks.All));
+                return receipt.IsOk ? receipt.BaseOffset : receipt.Error;
+            });
+            if (stored.IsOk && delay == 0)
+            {
+                call.Stored(stored.Value);
+            }
+            else
+            {
+                Complete(call, stored.Error);
+            }
+
+            await PauseAsync(100);
+        }
+
+        await Task.Delay(TimeSpan.FromMilliseconds(MaxDelayMillis), Process.Time);
+        isProducing = false;
+    }
+
+    private async Task PurgeAsync()
+    {
+        string? group = Random.Coin() ? groups[0] : null;
+        while (purges && !World.IsStopping)
+        {
+            await PauseAsync(1500);
+            ClientHistory.RecordedCall call = World.History.Purge(partition.Topic, group);
+            Error error = (
+                await CallAsync(api => api.Purges.PurgeAsync(new PurgeRequest(topic, group, IsDryRun: false), CancellationToken.None))
+            ).Error;
+            Purged += error.Code == ErrorCode.None ? 1 : 0;
+            Complete(call, error);
+        }
+    }
+
+    private async Task ConsumeAsync(string group)
+    {
+        while (isProducing)
+        {
+            await ProcessAsync(group);
+        }
+    }
+
+    /// <summary>Acknowledges most messages. Others are returned, released, extended, or abandoned until their leases expire.</summary>
+    private async Task ProcessAsync(string group)
+    {
+        ClientHistory.RecordedCall call = World.History.Receive(partition.Topic, group, Lease);
+        PollRequest request = new(group, [topic], 1 + Random.Below(5), 1 << 20, TimeSpan.FromMilliseconds(500), Lease);
+        Result<PollResult> polled = await CallAsync(api => api.Groups.PollAsync(request, CancellationToken.None));
+        using PollResult? result = polled.IsOk ? polled.Value : null;
+        List<LeasedMessage> messages = result is null ? [] : LeasedMessage.Read(result, group);
+        World.LookAtLeaders();
+        Complete(call, polled.Error, asked => ClientHistory.Received(asked, messages));
+        await PauseAsync(100);
+        foreach (LeasedMessage message in messages)
+        {
+            await (
+                (World.IsStopping ? -1 : Random.Below(16)) switch
+                {
+                    0 => Task.CompletedTask,
+                    1 => SettleAsync(group, Settlement.Return, message, null),
+                    2 => SettleAsync(group, Settlement.Extend, message, Random.Coin() ? TimeSpan.Zero : Lease),
+                    _ => SettleAsync(group, Settlement.Acknowledge, message, null),
+                }
+            );
+        }
+    }
+
+    private async Task SettleAsync(string group, Settlement settlement, LeasedMessage message, TimeSpan? lease)
+    {
+        ClientHistory.RecordedCall call = World.History.Settle(settlement, message, lease, group);
+        SettleRequest request = new(group, settlement, [new Receipt(partition, message.Offset, 1, message.Delivery)], lease);
+        Result<IReadOnlyList<SettleOutcome>> settled = await CallAsync(api => api.Groups.SettleAsync(request, CancellationToken.None));
+        Error error = settled.IsOk ? settled.Value[0].Error : settled.Error;
+        Acknowledged += settlement == Settlement.Acknowledge && error.Code == ErrorCode.None ? 1 : 0;
+        Complete(call, error);
+    }
+
+    private static void Complete(ClientHistory.RecordedCall call, Error error, Func<OperationValue, OperationValue>? response = null)
+    {
+        switch (error.Code)
+        {
+            case ErrorCode.None:
+                call.Ok(response);
+                break;
+            case ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired:
+                call.Refused(error);
+                break;
+            default:
+                call.Unknown();
+                break;
+        }
+    }
+
+    private async Task<T> RetryAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> request)
+    {
+        while (true)
+        {
+            if (await CallAsync(request) is { IsOk: true } result)
+            {
+                return result.Value;
+            }
+
+            await PauseAsync(100);
+        }
+    }
+
+    private async Task<Result<T>> CallAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> request)
+    {
+        ClientAnswer<Result<T>> response = await World.Network.CallAsync(
+            Process,
+            AnyHost(),
+            node => request(((ClusterBroker)node).Broker!.Api),
+            Timeout
+        );
+        Result<T> result = response.IsKnown ? response.Value : new Error(ErrorCode.OutcomeUnknown, "no response");
+        lastError = result.Error;
+        World.Operations++;
+        return result;
+    }
+}
