@@ -370,6 +370,32 @@ tests:
   - eval_time: 60m
     alertname: GoQueueConsumersBehind
     exp_alerts: []
+- name: GoQueueUnprocessedMessagesDeleted fires
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_lost_messages_total{job="goqueue",instance="n1",group="billing",topic="orders"}
+    values: _x10 7x100
+  alert_rule_test:
+  - eval_time: 15m
+    alertname: GoQueueUnprocessedMessagesDeleted
+    exp_alerts:
+    - exp_labels:
+        job: goqueue
+        group: billing
+        topic: orders
+        severity: ticket
+      exp_annotations:
+        summary: Retention deleted messages of orders that group billing had not processed
+        runbook_url: docs/runbook.md#goqueueunprocessedmessagesdeleted
+- name: GoQueueUnprocessedMessagesDeleted stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_lost_messages_total{job="goqueue",instance="n1",group="billing",topic="orders"}
+    values: _x10 7x100
+  alert_rule_test:
+  - eval_time: 90m
+    alertname: GoQueueUnprocessedMessagesDeleted
+    exp_alerts: []
 - name: GoQueueDeadLetters fires
   interval: 1m
   input_series:

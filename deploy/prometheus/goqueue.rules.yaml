@@ -100,6 +100,17 @@ groups:
         annotations:
           summary: "Consumer lag of group {{ $labels.group }} on {{ $labels.topic }} is growing: {{ $value }} messages"
           runbook_url: docs/runbook.md#goqueueconsumersbehind
+      - alert: GoQueueUnprocessedMessagesDeleted
+        # A series starts with its first loss, which increase() does not see.
+        expr: >-
+          sum by (job, group, topic) (
+            (goqueue_groups_lost_messages_total unless goqueue_groups_lost_messages_total offset 1h)
+            or increase(goqueue_groups_lost_messages_total[1h])
+          ) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: "Retention deleted messages of {{ $labels.topic }} that group {{ $labels.group }} had not processed"
+          runbook_url: docs/runbook.md#goqueueunprocessedmessagesdeleted
       - alert: GoQueueDeadLetters
         expr: sum by (job) (increase(goqueue_groups_dead_letters_total[10m])) > 0
         labels: { severity: ticket }
