@@ -215,7 +215,9 @@ internal sealed class DeadLetters(
         return made.Error.Code == ErrorCode.TopicAlreadyExists ? topics.Describe(name) : made;
     }
 
-    /// <summary>Appends copies and advances <paramref name="next"/>. Returns false if the builder is full; one message always fits.</summary>
+    /// <summary>
+    /// Appends copies and advances <paramref name="next"/>. Returns false if the builder is full; one message always fits.
+    /// </summary>
     private static bool TryCopy(
         RecordBatchBuilder copies,
         ReadOnlySpan<byte> batch,

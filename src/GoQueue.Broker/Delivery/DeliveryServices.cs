@@ -49,7 +49,9 @@ internal sealed class DeliveryServices(
     public GroupSettings SettingsOf(GroupId group) =>
         metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Settings ?? GroupSettings.Empty : GroupSettings.Empty;
 
-    /// <summary>Updates the local metadata if it lacks the group, so that the first poll of a new group already uses its settings.</summary>
+    /// <summary>
+    /// Updates the local metadata if it lacks the group, so that the first poll of a new group already uses its settings.
+    /// </summary>
     public ValueTask<Error?> LearnAsync(GroupId group) =>
         metadata.Image.TryGetGroup(group, out _) ? default : environment.CatchUpAsync(CancellationToken.None);
 

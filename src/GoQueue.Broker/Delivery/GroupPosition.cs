@@ -17,8 +17,8 @@ internal sealed record GroupPosition(Offset Start, long Lag)
             : new GroupPosition(Offset.None, 0);
 
     /// <summary>
-    /// Returns where a group starts in a partition in which it has no offset. A topic or partition that is newer than the group is read from
-    /// the beginning. That always holds for a declared topic (see <see cref="GroupDeclarations"/>).
+    /// Returns where a group starts in a partition in which it has no offset. A topic or partition that is newer than the group is read
+    /// from the beginning. That always holds for a declared topic (see <see cref="GroupDeclarations"/>).
     /// </summary>
     public static GroupStart StartOf(GroupImage group, TopicImage topic, PartitionIndex partition) =>
         group.Start == GroupStart.Earliest

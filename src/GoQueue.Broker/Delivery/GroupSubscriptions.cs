@@ -41,7 +41,9 @@ internal sealed class GroupSubscriptions(IPartitionRoutes routes, IMetadataLog m
             && topic.All(static one => one.Error.Code is not (ErrorCode.None or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition))
         );
 
-    /// <summary>Fixes a start at the latest offset when a member joins, so that messages published before its first poll are delivered.</summary>
+    /// <summary>
+    /// Fixes a start at the latest offset when a member joins, so that messages published before its first poll are delivered.
+    /// </summary>
     public Task FixStartAsync(JoinRequest join)
     {
         MetadataImage image = metadata.Image;

@@ -60,7 +60,9 @@ internal sealed class StateRecordSettler(ILeaderPartition partition, GroupId gro
             ? (cursor, first)
             : default;
 
-    /// <summary>Returns the offsets without a message, up to the first unsettled message. Settling them is safe even after a reset.</summary>
+    /// <summary>
+    /// Returns the offsets without a message, up to the first unsettled message. Settling them is safe even after a reset.
+    /// </summary>
     private List<OffsetRange> FindGaps(FetchResult read, GroupCursor cursor, Offset from)
     {
         List<OffsetRange> messages = [];

@@ -119,7 +119,9 @@ internal sealed class LeaderRetention(
             );
     }
 
-    /// <summary>Finds the first unsettled message; without a group, every message is unsettled. Returns whether a group is declared.</summary>
+    /// <summary>
+    /// Finds the first unsettled message; without a group, every message is unsettled. Returns whether a group is declared.
+    /// </summary>
     private bool Measure(PartitionLoopOptions options, ReplicaStatus status)
     {
         CursorPart cursors = fold.State.Cursors;

@@ -20,7 +20,9 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
 
     private Dictionary<GroupId, long>? unknownSince;
 
-    /// <summary>Returns the groups that have an offset in the partition or are declared with its topic, in the order of their ids.</summary>
+    /// <summary>
+    /// Returns the groups that have an offset in the partition or are declared with its topic, in the order of their ids.
+    /// </summary>
     public List<TopicReader> Find(PartitionState state, Offset end)
     {
         MetadataImage image = metadata.Image;

@@ -10,8 +10,8 @@ public sealed record ConsumerGroupSettings
     public TimeSpan? Visibility { get; init; }
 
     /// <summary>
-    /// The number of failed deliveries after which a message is dead-lettered, 1 to 1000. With a <see cref="RetrySchedule"/>, the default is
-    /// the number of delays plus 1.
+    /// The number of failed deliveries after which a message is dead-lettered, 1 to 1000. With a <see cref="RetrySchedule"/>, the default
+    /// is the number of delays plus 1.
     /// </summary>
     public int? MaxAttempts { get; init; }
 
@@ -21,7 +21,9 @@ public sealed record ConsumerGroupSettings
     /// <summary>False discards messages that have finally failed instead of dead-lettering them.</summary>
     public bool? DeadLetter { get; init; }
 
-    /// <summary>The dead-letter topic, which the broker creates on first use. Must end with <c>.dlq</c>. Default <c>TOPIC.dlq</c>.</summary>
+    /// <summary>
+    /// The dead-letter topic, which the broker creates on first use. Must end with <c>.dlq</c>. Default <c>TOPIC.dlq</c>.
+    /// </summary>
     public string? DeadLetterTopic { get; init; }
 
     /// <summary>

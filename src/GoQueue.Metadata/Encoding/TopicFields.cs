@@ -213,7 +213,10 @@ internal static class TopicFields
 
     /// <summary>Whether a setting of format level 2 differs from its default. Otherwise, those settings are not written.</summary>
     private static bool HasLevelTwoFields(TopicSettings settings) =>
-        settings.SchemaSubject != SchemaSubject.Any || settings.InheritsRetention || HasSettledFields(settings) || TopicLogFields.AreSet(settings);
+        settings.SchemaSubject != SchemaSubject.Any
+        || settings.InheritsRetention
+        || HasSettledFields(settings)
+        || TopicLogFields.AreSet(settings);
 
     private static bool HasSettledFields(TopicSettings settings) => settings.KeepUnsettled || settings.DeleteSettledAfterMillis != -1;
 

@@ -10,8 +10,8 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Partitions.Cursors;
 
 /// <summary>
-/// Holds each consumer group's cursor: the committed offset, and the settled and failed ranges above it. Only durable leases are part of it.
-/// Other leases exist in the leader's memory, and losing one causes a redelivery.
+/// Holds each consumer group's cursor: the committed offset, and the settled and failed ranges above it. Only durable leases are part of
+/// it. Other leases exist in the leader's memory, and losing one causes a redelivery.
 /// </summary>
 public sealed class CursorPart : IStatePart
 {

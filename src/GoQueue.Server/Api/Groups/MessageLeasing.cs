@@ -27,7 +27,9 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
         "received is malformed: send the value from the poll response unchanged"
     );
 
-    /// <summary>After this many attempts that find only expired messages, a poll leases more messages at a time to skip them faster.</summary>
+    /// <summary>
+    /// After this many attempts that find only expired messages, a poll leases more messages at a time to skip them faster.
+    /// </summary>
     private const int PollsBeforeWidening = 4;
 
     /// <summary>How long a poll skips expired messages, unless its wait time is longer. The next poll continues from there.</summary>
