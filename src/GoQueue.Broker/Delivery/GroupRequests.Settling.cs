@@ -70,22 +70,9 @@ internal sealed partial class GroupRequests
         for (int i = 0; i < places.Count; i++)
         {
             outcomes[places[i]] =
-                settled?.Length == places.Count ? settled[i] : new SettleOutcome(ToSettleError(reply.Error, partition), UnixMillis.None);
+                settled?.Length == places.Count
+                    ? settled[i]
+                    : new SettleOutcome(SettleReply.ToSettleError(reply.Error, partition), UnixMillis.None);
         }
     }
-
-    /// <summary>Maps a leader's error for the caller. A receipt for a missing topic or partition becomes UnknownReceipt.</summary>
-    private static Error ToSettleError(Error error, TopicPartition partition) =>
-        error.Code switch
-        {
-            ErrorCode.None => new Error(
-                ErrorCode.Internal,
-                $"the leader of {partition} returned an unexpected response to a request to settle messages"
-            ),
-            ErrorCode.UnknownTopic or ErrorCode.UnknownPartition or ErrorCode.UnknownGroup => new Error(
-                ErrorCode.UnknownReceipt,
-                $"the receipt refers to messages that were never delivered to this group: {error.Detail}"
-            ),
-            _ => error,
-        };
 }

@@ -46,4 +46,19 @@ internal static class SettleReply
 
         return from.IsAtEnd ? outcomes : null;
     }
+
+    /// <summary>Maps a leader's error for the caller. A receipt for a missing topic or partition becomes UnknownReceipt.</summary>
+    public static Error ToSettleError(Error error, TopicPartition partition) =>
+        error.Code switch
+        {
+            ErrorCode.None => new Error(
+                ErrorCode.Internal,
+                $"the leader of {partition} returned an unexpected response to a request to settle messages"
+            ),
+            ErrorCode.UnknownTopic or ErrorCode.UnknownPartition or ErrorCode.UnknownGroup => new Error(
+                ErrorCode.UnknownReceipt,
+                $"the receipt refers to messages that were never delivered to this group: {error.Detail}"
+            ),
+            _ => error,
+        };
 }
