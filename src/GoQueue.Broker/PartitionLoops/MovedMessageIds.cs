@@ -58,7 +58,7 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
             lastQueued[request.Partition] = entered.Task;
         }
 
-        Task<PublishReceipt> published;
+        ValueTask<PublishReceipt> published;
         try
         {
             Result<Dictionary<IdHash, DeduplicatedMessage>?> found = await FindAsync(request.Partition, IdsOf(request.Batch.Span));
@@ -69,7 +69,7 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
                 return PublishReceipt.Refused(found.Error.Code, found.Error.Detail);
             }
 
-            published = loop.Publish(request.Batch, request.Acks, knownPartitions: request.KnownPartitions, moved: found.Value).AsTask();
+            published = loop.Publish(request.Batch, request.Acks, knownPartitions: request.KnownPartitions, moved: found.Value);
         }
         finally
         {
