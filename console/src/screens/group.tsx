@@ -4,13 +4,14 @@ import { count, duration, several } from '../format';
 import { useLive } from '../live';
 import type { Group, GroupPartition, Json, Lease, Proto, Session } from '../model';
 import { go, link } from '../route';
-import { Empty, Facts, Loaded, Said, Time } from '../ui/basics';
+import { Empty, Facts, Loaded, Notice, Said, Time } from '../ui/basics';
 import { Act } from '../ui/dialog';
 import { PlanDialog } from '../ui/plan';
 import { Table } from '../ui/table';
 import { Activity, ConsumerTable } from './consumers';
 import { GroupDialog, GroupSettings } from './group-settings';
 import { HistoryCharts } from './history';
+import { PurgeDialog } from './purge';
 import { ResetDialog } from './reset';
 
 export function GroupScreen({ name, session }: { name: string; session: Session }) {
@@ -23,7 +24,7 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
     const leases = group.partitions.some((partition) => partition.inFlight > 0) ? (await call<Json<'LeasesAnswer'>>(`${path}/leases`, { signal })).leases : [];
     return { group, leases, ...activity };
   });
-  const [open, setOpen] = useState<'pause' | 'reset' | 'settings' | 'delete'>();
+  const [open, setOpen] = useState<'pause' | 'reset' | 'settings' | 'purge' | 'delete'>();
   const mayChange = session.console === 'write';
   return (
     <>
@@ -33,6 +34,8 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
         {({ group, leases, stats, consumers }) => {
           const known = group.partitions.filter((partition) => !partition.error);
           const isPaused = group.state === 'paused';
+          const topics = [...new Set(group.partitions.map((partition) => partition.topic))];
+          const lost = sum(known, (partition) => partition.lost);
           return (
             <>
               <Facts
@@ -48,6 +51,9 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                   ['Coordinator', group.coordinator ?? 'none'],
                 ]}
               />
+              {lost > 0 && <Notice mood="bad" title={`Retention deleted ${several(lost, 'message')} that this group had not processed.`}>
+                Increase the retention of the topic, or set <code>keepUnsettled</code>.
+              </Notice>}
               {group.lastRebalance && <p class="muted">
                 Last rebalance {group.lastRebalanceMs && <Time at={group.lastRebalanceMs} />}: <Said text={group.lastRebalance} />
               </p>}
@@ -56,6 +62,7 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                   <button type="button" onClick={() => setOpen('pause')}>{isPaused ? 'Resume' : 'Pause'} {name}</button>
                   <button type="button" onClick={() => setOpen('reset')}>Reset offsets</button>
                   <button type="button" onClick={() => setOpen('settings')}>Change settings</button>
+                  {topics.length > 0 && <button type="button" class="danger" onClick={() => setOpen('purge')}>Purge backlog</button>}
                   <button type="button" class="danger" onClick={() => setOpen('delete')}>Delete group</button>
                 </div>
               )}
@@ -145,6 +152,7 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                 </>
               )}
               {open === 'reset' && <ResetDialog group={group} close={() => { setOpen(undefined); live.retry(); }} />}
+              {open === 'purge' && <PurgeDialog group={name} topics={topics} close={() => { setOpen(undefined); live.retry(); }} />}
               {open === 'settings' && <GroupDialog group={group} close={() => { setOpen(undefined); live.retry(); }} />}
               {open === 'pause' && <Pause name={name} isPaused={isPaused} path={path} close={() => { setOpen(undefined); live.retry(); }} />}
               {open === 'delete' && (

@@ -14,6 +14,7 @@ import { HistoryCharts } from './history';
 import { Messages } from './messages';
 import { PartitionTable } from './partitions';
 import { PublishDialog } from './publish';
+import { PurgeDialog } from './purge';
 import { SettingValue, useSettingDescriptions } from './setting-details';
 import { TopicState } from './topics';
 
@@ -55,7 +56,7 @@ export function TopicScreen({ name, route, session }: { name: string; route: Rou
 const namesOf = (topic: Topic): string[] => Object.keys(topic.settings).filter((name) => name !== 'retentionHours' && name !== 'deduplicationWindowMs');
 
 function Settings({ topic, session }: { topic: Topic; session: Session }) {
-  const [open, setOpen] = useState<'change' | 'delete'>();
+  const [open, setOpen] = useState<'change' | 'purge' | 'delete'>();
   const names = namesOf(topic);
   const own = names.filter((name) => topic.defaults && topic.defaults[name] !== topic.settings[name]);
   const describe = useSettingDescriptions();
@@ -70,6 +71,7 @@ function Settings({ topic, session }: { topic: Topic; session: Session }) {
       {session.console === 'write' && (
         <div class="actions left">
           <button type="button" onClick={() => setOpen('change')}>Change settings</button>
+          <button type="button" class="danger" onClick={() => setOpen('purge')}>Purge messages</button>
           <button type="button" class="danger" onClick={() => setOpen('delete')}>Delete topic</button>
         </div>
       )}
@@ -91,6 +93,7 @@ function Settings({ topic, session }: { topic: Topic; session: Session }) {
       <h2>{topic.defaults ? 'Default settings' : 'Settings'}</h2>
       <Table label="Settings" rows={names.filter((name) => !own.includes(name))} rowKey={(name) => name} columns={[...columns, description]} />
       {open === 'change' && <ChangeSettings topic={topic} close={() => setOpen(undefined)} />}
+      {open === 'purge' && <PurgeDialog topics={[topic.name]} close={() => setOpen(undefined)} />}
       {open === 'delete' && <DeleteTopic name={topic.name} close={() => setOpen(undefined)} />}
     </>
   );

@@ -26,4 +26,25 @@ export async function queues({ check, open, see, shoot, publish, poll, until, to
     const { topics, maxAttempts, retryScheduleMs, durableLeases } = (await rest('GET', '/v1/groups/couriers')).settings;
     assert.deepEqual([topics, maxAttempts, retryScheduleMs, durableLeases], [['parcels'], null, [5000, 300_000, 7_200_000], true]);
   });
+
+  await check('a purge of a group or a topic removes only the previewed messages', async () => {
+    const purge = async (name, preview) => {
+      await see(preview);
+      await publish('parcels', { value: `after ${name}` });
+      await page.getByLabel(`Type ${name} to confirm`).fill(name);
+      await shoot('purge');
+      await confirm(`Purge ${name}`);
+    };
+    const values = async (group) => (await poll(group, 'parcels', { waitMs: 30_000 })).map((message) => message.value);
+    await publish('parcels', { value: 'old' });
+    await publish('parcels', { value: 'delayed', delay: '1h' });
+    await open('groups/couriers');
+    await button('Purge backlog').click();
+    await purge('couriers', '1 message and 1 delayed message will be skipped');
+    assert.deepEqual(await values('couriers'), ['after couriers']);
+    await open('topics/parcels/settings');
+    await button('Purge messages').click();
+    await purge('parcels', '2 messages and 1 delayed message will be deleted');
+    assert.deepEqual(await values('auditors'), ['after parcels']);
+  });
 }
