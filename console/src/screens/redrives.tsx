@@ -3,6 +3,7 @@ import { call } from '../api';
 import { count, several } from '../format';
 import { useLive } from '../live';
 import type { LetterReason, Proto, Redrive, Session } from '../model';
+import { link } from '../route';
 import { Field, Loaded, type Mood, Said, State, Time } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
 import { type Column, Table } from '../ui/table';
@@ -36,6 +37,12 @@ const Progress = ({ redrive }: { redrive: Redrive }) => (
     {count(redrive.sent)} of {count(redrive.letters)}
     {redrive.state === 'running' && <progress max={redrive.letters} value={redrive.sent} aria-label={`Redrive ${redrive.id}`}>{redrive.sent}</progress>}
     {redrive.error && <div class="small"><Said text={redrive.error} /></div>}
+    {redrive.superseded > 0 && <div class="small">{count(redrive.superseded)} skipped: the key has a newer value</div>}
+    {redrive.failures.map(({ partition, offset, error }) => (
+      <div class="small" key={`${partition}.${offset}`}>
+        <a href={link(['topics', redrive.topic], { message: `${partition}.${offset}` })}>{partition}/{offset}</a>: <Said text={error} />
+      </div>
+    ))}
   </>
 );
 
@@ -60,8 +67,8 @@ interface Choice {
   close: () => void;
 }
 
-const filterOf = ({ pattern, reason, group }: LetterReason) =>
-  ({ ...(pattern === undefined ? { reason } : { reasonPattern: pattern }), givenUpBy: group || undefined });
+const filterOf = ({ pattern, reason, group, source }: LetterReason) =>
+  ({ ...(pattern === undefined ? { reason } : { reasonPattern: pattern }), givenUpBy: group || undefined, source });
 
 /** More redrives than any letter has had. */
 const anyNumber = 1000;
@@ -98,20 +105,26 @@ export function RedriveDialog({ topic, reason, letters, ends, only, close }: Cho
   const [to, setTo] = useState('');
   const [rate, setRate] = useState('100');
   const [plan, setPlan] = useState<Redrive>();
-  const body = { topic, ends, letters: only, ...(reason && filterOf(reason)), ...(to && { targetTopic: to }), ...(rate && { rate: Number(rate) }) };
+  const [wantsAllGroups, setAllGroups] = useState(false);
+  const isOtherTopic = to !== '' && to !== source;
+  const allGroups = wantsAllGroups || isOtherTopic;
+  const body = { topic, allGroups, ends, letters: only, ...(reason && filterOf(reason)), ...(to && { targetTopic: to }), ...(rate && { rate: Number(rate) }) };
   const look = async (more = {}) => setPlan(await call<Redrive>('v1/redrives', { method: 'POST', body: { ...body, ...more } }));
-  const change = (set: (value: string) => void) => (event: { currentTarget: HTMLInputElement }) => {
+  const change = (set: (value: string) => void) => (event: { currentTarget: { value: string } }) => {
     set(event.currentTarget.value);
     setPlan(undefined);
   };
   return (
     <Dialog title={`Redrive ${several(letters, 'message')}`} close={close}>
       {reason && <p>Dead-lettered by <Said text={reason.group} /> with reason: <Said text={reason.pattern ?? reason.reason} /></p>}
-      <p class="muted">
-        Every consumer group of {source} receives the redriven messages, not only the group that dead-lettered them. Dead letters that
-        arrive later are not affected.
-      </p>
-      <Field label="Target topic" hint={`Leave empty to redrive to ${source}`}>
+      <p class="muted">Dead letters that arrive later are not affected.</p>
+      <Field label="Deliver to">
+        <select value={String(allGroups)} disabled={isOtherTopic} onChange={change((value) => setAllGroups(value === 'true'))}>
+          <option value="false">Only the group that dead-lettered each message</option>
+          <option value="true">All consumer groups of the topic</option>
+        </select>
+      </Field>
+      <Field label="Target topic" hint="Leave empty to return each message to its source topic">
         <input value={to} spellcheck={false} onInput={change(setTo)} />
       </Field>
       <Field label="Messages per second" hint="Leave empty for no limit">

@@ -47,4 +47,25 @@ export async function queues({ check, open, see, shoot, publish, poll, until, to
     await purge('parcels', '2 messages and 1 delayed message will be deleted');
     assert.deepEqual(await values('auditors'), ['after parcels']);
   });
+
+  await check('a redrive goes to the group that failed, or on request to all groups', async () => {
+    await topic('labels');
+    await publish('labels', { value: 'label' });
+    const settle = async (group, verb) => {
+      const receipts = (await poll(group, 'labels', { waitMs: 30_000 })).map((message) => message.receipt);
+      await rest('POST', `/v1/groups/${group}/${verb}`, { receipts });
+    };
+    await settle('archivers', 'ack');
+    for (const allGroups of [false, true]) {
+      await settle('printers', 'reject');
+      await open('letters/labels.dlq');
+      await button('Redrive all 1').click();
+      if (allGroups) await page.getByLabel('Deliver to').selectOption('true');
+      await button('Preview changes').click();
+      await confirm('Redrive 1 message to labels');
+      const jobs = async () => (await rest('GET', '/v1/redrives')).redrives.filter((job) => job.topic === 'labels.dlq');
+      await until('the redrive is done', async () => (await jobs()).every((job) => job.state === 'done'));
+      assert.equal((await poll('archivers', 'labels', { waitMs: allGroups ? 30_000 : 0 })).length, allGroups ? 1 : 0);
+    }
+  });
 }
