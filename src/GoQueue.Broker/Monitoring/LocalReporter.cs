@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Offsets;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
@@ -16,13 +18,18 @@ internal sealed class LocalReporter(
     BrokerEnvironment environment,
     PartitionTable partitions,
     IMetadataLog metadata,
+    IPartitionRoutes routes,
     DeliveryTable deliveries
 )
 {
+    /// <summary>Counting expired messages reads the log, so each report refreshes only the oldest counts.</summary>
+    private const int MaxExpiryQueries = 64;
+
     /// <summary>A partition whose loop is blocked for longer, for example by its disk, is reported as unavailable.</summary>
     private static readonly TimeSpan InspectTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ConditionalWeakTable<PartitionLoop, Measurement> cache = [];
+    private long expiryRound;
 
     public async Task<NodeReport> ReportAsync(TopicId? only, CancellationToken cancellationToken)
     {
@@ -36,6 +43,8 @@ internal sealed class LocalReporter(
             await TaskWaiting
                 .AllAsync(led.Select(async (loop, i) => measured[i] = await MeasureAsync(loop)))
                 .WithinAsync(InspectTimeout, environment.Sessions ?? environment.Time, cancellationToken);
+            await CountExpiredAsync(measured.OfType<Measurement>(), cancellationToken)
+                .WithinAsync(InspectTimeout / 4, environment.Sessions ?? environment.Time, cancellationToken);
         }
         catch (TimeoutException)
         {
@@ -47,6 +56,23 @@ internal sealed class LocalReporter(
             deliveries.ReportConsumers(),
             environment.Metrics.Monitoring.Totals()
         );
+    }
+
+    private async Task CountExpiredAsync(IEnumerable<Measurement> measured, CancellationToken cancellationToken)
+    {
+        long round = Interlocked.Increment(ref expiryRound);
+        IEnumerable<(TopicPartition, GroupId, Position)> oldestFirst =
+            from partition in measured
+            from position in partition.Positions
+            where position.Value.Unsettled > 0
+            orderby position.Value.ExpiryRound
+            select (partition.Partition, position.Key, position.Value);
+        foreach ((TopicPartition partition, GroupId group, Position position) in oldestFirst.Take(MaxExpiryQueries))
+        {
+            position.ExpiryRound = round;
+            position.Expired =
+                position.Unsettled - await Backlog.WithoutExpiredAsync(routes, partition, group, position.Unsettled, cancellationToken);
+        }
     }
 
     private TopicReport ReportOf(IGrouping<TopicId, Measurement> topic)
@@ -100,7 +126,14 @@ internal sealed class LocalReporter(
         {
             foreach ((GroupId group, Position position) in positions)
             {
-                if (previous.Positions.TryGetValue(group, out Position before) && position.Committed > before.Committed)
+                if (!previous.Positions.TryGetValue(group, out Position? before))
+                {
+                    continue;
+                }
+
+                position.ExpiryRound = before.ExpiryRound;
+                position.Expired = position.Committed == before.Committed && previous.Version.Start == start ? before.Expired : 0;
+                if (position.Committed > before.Committed)
                 {
                     deliveries.Activity.CountersOf(group, loop.Partition.Topic).Committed(Math.Max(0, position.Passed - before.Passed));
                 }
@@ -133,7 +166,15 @@ internal sealed class LocalReporter(
     );
 
     /// <param name="Passed">The number of messages below the committed offset.</param>
-    private readonly record struct Position(Offset Committed, long Passed, long Lag);
+    private sealed record Position(Offset Committed, long Passed, long Unsettled)
+    {
+        /// <summary>The last known number of unsettled messages whose TTL has expired.</summary>
+        public long Expired { get; set; }
+
+        public long ExpiryRound { get; set; }
+
+        public long Lag => Math.Max(0, Unsettled - Expired);
+    }
 
     private sealed record Measurement(
         TopicPartition Partition,

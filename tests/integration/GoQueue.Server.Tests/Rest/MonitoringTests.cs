@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using GoQueue.Server.Tests.Fixtures;
+using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Rest;
 
@@ -27,6 +28,17 @@ public sealed class MonitoringTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Equal("orders-team active 3", await SingleAsync("/v1/group/stats?topic=orders", "groups", "group", "activity", "lag"));
         Assert.Equal("w1 1", await SingleAsync("/v1/groups/orders-team/consumers", "consumers", "consumer", "inFlight"));
         Assert.Equal("0 3", await SingleAsync("/v1/topics/orders/stats", "partitions", "logStart", "messages"));
+    }
+
+    [Fact]
+    public async Task Expired_messages_are_not_lag()
+    {
+        await node.CreateTopicAsync("quotes", partitions: 1);
+        await node.SendAsync("POST", "/v1/groups/traders/poll", """{"topic":"quotes"}""");
+        await node.PublishAsync("quotes", """{"value":"stale","headers":{"goqueue-ttl-ms":"1"}}""");
+        await node.PublishAsync("quotes", """{"value":"fresh"}""");
+
+        await Eventually.TrueAsync(async () => await SingleAsync("/v1/group/stats?topic=quotes", "groups", "lag") == "1", "the lag is 1");
     }
 
     [Theory]
