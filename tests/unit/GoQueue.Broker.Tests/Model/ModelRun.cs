@@ -90,17 +90,29 @@ internal sealed class ModelRun : IAsyncDisposable
             Func<Task> step = steps[random.Next(steps.Length)];
             log(step.Method.Name);
             broker.Time.Advance(TimeSpan.FromMilliseconds(1));
-            await step();
+            await WithRunningClockAsync(step());
         }
 
-        await RedriveAsync();
+        await WithRunningClockAsync(RedriveAsync());
         foreach (string group in TopicModel.Groups)
         {
-            await DrainAsync(group);
+            await WithRunningClockAsync(DrainAsync(group));
         }
     }
 
     public ValueTask DisposeAsync() => broker.DisposeAsync();
+
+    /// <summary>The broker retries some work on timers, for example after a restart or a split.</summary>
+    private async Task WithRunningClockAsync(Task step)
+    {
+        TimeSpan interval = TimeSpan.FromMilliseconds(10);
+        while (await Task.WhenAny(step, Task.Delay(interval)) != step)
+        {
+            broker.Time.Advance(interval);
+        }
+
+        await step;
+    }
 
     private async Task PublishAsync()
     {
@@ -233,6 +245,7 @@ internal sealed class ModelRun : IAsyncDisposable
     {
         Worker worker = new(broker.Groups, group, TopicName);
         int salt = random.Next(4);
+        string lagging = string.Empty;
         bool compactsDuringLease = OneIn(3);
         await Eventually.TrueAsync(
             async () =>
@@ -267,7 +280,19 @@ internal sealed class ModelRun : IAsyncDisposable
                 }
 
                 GroupDescription description = (await broker.Groups.DescribeAsync(group, default)).Require();
-                return description.Partitions.All(static partition => partition is { Lag: 0, Error.Code: ErrorCode.None });
+                string now = string.Join(
+                    "; ",
+                    description
+                        .Partitions.Where(static one => one is not { Lag: 0, Error.Code: ErrorCode.None })
+                        .Select(static one => (one.Partition.Partition, one.Lag, one.InFlight, one.Error))
+                );
+                if (now != lagging)
+                {
+                    lagging = now;
+                    log($"  {group} lags in: {now}");
+                }
+
+                return now.Length == 0;
             },
             $"group {group} has no lag"
         );
