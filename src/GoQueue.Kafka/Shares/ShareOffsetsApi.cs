@@ -89,7 +89,7 @@ internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
 
     public async ValueTask DeleteAsync(DeleteShareGroupOffsetsRequest request, ResponseWriter to, CancellationToken gone)
     {
-        KafkaError error = names.Group(request.Group, AccessActions.Alter, AclOperation.Read, out string group);
+        KafkaError error = names.Group(request.Group, AccessActions.Alter, AclOperation.Delete, out string group);
         error = error == KafkaError.None ? await CheckEmptyAsync(group, gone) : error;
         List<DeleteShareGroupOffsetsResponse.Topic> topics = [];
         foreach (DeleteShareGroupOffsetsRequest.Topic requested in error == KafkaError.None ? request.Topics : [])
