@@ -31,7 +31,7 @@ public sealed class FetchResult : IDisposable
     /// <summary>The last stable offset. Only a successful local read sets it.</summary>
     public Offset LastStable { get; init; } = Offset.None;
 
-    /// <summary>With <see cref="FetchRequest.ListsAborted"/>, the aborted transactions that have messages in the slices.</summary>
+    /// <summary>With <see cref="FetchRequest.ListsAborted"/>, the aborted transactions that have batches in the slices.</summary>
     public IReadOnlyList<(ProducerId Producer, Offset First)> Aborted { get; init; } = [];
 
     /// <summary>

@@ -57,8 +57,8 @@ internal static class AbortedBatches
     }
 
     /// <summary>
-    /// Lists the aborted transactions that have messages in the slices. Others must be omitted: compaction may have removed the marker, and
-    /// a reader would then also discard the producer's later transactions.
+    /// Lists the aborted transactions that have messages or their marker in the slices. Others must be omitted: compaction may have removed
+    /// the marker, and a reader would then also discard the producer's later transactions.
     /// </summary>
     public static (ProducerId Producer, Offset First)[] List(
         IReadOnlyList<BufferSlice> slices,
@@ -91,18 +91,19 @@ internal static class AbortedBatches
 
     /// <summary>Whether the batch was written within one of the transactions.</summary>
     /// <param name="aborted">Sorted by producer, then by first offset.</param>
-    public static bool Contains(AbortedTransaction[] aborted, in RecordBatchHeader batch) => IndexOf(aborted, batch) >= 0;
+    public static bool Contains(AbortedTransaction[] aborted, in RecordBatchHeader batch) =>
+        !batch.IsControl && IndexOf(aborted, batch) >= 0;
 
     private static int IndexOf(AbortedTransaction[] aborted, in RecordBatchHeader batch)
     {
-        if (!batch.IsTransactional || batch.IsControl)
+        if (!batch.IsTransactional)
         {
             return -1;
         }
 
         int at = Array.BinarySearch(aborted, new AbortedTransaction(batch.ProducerId, batch.BaseOffset, default, default), ByProducer);
         at = at >= 0 ? at : ~at - 1;
-        return at >= 0 && aborted[at].Producer == batch.ProducerId && batch.BaseOffset < aborted[at].Marker ? at : -1;
+        return at >= 0 && aborted[at].Producer == batch.ProducerId && batch.BaseOffset <= aborted[at].Marker ? at : -1;
     }
 
     /// <summary>Returns the aborted transactions that may overlap the range, sorted by producer and first offset.</summary>
@@ -112,7 +113,7 @@ internal static class AbortedBatches
         for (int high = aborted.Count; low < high; )
         {
             int middle = (low + high) / 2;
-            (low, high) = aborted[middle].Marker > from ? (low, middle) : (middle + 1, high);
+            (low, high) = aborted[middle].Marker >= from ? (low, middle) : (middle + 1, high);
         }
 
         List<AbortedTransaction> found = [];

@@ -62,6 +62,7 @@ public sealed class KafkaRecordTests : IAsyncLifetime
         }
 
         Assert.Equal([0, 2, 3, 5], offsets);
+        Assert.True(await FetchAsync(5) is { Aborted: [{ FirstOffset: 3 }] });
     }
 
     [Fact]
