@@ -62,7 +62,7 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
         SortedSet<string> valid = new(StringComparer.Ordinal);
         foreach (string inner in names.Select(client.ToInternal))
         {
-            if (client.Authorize(AccessActions.Consume, ResourceKind.Topic, inner) is not null)
+            if (client.Authorize(AccessActions.Consume, AclOperation.Describe, ResourceKind.Topic, inner) is not null)
             {
                 return KafkaError.TopicAuthorizationFailed;
             }
