@@ -60,7 +60,7 @@ internal sealed class BrokerServices
             Topics = topics,
             DeletedTopics = topics,
             Partitions = Leader.Partitions,
-            LocalReplicas = new LocalReplicas(partitions),
+            LocalReplicas = new LocalReplicas(partitions, metadata, options, environment.Time),
             Routes = Leader.Routes,
             Offsets = new OffsetRequests(environment, metadata, Leader.Offsets, Membership, groups, Leader.Routes),
             Producers = new ProducerRequests(metadata),

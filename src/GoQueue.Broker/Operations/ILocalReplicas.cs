@@ -8,6 +8,9 @@ public interface ILocalReplicas
     /// <summary>Like <see cref="IPartitionRequests.WaitForMessagesAsync"/>, but messages of open transactions also end the wait.</summary>
     ValueTask WaitForUncommittedAsync(TopicPartition partition, Offset from, TimeSpan timeout, CancellationToken cancellationToken);
 
+    /// <summary>Waits up to the timeout while the replica is being opened or its write queue is nearly full.</summary>
+    ValueTask WaitUntilWritableAsync(TopicPartition partition, int bytes, TimeSpan timeout, CancellationToken cancellationToken);
+
     /// <summary>Returns the leader epoch of an offset, the current epoch at the log end, or None if it is unknown.</summary>
     LeaderEpoch EpochAt(TopicPartition partition, Offset offset);
 

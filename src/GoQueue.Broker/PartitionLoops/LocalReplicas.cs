@@ -1,12 +1,37 @@
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
+using GoQueue.Metadata;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Transactions;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-internal sealed class LocalReplicas(PartitionTable partitions) : ILocalReplicas
+internal sealed class LocalReplicas(PartitionTable partitions, IMetadataLog metadata, BrokerOptions options, TimeProvider time)
+    : ILocalReplicas
 {
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
+
+    public async ValueTask WaitUntilWritableAsync(
+        TopicPartition partition,
+        int bytes,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
+    {
+        long started = time.GetTimestamp();
+        Task? applied = null;
+        while (IsBusy() && time.GetElapsedTime(started) < timeout && !cancellationToken.IsCancellationRequested)
+        {
+            await Task.Delay(PollInterval, time, CancellationToken.None);
+        }
+
+        // Half of the queue stays free for other connections that pass this check concurrently.
+        bool IsBusy() =>
+            partitions.TryGet(partition, out PartitionLoop? loop, out _) && loop.LeadingEpoch != LeaderEpoch.None
+                ? loop.Reader.QueuedBytes is > 0 and long queued && queued + bytes > options.MaxPendingBytesPerPartition / 2
+                : !(applied ??= partitions.ReachedAsync(metadata.Image.Version)).IsCompleted;
+    }
+
     public ValueTask WaitForUncommittedAsync(
         TopicPartition partition,
         Offset from,

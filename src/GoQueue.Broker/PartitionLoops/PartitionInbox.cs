@@ -177,4 +177,7 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
 
         scheduler.Schedule(turn);
     }
+
+    /// <summary>The size of the queued batches. May be slightly stale.</summary>
+    public long QueuedBytes => Volatile.Read(ref pendingBytes);
 }

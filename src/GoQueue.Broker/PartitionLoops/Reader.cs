@@ -31,6 +31,8 @@ internal sealed class Reader(
 
     public VisibleEnds VisibleEnds => field ??= new(this);
 
+    public long QueuedBytes => inbox.QueuedBytes;
+
     public LeaderEpoch EpochAt(Offset offset) => offset < log.EndOffset ? log.Epochs.EpochAt(offset) : replica.Status.Epoch;
 
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken)

@@ -32,6 +32,7 @@ internal sealed class KafkaConnection(
     private readonly ShareSession shares = new(listener.Broker.Groups);
     private readonly HeartbeatSession heartbeats = new();
     private readonly ReadAhead ahead = new((request, gone) => listener.Broker.Partitions.FetchAsync(request, gone), time);
+    private readonly ProduceBackpressure backpressure = new(listener.Broker, client, time);
     private readonly SaslSession logins = new(client);
     private readonly CancellationTokenSource ended = new();
     private readonly Channel<PendingResponse> responses = Channel.CreateBounded<PendingResponse>(
@@ -80,7 +81,7 @@ internal sealed class KafkaConnection(
 
             string? rejection = frame.RejectionReason ?? CheckAuthenticated(frame) ?? await OverQuotaAsync(frame, gone);
             TimeSpan throttled =
-                rejection is null && frame.Request is ProduceRequest produce ? await CountAsync(produce, gone) : TimeSpan.Zero;
+                rejection is null && frame.Request is ProduceRequest produce ? await PaceAsync(produce, gone) : TimeSpan.Zero;
 
             // The session is checked after the quotas, which can delay a request. An expired session can still re-authenticate.
             rejection ??= frame.Request is SaslHandshakeRequest or SaslAuthenticateRequest ? null : client.CheckSession()?.Detail;
@@ -158,11 +159,13 @@ internal sealed class KafkaConnection(
             ? null
             : exceeded.Detail;
 
-    private async ValueTask<TimeSpan> CountAsync(ProduceRequest produce, CancellationToken gone)
+    private async ValueTask<TimeSpan> PaceAsync(ProduceRequest produce, CancellationToken gone)
     {
         try
         {
-            return await client.CountAsync(QuotaResource.PublishRate, produce.Bytes, gone);
+            TimeSpan throttled = await client.CountAsync(QuotaResource.PublishRate, produce.Bytes, gone);
+            await backpressure.WaitAsync(produce, gone);
+            return throttled;
         }
         catch (OperationCanceledException)
         {
