@@ -68,7 +68,11 @@ internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition
 
             // A Kafka fetch names no group, and a Kafka consumer cannot dead-letter, so no targeted redrive is meant for it.
             using FetchResult read = TargetedBatches.Hide(await partitions.FetchAsync(RequestFor(bytes), cancellationToken), group: null);
-            (HighWatermark, lastStable, LogStart) = (read.HighWatermark, read.LastStable, read.LogStartOffset);
+            (HighWatermark, lastStable, LogStart) = (
+                read.HighWatermark,
+                read.IsOk ? read.LastStable : read.HighWatermark,
+                read.LogStartOffset
+            );
 
             // Only the leader may report that an offset was deleted, because the client then resets its position.
             Error =
@@ -137,7 +141,7 @@ internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition
             HighWatermark = WithoutStateRecords(HighWatermark).Value,
             LastStable = WithoutStateRecords(lastStable).Value,
             LogStart = LogStart.Value,
-            Aborted = request.IsReadCommitted ? aborted : null,
+            Aborted = aborted,
             BetterReplica = Error == KafkaError.None ? PreferredReplica ?? -1 : -1,
             Records = all,
         };
