@@ -69,7 +69,7 @@ internal sealed partial class GroupDelivery
             }
 
             using FetchResult read = await ReadAsync(run.First, BytesFor(run.Count, poll));
-            if (!read.IsOk && read.Error.Code != ErrorCode.OffsetOutOfRange)
+            if (read.IsOk ? poll.Overflows(read) : read.Error.Code != ErrorCode.OffsetOutOfRange)
             {
                 GiveBack(run);
                 return read.Error;
@@ -127,7 +127,7 @@ internal sealed partial class GroupDelivery
                 continue; // deleted by retention during the read
             }
 
-            if (!read.IsOk || read.Slices.Count == 0)
+            if (!read.IsOk || read.Slices.Count == 0 || poll.Overflows(read))
             {
                 return read.Error;
             }

@@ -46,6 +46,14 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         isIsolated |= lease.History.IsSuspect;
     }
 
+    /// <summary>Returns whether a read would exceed the size limit, which ends the poll. The first read always fits.</summary>
+    public bool Overflows(FetchResult read)
+    {
+        bool overflows = bytes > 0 && bytes + read.Slices.Sum(static slice => (long)slice.Length) > request.MaxBytes;
+        bytes = overflows ? request.MaxBytes : bytes;
+        return overflows;
+    }
+
     /// <summary>Returns whether the response already contains the batches of the range.</summary>
     public bool Carries(Offset first, Offset end) => !isCompacted && carried.Exists(range => range.First <= first && end <= range.End);
 

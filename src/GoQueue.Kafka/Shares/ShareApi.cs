@@ -93,7 +93,9 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
                     : !broker.Image.TryGetPartition(partition, out PartitionImage? image) ? KafkaError.UnknownTopicOrPartition
                     : image.Leader != broker.Self ? KafkaError.NotLeaderOrFollower
                     : KafkaError.None;
-                if (whose != KafkaError.None)
+
+                // A response without a fetch must list only the requested partitions; others crash librdkafka.
+                if (whose != KafkaError.None && request is { IsAcknowledgement: false, Epoch: not -1 })
                 {
                     session.Forget(partition); // the client moves to the new leader
                     Of(partition).Error = whose;

@@ -107,6 +107,18 @@ public sealed class ShareGroupAdminTests
                 .Select(one => (one.Offset, one.Lag));
     }
 
+    [Fact]
+    public async Task A_fetch_respects_its_size_limit_and_closing_omits_a_deleted_topic()
+    {
+        await using TestNode node = await StartAsync();
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        Assert.Equal(1, Count(await FetchAsync(node, client, "g", maxBytes: 100)));
+
+        await node.SendAsync("DELETE", "/v1/topics/orders");
+        ShareAcknowledgeResponse closed = await client.AskAsync<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(ApiKey.ShareAcknowledge, 1, new() { Group = "g", MemberId = "m", Epoch = -1 });
+        Assert.Equal((KafkaError.None, 0), (closed.Error, closed.Topics.Length));
+    }
+
     private static async Task<TestNode> StartAsync()
     {
         TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
@@ -132,7 +144,7 @@ public sealed class ShareGroupAdminTests
             }
         );
 
-    private static Task<ShareFetchResponse> FetchAsync(TestNode node, KafkaWire client, string group)
+    private static Task<ShareFetchResponse> FetchAsync(TestNode node, KafkaWire client, string group, int maxBytes = 100_000)
     {
         Guid topic = node.Host.Services.GetRequiredService<BrokerPorts>().Image.Topics.Single(one => one.Name == "orders").Id.Value;
         return client.AskAsync<ShareFetchRequest, ShareFetchResponse>(
@@ -142,7 +154,7 @@ public sealed class ShareGroupAdminTests
             {
                 Group = group,
                 MemberId = "m",
-                MaxBytes = 100_000,
+                MaxBytes = maxBytes,
                 MaxMessages = 10,
                 Topics = [new() { Id = topic, Partitions = [new()] }],
             }
