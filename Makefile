@@ -125,8 +125,8 @@ chaos-attach: build ## goqueue verify on running clusters, with faults injected 
 	@tests/cluster/attach/run
 
 chaos-bugs: build ## brokers with a bug planted in them; each must be found
-	@.ci/quiet "build faulty server" $(BUILD) tests/cluster/GoQueue.FaultyServer/GoQueue.FaultyServer.csproj
-	@tests/cluster/faulty/run $(BUGS)
+	@.ci/quiet "build faulty server" dotnet publish -c Release -p:RunAnalyzers=$(ANALYZERS) tests/cluster/GoQueue.FaultyServer -o tests/cluster/GoQueue.FaultyServer/bin/publish
+	@$(SHORT_LIVED) tests/cluster/faulty/run $(BUGS)
 
 package: ## archives for Linux, macOS and Windows and Debian packages that need no .NET, in dist/; `make package PLATFORMS=linux-x64` makes some
 	@deploy/package/build $(PLATFORMS)
