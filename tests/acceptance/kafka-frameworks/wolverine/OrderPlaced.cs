@@ -1,0 +1,3 @@
+namespace WolverineApp;
+
+public sealed record OrderPlaced(int Id);
