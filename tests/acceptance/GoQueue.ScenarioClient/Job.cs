@@ -1,0 +1,3 @@
+namespace GoQueue.ScenarioClient;
+
+internal sealed record Job(string Name);
