@@ -112,11 +112,21 @@ def dotnext(cluster: Cluster) -> None:
     assert cluster.nodes[0].ok("GET", "/v1/admin/quorum")["engine"] == "dotnext"
 
 
+def unmount(node: Node) -> None:
+    node.kill()
+    subprocess.run(["umount", node.disk], check=True)
+
+
 def full_disk(cluster: Cluster) -> None:
     n1 = cluster.nodes[0]
 
     def publish(size: int) -> int:
         return n1.call("POST", "/v1/topics/orders/publish", {"value": "x" * size})[0]
+
+    def fill() -> None:
+        while (status := publish(100_000)) == 200:
+            pass
+        assert (status, publish(1)) == (507, 507)
 
     def problems() -> str:
         return " ".join(n1.ok("GET", "/v1/admin/health")["problems"])
@@ -124,15 +134,12 @@ def full_disk(cluster: Cluster) -> None:
     with ExitStack() as cleanup:
         for node, size in zip(cluster.nodes, ("64m", "48m", "48m")):  # the followers fill up first
             subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "tmpfs", node.disk], check=True)
-            cleanup.callback(subprocess.run, ["umount", node.disk], check=True)
-            cleanup.callback(node.kill)
+            cleanup.callback(unmount, node)
         cluster.start()
         n1.ok("POST", "/v1/topics", {"name": "orders", "partitions": 1})
         cluster.shell(n1, "goqueue cluster reassign start --move orders:0=n1,n2,n3 --wait")
         n1.ok("POST", "/v1/admin/balance-leaders", {})
-        while (status := publish(100_000)) == 200:
-            pass
-        assert (status, publish(1)) == (507, 507)
+        fill()
         wait("health names the full disks", lambda: "node n2 is full" in problems() and "node n3 is full" in problems())
         assert not n1.ok("GET", "/v1/admin/health")["healthy"]
         assert "error" not in str(n1.ok("POST", "/v1/groups/billing/ack", {"receipts": [lease(n1)]}))
@@ -145,6 +152,11 @@ def full_disk(cluster: Cluster) -> None:
         cluster.follow("Freeing a full disk")
         wait("the problems end", lambda: not problems())
         assert publish(100_000) == 200
+
+        fill()
+        n1.ok("POST", "/v1/groups/billing/purge", {"topic": "orders"})
+        n1.ok("POST", "/v1/topics/orders/purge", {})
+        wait("the purge frees space", lambda: publish(100_000) == 200)
         for node in cluster.nodes:
             assert "   at " not in node.log.read_text(), f"a stack trace in the log of {node.name}"
 
