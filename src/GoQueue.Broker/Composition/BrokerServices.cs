@@ -53,7 +53,7 @@ internal sealed class BrokerServices
         (Membership, GroupRequests groups) = StartGroups();
         (Redrives, RedriveRequests redrives) = CreateRedrives(topics, groups);
         Quotas = CreateQuotas();
-        LocalReporter reporter = new(environment, partitions, metadata, Leader.Routes, Leader.Deliveries);
+        LocalReporter reporter = new(environment, partitions, metadata, Leader.CursorRoutes, Leader.Deliveries);
         Monitor = new ClusterMonitor(options.Node, environment, metadata, reporter, Leader.Deliveries.Activity);
         Api = new BrokerApi
         {
