@@ -115,6 +115,7 @@ internal sealed class BrokerServices
         background.Start("removing deleted topics", new DeletedTopicLoop(options.Node, environment, partitions, metadata).RunAsync);
         background.Start("delivering delayed messages", Leader.Due.RunAsync);
         background.Start("measuring consumer lag", new GroupLag(environment, partitions, metadata, Leader.CursorRoutes).RunAsync);
+        background.Start("removing orphaned cursors", new OrphanedCursors(environment, partitions, metadata).RunAsync);
     }
 
     private (GroupMembership Membership, GroupRequests Requests) StartGroups()

@@ -127,5 +127,9 @@ internal sealed class DeliveryServices(
         }
     }
 
+    /// <summary>Whether the group is exclusive and has no members.</summary>
+    public bool IsVacant(GroupId group) =>
+        metadata.Image.TryGetGroup(group, out GroupImage? image) && image is { Type: GroupType.Exclusive, Members.Count: 0 };
+
     public string NameOf(GroupId group) => metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Name : group.ToString();
 }

@@ -25,6 +25,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
     private readonly ConcurrentDictionary<(TopicPartition Partition, GroupId Group), GroupDelivery> deliveries = new();
 
+    /// <summary>The number of deliveries in memory.</summary>
+    public int Count => deliveries.Count;
+
     /// <summary>Messages that are leased from partitions led here.</summary>
     public long InFlight => deliveries.Values.Sum(delivery => (long)delivery.InFlight);
 
@@ -111,9 +114,11 @@ internal sealed class DeliveryTable(DeliveryServices services)
     public Task DecideAsync(TopicPartition partition, GroupId group) =>
         deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? delivery.DecideAsync() : Task.CompletedTask;
 
-    /// <summary>Drops deliveries from past leader epochs and ticks the others.</summary>
+    /// <summary>Drops deliveries that are idle or from past leader epochs, and ticks the others.</summary>
     public void Sweep(Func<TopicPartition, LeaderEpoch> leadershipOf)
     {
+        bool evicts = Count > DeliveryUsage.MaxRetained;
+
         // sorted for deterministic simulation
         foreach (
             ((TopicPartition partition, GroupId group) key, GroupDelivery delivery) in deliveries
@@ -121,7 +126,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
                 .OrderBy(static delivery => delivery.Key)
         )
         {
-            if (leadershipOf(key.partition) != delivery.Leadership)
+            if (leadershipOf(key.partition) != delivery.Leadership || (evicts && delivery.Usage.TryEvict(HasLeases(key.group, delivery))))
             {
                 Drop(key, delivery);
             }
@@ -131,6 +136,10 @@ internal sealed class DeliveryTable(DeliveryServices services)
             }
         }
     }
+
+    /// <summary>The leases of an exclusive group never expire, but they are void once the group has no members.</summary>
+    private bool HasLeases(GroupId group, GroupDelivery delivery) =>
+        (delivery.InFlight > 0 || (delivery.Usage.IsDue && delivery.Unsettled().Any())) && !services.IsVacant(group);
 
     /// <summary>Drops the delivery unless it belongs to a newer epoch, which has already loaded the caller's change from the log.</summary>
     private void DropUpTo((TopicPartition Partition, GroupId Group) key, LeaderEpoch epoch)
@@ -341,6 +350,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             return OperationReply.Of(default);
         }
 
+        using DeliveryUsage.Pin pin = delivery.Usage.Hold();
         await delivery.AwaitAsync(request, maxWait, cancellationToken);
         return OperationReply.Of(default);
     }
@@ -427,7 +437,8 @@ internal sealed class DeliveryTable(DeliveryServices services)
             : new Error(ErrorCode.NotLeader, $"leader epoch {leadership} of partition {partition.Partition} has ended");
 
         // A delivery opened to settle or describe may have the wrong ordering mode, but holds no leases.
-        bool Fits(GroupDelivery delivery) => delivery.Leadership == leadership && (order is null || delivery.IsOrdered == isOrdered);
+        bool Fits(GroupDelivery delivery) =>
+            delivery.Leadership == leadership && (order is null || delivery.IsOrdered == isOrdered) && delivery.Usage.TryUse();
     }
 
     private async ValueTask<Result<(GroupLeases Leases, ProducerIdentity[] Before)>> LoadAsync(

@@ -243,6 +243,7 @@ internal sealed partial class GroupDelivery
             return cause;
         }
 
+        using DeliveryUsage.Pin pin = Usage.Hold();
         bool isSettling = false;
         int isRecorded = 0;
         MessageRun told = run with { History = run.History with { Failures = run.History.FailureCount } };

@@ -39,6 +39,8 @@ internal sealed partial class GroupDelivery(
 
     public LeaderEpoch Leadership => leadership;
 
+    public DeliveryUsage Usage { get; } = new();
+
     public int InFlight
     {
         get

@@ -15,7 +15,7 @@ internal sealed class LeasedBatches(PartitionLog log, ITurnScheduler readers)
     private const long MaxBytes = 64 << 20;
 
     private readonly Lock gate = new();
-    private readonly List<Func<IEnumerable<OffsetRange>>> holders = []; // guarded by gate
+    private readonly HashSet<Func<IEnumerable<OffsetRange>>> holders = []; // guarded by gate
     private volatile Copy[] copies = []; // sorted by offset; replaced only on the partition loop
 
     /// <summary>Registers a function that returns messages that may have to be dead-lettered.</summary>

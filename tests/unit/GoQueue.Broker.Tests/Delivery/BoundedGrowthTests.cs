@@ -1,0 +1,83 @@
+using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
+using GoQueue.Testing;
+
+namespace GoQueue.Broker.Tests.Delivery;
+
+public sealed class BoundedGrowthTests
+{
+    [Fact]
+    public async Task Idle_groups_are_evicted_from_memory_and_continue_where_they_stopped()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition orders = await broker.CreateAsync("orders");
+        await broker.PublishAsync(orders, Batches.Of("a", "b", "c"));
+        (Worker idle, Worker busy) = (new(broker.Groups, "idle", "orders"), new(broker.Groups, "busy", "orders"));
+        IReadOnlyList<Delivered> first = await idle.PollAsync(max: 2);
+        await idle.SettleAsync(Settlement.Return, [first[0]], TimeSpan.Zero);
+        await idle.AckAsync(first[1]);
+        IReadOnlyList<Delivered> leased = await busy.PollAsync();
+        await broker.CreateAsync("empty", partitions: 16);
+        foreach (int[] some in Enumerable.Range(0, DeliveryUsage.MaxRetained / 16).Chunk(32))
+        {
+            await Task.WhenAll(some.Select(i => new Worker(broker.Groups, $"short-lived-{i}", "empty").PollAsync()));
+        }
+
+        Assert.Equal(DeliveryUsage.MaxRetained + 2, broker.Leader.Deliveries.Count);
+        for (int sweep = 0; sweep <= DeliveryUsage.IdleSweeps; sweep++)
+        {
+            broker.Leader.Deliveries.Sweep(partition => broker.LoopOf(partition).LeadingEpoch);
+        }
+
+        Assert.Equal(1, broker.Leader.Deliveries.Count);
+        Assert.All(await busy.AckAsync(leased), static code => Assert.Equal(ErrorCode.None, code));
+        Assert.Equal([("a", 2), ("c", 1)], (await idle.PollAsync()).Select(static one => (one.Value, one.Attempt)));
+    }
+
+    [Fact]
+    public void Requests_and_pins_postpone_the_eviction()
+    {
+        DeliveryUsage usage = new();
+        using (usage.Hold())
+        {
+            Assert.False(IsEvictedAfter(2 * DeliveryUsage.IdleSweeps));
+        }
+
+        Assert.False(IsEvictedAfter(DeliveryUsage.IdleSweeps));
+        Assert.True(usage.TryUse());
+        Assert.False(IsEvictedAfter(DeliveryUsage.IdleSweeps));
+        Assert.True(IsEvictedAfter(1));
+        Assert.False(usage.TryUse());
+
+        bool IsEvictedAfter(int sweeps) => Enumerable.Range(0, sweeps).Any(_ => usage.TryEvict(hasLeases: false));
+    }
+
+    [Fact]
+    public async Task A_cursor_that_outlives_its_group_is_removed()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition orders = await broker.CreateAsync("orders");
+        await new Worker(broker.Groups, "kept", "orders").PollAsync();
+        await new Worker(broker.Groups, "deleted", "orders").PollAsync();
+        GroupImage deleted = broker.Metadata.Image.FindGroup("deleted").Value;
+        await broker.Metadata.ProposeAsync(new DeleteGroupCommand(deleted.Id, deleted.Version), default);
+
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                broker.Time.Advance(OrphanedCursors.Interval / 10);
+                return !await HasCursorAsync(deleted);
+            },
+            "the cursor is removed"
+        );
+
+        Assert.True(await HasCursorAsync(broker.Metadata.Image.FindGroup("kept").Value));
+
+        async Task<bool> HasCursorAsync(GroupImage group) =>
+            (await broker.LoopOf(orders).InspectAsync(state => state.Cursors.TryGet(group.Id, out _))).Value;
+    }
+}
