@@ -13,8 +13,10 @@ namespace GoQueue.Metadata.Backups;
 /// Applies an <see cref="ImportCommand"/>. Existing tenants, groups, credentials and schema versions are kept, so an entry can be imported
 /// again. Quotas and settings are replaced. Id counters only increase.
 /// </summary>
-internal sealed class MetadataImport(MetadataImage image, long version)
+internal sealed class MetadataImport(MetadataImage initial, long version)
 {
+    private MetadataImage image = initial;
+
     public (MetadataImage Image, MetadataOutcome Outcome) Apply(ImportCommand command)
     {
         MetadataImage before = image;
