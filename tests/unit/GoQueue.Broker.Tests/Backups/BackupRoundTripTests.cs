@@ -79,7 +79,8 @@ public sealed class BackupRoundTripTests
                 );
             }
 
-            foreach (TopicPartition partition in PartitionsOf(topic))
+            // An added partition also finds the ids in its parent, so it is probed before the parent stores new ones.
+            foreach (TopicPartition partition in PartitionsOf(topic).Reverse())
             {
                 PublishReceipt retry = await broker.PublishAsync(
                     partition,

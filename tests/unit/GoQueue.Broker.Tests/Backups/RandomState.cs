@@ -97,14 +97,25 @@ internal sealed class RandomState(TestBroker broker, Random random)
 
     private async Task PublishAsync(TopicImage topic, TopicPartition partition)
     {
-        SharedBuffer batch = random.Next(5) switch
+        SharedBuffer batch = random.Next(6) switch
         {
             0 => Batches.Fair(Pick(Enum.GetValues<PriorityLane>()), (Pick("", "ann", "bob"), Value()), (string.Empty, Value())),
             1 => Batches.WithIds($"id-{random.Next(MessageIds)}={Value()}"),
             2 => Batches.From(Ok(await broker.Producers.InitProducerAsync(default)).Id, 0, 0, Value().PadRight(2000)),
+            3 => RedrivenFor(TenantName.Unqualified($"{topic.Name}-{Pick(Enum.GetValues<GroupOrder>())}")),
             _ => Batches.Keyed(Enumerable.Range(0, random.Next(1, 5)).Select(_ => $"k{random.Next(4)}={Value()}")),
         };
         Assert.Equal(default, (await broker.PublishAsync(partition, batch)).Error);
+    }
+
+    private static SharedBuffer RedrivenFor(string group)
+    {
+        using RecordBatchBuilder builder = new();
+        RecordHeader[] headers = [RecordHeader.OfText(TargetedBatch.GroupHeader, group)];
+        Assert.True(builder.TryAppend(Batches.Time, default, keyIsNull: true, "redriven"u8, valueIsNull: false, headers, int.MaxValue));
+        SharedBuffer batch = builder.Build();
+        TargetedBatch.Mark(batch.Span);
+        return batch;
     }
 
     private async Task TransactAsync(TopicImage topic, TopicPartition partition)
@@ -175,6 +186,11 @@ internal sealed class RandomState(TestBroker broker, Random random)
                 _ => null,
             };
             await worker.SettleAsync(settlement, [message], delay);
+        }
+
+        if (random.Next(15) == 0)
+        {
+            Ok(await broker.Api.Purges.PurgeAsync(new PurgeRequest(topic.Name, $"{topic.Name}-{order}", IsDryRun: false), default));
         }
     }
 
