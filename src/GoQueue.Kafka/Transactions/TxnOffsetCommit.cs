@@ -52,6 +52,12 @@ internal sealed partial class TxnOffsetCommitRequest
         CancellationToken gone
     )
     {
+        // The client ends transactions through another node, so a stale image could resolve its identity to the previous transaction.
+        if (!isRaised && await broker.Offsets.CatchUpAsync(gone) is { } unavailable)
+        {
+            return unavailable.Code.ToCommitError();
+        }
+
         TransactionReference named = new(id, new ProducerIdentity(new ProducerId(Producer), Epoch));
         Result<ProducerIdentity> open = isRaised
             ? await OpenAsync(named, broker, gone)
