@@ -35,7 +35,7 @@ internal sealed class GroupSubscriptions(IPartitionRoutes routes, IMetadataLog m
     /// <summary>A topic that is entirely unavailable may hold offsets of the group, so it is reported with its errors.</summary>
     public static bool MayRead(GroupImage group, IGrouping<string, GroupPartition> topic) =>
         group.Declares(topic.Key)
-        || topic.Any(static one => !one.Committed.IsNone)
+        || topic.Any(static one => !one.Committed.IsNone || one.IsUndecided)
         || (
             TenantName.Of(topic.Key) == TenantName.Of(group.Name)
             && topic.All(static one => one.Error.Code is not (ErrorCode.None or ErrorCode.UnknownTopic or ErrorCode.UnknownPartition))
