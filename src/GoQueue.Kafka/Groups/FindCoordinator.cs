@@ -4,27 +4,22 @@ using GoQueue.Kafka.Topics;
 namespace GoQueue.Kafka.Groups;
 
 /// <remarks>
-/// For a group, returns this node, because every node forwards requests to the actual coordinator. A transactional ID always maps to the
-/// same node.
+/// Clients expect every node to name the same coordinator for a key. Any node can serve the requests, because it forwards them.
 /// </remarks>
 internal sealed partial class FindCoordinatorRequest
 {
-    private const byte Transactions = 1;
-
     public void Write(ResponseWriter to, ClusterNodes nodes)
     {
-        ReachableNode? node = NodeFor(Key, nodes);
+        ReachableNode? node = nodes.CoordinatorOf(Key);
         new FindCoordinatorResponse
         {
             Error = node is null ? KafkaError.CoordinatorNotAvailable : KafkaError.None,
             Node = node?.Number ?? -1,
             Host = node?.At.Host ?? string.Empty,
             Port = node?.At.Port ?? -1,
-            Coordinators = Array.ConvertAll(Keys, key => Show(key, NodeFor(key, nodes))),
+            Coordinators = Array.ConvertAll(Keys, key => Show(key, nodes.CoordinatorOf(key))),
         }.Write(to);
     }
-
-    private ReachableNode? NodeFor(string key, ClusterNodes nodes) => Kind == Transactions ? nodes.CoordinatorOf(key) : nodes.Self();
 
     private static FindCoordinatorResponse.Coordinator Show(string key, ReachableNode? node) =>
         new()

@@ -76,18 +76,16 @@ internal sealed class ClusterNodes(IKafkaBroker broker)
     }
 
     /// <summary>
-    /// Returns the coordinator of a transactional ID. All nodes must agree, because each node lists only the transactions that it
+    /// Returns the coordinator of a group or transactional ID. All nodes must agree, because each node lists only the transactions that it
     /// coordinates.
     /// </summary>
-    public ReachableNode? CoordinatorOf(string transactionalId)
+    public ReachableNode? CoordinatorOf(string key)
     {
         ReachableNode? best = null;
         uint highest = 0;
         foreach (ReachableNode node in Reachable())
         {
-            uint weight = Murmur3.Hash(
-                Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{node.Number}/{transactionalId}"))
-            );
+            uint weight = Murmur3.Hash(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{node.Number}/{key}")));
             if (best is null || weight > highest)
             {
                 (best, highest) = (node, weight);
