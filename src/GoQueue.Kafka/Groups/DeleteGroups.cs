@@ -1,19 +1,23 @@
 using GoQueue.Core;
+using GoQueue.Core.Scheduling;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Kafka.Groups;
 
 internal sealed partial class DeleteGroupsRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    private static readonly TimeSpan CleanupWait = TimeSpan.FromMilliseconds(250);
+
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, TimeProvider time, CancellationToken gone)
     {
         DeleteGroupsResponse.Group[] groups = new DeleteGroupsResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
         {
             KafkaError error = names.Group(Groups[i], AccessActions.Delete, out string group);
-            ErrorCode outcome = error == KafkaError.None ? (await broker.Groups.DeleteAsync(group, gone)).Code : ErrorCode.None;
+            ErrorCode outcome = error == KafkaError.None ? await DeleteAsync(group, broker, time, gone) : ErrorCode.None;
             groups[i] = new DeleteGroupsResponse.Group
             {
                 Name = Groups[i],
@@ -26,5 +30,22 @@ internal sealed partial class DeleteGroupsRequest
         }
 
         new DeleteGroupsResponse { Groups = groups }.Write(to);
+    }
+
+    /// <summary>
+    /// After the deletion is committed, the broker searches all partitions for the group's cursors. That cleanup has no visible effect, so
+    /// the response waits only briefly for it.
+    /// </summary>
+    private static async ValueTask<ErrorCode> DeleteAsync(string name, IKafkaBroker broker, TimeProvider time, CancellationToken gone)
+    {
+        broker.Image.TryGetGroup(name, out GroupImage? group);
+        Task<Error> deleting = broker.Groups.DeleteAsync(name, CancellationToken.None).AsTask();
+        do
+        {
+            await TaskWaiting.EitherAsync(deleting, Task.Delay(CleanupWait, time, gone));
+            gone.ThrowIfCancellationRequested();
+        } while (!deleting.IsCompleted && (group is null || broker.Image.TryGetGroup(group.Id, out _)));
+
+        return deleting.IsCompleted ? (await deleting).Code : ErrorCode.None;
     }
 }

@@ -112,7 +112,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             case DescribeGroupsRequest describe:
                 return describe.HandleAsync(to, broker, names, gone);
             case DeleteGroupsRequest delete:
-                return delete.HandleAsync(to, broker, names, gone);
+                return delete.HandleAsync(to, broker, names, time, gone);
             case CreateTopicsRequest create:
                 return create.HandleAsync(to, broker, names, nodes, gone);
             case DeleteTopicsRequest delete:
