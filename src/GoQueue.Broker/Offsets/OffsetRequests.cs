@@ -63,7 +63,14 @@ internal sealed class OffsetRequests(
             Transaction = commit.Transaction is { } open ? new TransactionId(open.Id, open.Epoch) : TransactionId.None,
             SeenSequence = member != 0 && commit.Transaction is null ? seen : long.MaxValue,
         };
-        error = await log.ApplyAsync(change).UnlessCancelledAsync(cancellationToken);
+        Task<Error> applying = log.ApplyAsync(change);
+        if (commit.Transaction is null && group.TryGetMember(member, out MemberImage? sender) && sender.JoinsRounds)
+        {
+            // As in Kafka, a commit extends the session, because the member's heartbeats queue behind its commits.
+            await membership.HeartbeatAsync(new HeartbeatRequest(group.Name, commit.Member, 0, null), cancellationToken);
+        }
+
+        error = await applying.UnlessCancelledAsync(cancellationToken);
 
         // The local image now includes the change that removed the member, which may be a takeover.
         return error.Code == ErrorCode.UnknownMember && FindCommitter(commit) is { IsOk: false } latest ? latest.Error : error;
