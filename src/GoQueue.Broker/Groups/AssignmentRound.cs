@@ -17,7 +17,8 @@ namespace GoQueue.Broker.Groups;
 /// Stable      a static member is replaced, or a follower repeats its offer -> Stable
 /// </code>
 /// </remarks>
-internal sealed class AssignmentRound(GroupId group)
+/// <param name="initialDelay">How long the first round waits after each offer, up to the rebalance timeout.</param>
+internal sealed class AssignmentRound(GroupId group, TimeSpan initialDelay)
 {
     private static readonly AssignmentRoundResponse Waiting = new(RoundOutcome.Waiting);
     private static readonly AssignmentRoundResponse Outdated = new(RoundOutcome.Outdated);
@@ -33,6 +34,7 @@ internal sealed class AssignmentRound(GroupId group)
     private readonly HashSet<int> successors = [];
     private IReadOnlyList<MemberImage> images = [];
     private int[] members = [];
+    private TimeSpan? delayedUntil;
     private int leader;
     private bool isStored; // whether the metadata records the generation and phase
     private Phase phase;
@@ -55,7 +57,10 @@ internal sealed class AssignmentRound(GroupId group)
     public int Number { get; private set; }
 
     /// <summary>Whether the round needs a metadata commit to proceed.</summary>
-    public bool IsDue => phase == Phase.Gathering ? gathered.Count == members.Length : phase == Phase.Assigning && shares is not null;
+    public bool IsDue =>
+        phase == Phase.Gathering
+            ? gathered.Count == members.Length && delayedUntil is null
+            : phase == Phase.Assigning && shares is not null;
 
     /// <summary>The phase that the next proposal records.</summary>
     public RebalancePhase NextPhase =>
@@ -176,6 +181,14 @@ internal sealed class AssignmentRound(GroupId group)
         Enter(phase + 1);
     }
 
+    /// <summary>Returns true once, when the initial delay has elapsed.</summary>
+    public bool TryEndDelay(TimeSpan time)
+    {
+        bool hasElapsed = time >= delayedUntil;
+        delayedUntil = hasElapsed ? null : delayedUntil;
+        return hasElapsed;
+    }
+
     /// <summary>Returns the members that have exceeded the rebalance timeout.</summary>
     public IEnumerable<int> Late(TimeSpan time) =>
         IsDue || gathered.Count == 0 || phase == Phase.Stable || time - since < images.Max(RebalanceTimeoutOf) ? []
@@ -229,6 +242,11 @@ internal sealed class AssignmentRound(GroupId group)
 
         Restart();
         since = gathered.Count == 0 ? time : since;
+        if (generation == 0 && initialDelay > TimeSpan.Zero)
+        {
+            delayedUntil = TimeSpan.FromTicks(Math.Min((time + initialDelay).Ticks, (since + offer.RebalanceTimeout).Ticks));
+        }
+
         gathered.Add(member);
         return Waiting;
     }

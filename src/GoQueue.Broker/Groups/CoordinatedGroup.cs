@@ -95,7 +95,10 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             leaving.Remove(gone);
         }
 
-        round = now.IsAssignedByMembers ? round ?? new AssignmentRound(now.Id) : null;
+        bool wasEmpty = now is { Topics.Count: 0, Protocol: { Generation: 0, Phase: RebalancePhase.Preparing } };
+        round = now.IsAssignedByMembers
+            ? round ?? new AssignmentRound(now.Id, wasEmpty ? options.InitialRebalanceDelay : TimeSpan.Zero)
+            : null;
         round?.Follow(now);
         released.RemoveWhere(partition => !now.OwnerOf(partition).IsRevoked);
         if (!now.IsRebalancing && rebalancingSince is { } began)
@@ -267,6 +270,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             }
         }
 
+        IsDue |= round?.TryEndDelay(time) ?? false;
         foreach (int late in round?.Late(time) ?? [])
         {
             IsDue |= leaving.TryAdd(late, "did not take part in a rebalance in time");

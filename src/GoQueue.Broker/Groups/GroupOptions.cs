@@ -20,6 +20,9 @@ public sealed record GroupOptions
     /// </summary>
     public TimeSpan RebalanceTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>How long the first rebalance of a classic Kafka group waits for another member. Default 3 s, as in Kafka.</summary>
+    public TimeSpan InitialRebalanceDelay { get; set; } = TimeSpan.FromSeconds(3);
+
     /// <summary>
     /// Joins are delayed until no new join has arrived for this long, up to five times this value. Members that start together then cause a
     /// single rebalance. Default 20 ms; zero disables the delay.

@@ -75,6 +75,9 @@ internal sealed class ClassicJoin(IKafkaBroker broker, ClientNames names, IKafka
         Subscription? subscription = request.ReadSubscription();
         KafkaError denial = names.Subscribe(subscription?.Topics ?? [], out string[] topics);
         bool isBuiltIn = subscription is not null && HasBuiltInStrategy(hasProfiles);
+
+        // As in Kafka, a denied topic fails only when it is fetched. The broker itself never assigns such a topic.
+        isBuiltIn &= denial == KafkaError.None || !hasProfiles || Group is { Members.Count: > 0, IsAssignedByMembers: false };
         bool fits = topics.Length <= MemberImage.MaxTopics;
         join = new JoinRequest(
             group,
@@ -86,7 +89,7 @@ internal sealed class ClassicJoin(IKafkaBroker broker, ClientNames names, IKafka
         )
         {
             Client = client.Software,
-            JoinId = request.MemberId.Length > 0 ? request.MemberId : null,
+            JoinId = request.MemberId.Length is > 0 and <= JoinId.MaxLength ? request.MemberId : null,
             AllowsUnknownTopics = true,
             IsAssignedByMembers = !isBuiltIn || !fits,
             Profile = MemberProfiles.Of(request, client.ClientId) with { IsAssignedByBroker = isBuiltIn && fits },

@@ -43,14 +43,14 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
             Generation = response.Generation,
             ProtocolType = request.ProtocolType,
             Protocol = response.Protocol,
-            Leader = response.Leader,
+            Leader = MemberProfiles.IdOf(response.Leader, image),
             IsAssigned = response.Leader == member && image?.Protocol?.Phase == RebalancePhase.Stable, // a static leader returns (KIP-814)
-            MemberId = member,
+            MemberId = MemberProfiles.IdOf(member, image),
             Members =
             [
                 .. response.Parts.Select(part => new JoinGroupResponse.Member
                 {
-                    Id = part.Name,
+                    Id = MemberProfiles.IdOf(part.Name, image),
                     InstanceId = InstanceOf(image, part.Name),
                     Metadata = part.Data,
                 }),
@@ -61,7 +61,10 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
 
     public async ValueTask SyncAsync(SyncGroupRequest request, string group, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
-        RoundPart[] shares = Array.ConvertAll(request.Assignments, one => new RoundPart(one.MemberId, one.Partitions)
+        RoundPart[] shares = Array.ConvertAll(request.Assignments, one => new RoundPart(
+            MemberId.WithoutClientId(one.MemberId),
+            one.Partitions
+        )
         {
             Partitions = Assignment.PartitionsIn(one.Partitions, names),
         });

@@ -67,7 +67,7 @@ internal sealed partial class ConsumerGroupDescribeRequest
         };
         return new ConsumerGroupDescribeResponse.Member
         {
-            Id = member.Member,
+            Id = MemberProfiles.IdOf(member.Member, member.InstanceId, member.Profile),
             InstanceId = member.InstanceId,
             Epoch = member.Epoch,
             ClientId = MemberProfiles.ClientIdOf(member),

@@ -107,7 +107,7 @@ internal sealed partial class DescribeGroupsRequest
         bool isConsumer = MemberProfiles.ProtocolTypeOf(member.Profile) == Subscription.ProtocolType;
         return new()
         {
-            Id = member.Member,
+            Id = MemberProfiles.IdOf(member.Member, member.InstanceId, member.Profile),
             InstanceId = member.InstanceId,
             ClientId = MemberProfiles.ClientIdOf(member),
             Host = member.ClientHost,

@@ -65,6 +65,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
 
         error = error == KafkaError.None ? await RejoinAsync(member, request.ReadSubscription()?.Owned ?? [], group, names, gone) : error;
         int generation = error == KafkaError.None ? await WaitForRebalanceAsync(group, member, gone) : -1;
+        member = broker.Image.TryGetGroup(group, out GroupImage? joined) ? MemberProfiles.IdOf(member, joined) : member;
         request.Write(to, error.OrFencedInstance(broker.Image, group, member, request.InstanceId), generation, member);
     }
 

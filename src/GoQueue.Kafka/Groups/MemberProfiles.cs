@@ -25,6 +25,19 @@ internal static class MemberProfiles
         return text.Length <= Limit ? text : text[..(char.IsLowSurrogate(text[Limit]) ? Limit - 1 : Limit)];
     }
 
+    /// <summary>
+    /// Returns the member ID that clients see. As in Kafka, the ID of a classic member starts with its instance ID or client ID, because
+    /// assignors sort the members by ID.
+    /// </summary>
+    public static string IdOf(string member, string? instance, MemberProfile? profile) =>
+        profile is { JoinsRounds: true } ? $"{instance ?? profile.ClientId}-{member}" : member;
+
+    /// <summary>Returns the client-facing ID of a current member, or the given ID otherwise.</summary>
+    public static string IdOf(string member, GroupImage? group) =>
+        group is not null && group.FindMember(member).TryGet(out MemberImage? known, out _)
+            ? IdOf(known.Id.ToString(), known.InstanceId, known.Profile)
+            : member;
+
     /// <summary>Returns the client ID or, for a member without a profile, another name that identifies the member.</summary>
     public static string ClientIdOf(MemberDescription member) => member.Profile?.ClientId ?? member.InstanceId ?? member.Member;
 

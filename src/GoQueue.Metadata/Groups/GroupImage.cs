@@ -117,6 +117,12 @@ public sealed record GroupImage
         if (
             (isId && TryGetMember(known.Number, out MemberImage? member))
             || (id is { Length: > 0 and <= JoinId.MaxLength } && TryGetMember(JoinId.Of(id), out member))
+            || (
+                id is not null
+                && MemberId.TryParse(Id, MemberId.WithoutClientId(id), out known)
+                && TryGetMember(known.Number, out member)
+                && member.JoinsRounds
+            )
         )
         {
             return member;

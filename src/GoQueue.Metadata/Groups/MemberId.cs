@@ -29,5 +29,8 @@ public readonly record struct MemberId(GroupId Group, int Number) : IComparable<
         return isId;
     }
 
+    /// <summary>Removes the client id that precedes the id of a classic Kafka member, as in <c>billing-m-3-9f2c41</c>.</summary>
+    public static string WithoutClientId(string text) => text[(text.LastIndexOf("-m-", StringComparison.Ordinal) + 1)..];
+
     private static string Mark(GroupId group) => group.Value.ToString("N")[..MarkLength];
 }

@@ -738,6 +738,7 @@ internal static class OptionCatalog
         GroupsSessionTimeout,
         GroupsHeartbeat,
         GroupsRebalanceTimeout,
+        KafkaOptionCatalog.InitialRebalanceDelay,
         GroupsIdleRetention,
         GroupsMaxInFlight,
         TracingMaxBytes,

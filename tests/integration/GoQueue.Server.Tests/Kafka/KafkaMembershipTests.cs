@@ -14,7 +14,7 @@ public sealed class KafkaMembershipTests
     [Fact]
     public async Task A_classic_member_receives_a_topic_that_is_created_later()
     {
-        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "groups.initial-rebalance-delay=0s"]);
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         await node.CreateTopicAsync("other", partitions: 1);
         JoinGroupResponse empty = await client.JoinAsync([]);
@@ -39,7 +39,7 @@ public sealed class KafkaMembershipTests
     [Fact]
     public async Task A_version_0_member_gets_an_id_and_a_topic_that_is_created_later()
     {
-        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "groups.initial-rebalance-delay=0s"]);
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         Assert.Equal(KafkaError.InvalidRequest, (await client.SubscribeAsync(string.Empty, ["late"])).Error);
         ConsumerGroupHeartbeatResponse joined = await client.SubscribeAsync(string.Empty, ["late"], version: 0);
@@ -54,7 +54,7 @@ public sealed class KafkaMembershipTests
     [Fact]
     public async Task A_revoked_partition_that_the_member_never_received_moves_without_a_timeout()
     {
-        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "groups.initial-rebalance-delay=0s"]);
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         using KafkaWire other = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         ConsumerGroupHeartbeatResponse first = await client.SubscribeAsync("first", ["late"]);
@@ -78,7 +78,7 @@ public sealed class KafkaMembershipTests
     [InlineData("connect", "sessioned")]
     public async Task A_classic_group_is_described_as_its_member_joined(string type, string protocol)
     {
-        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "groups.initial-rebalance-delay=0s"]);
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         await client.SyncAsync(await client.JoinAsync(["orders"], type: type, protocol: protocol));
 
@@ -100,7 +100,7 @@ public sealed class KafkaMembershipTests
     [InlineData("custom")]
     public async Task A_new_static_member_fences_the_running_one(string protocol)
     {
-        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "groups.initial-rebalance-delay=0s"]);
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         using KafkaWire successor = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         await node.CreateTopicAsync("orders", partitions: 2);
@@ -127,7 +127,7 @@ public sealed class KafkaMembershipTests
     [Fact]
     public async Task Classic_members_share_one_generation_and_their_leader_assigns()
     {
-        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "groups.initial-rebalance-delay=0s"]);
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         await node.CreateTopicAsync("orders", partitions: 2);
         using KafkaWire other = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
@@ -151,6 +151,7 @@ public sealed class KafkaMembershipTests
         Assert.Equal(KafkaError.IllegalGeneration, await client.CommitAsync(2, (first.MemberId, first.Generation)));
         Assert.Equal(KafkaError.RebalanceInProgress, await client.CommitAsync(2, (leader.MemberId, leader.Generation)));
         Assert.Equal(KafkaError.UnknownMemberId, await client.CommitAsync(2));
+        Assert.StartsWith("b-", follower.MemberId, StringComparison.Ordinal);
         await client.SyncAsync(leader, (follower.MemberId, AssignmentOf("orders", 0, 1)));
         Assert.Equal(AssignmentOf("orders", 0, 1), (await other.SyncAsync(follower)).Partitions);
         Assert.Equal(leader.Generation, (await JoinFollowerAsync(follower.MemberId)).Generation);
@@ -161,7 +162,7 @@ public sealed class KafkaMembershipTests
     [Fact]
     public async Task The_broker_assigns_only_while_a_member_uses_another_protocol()
     {
-        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "groups.initial-rebalance-delay=0s"]);
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         await node.CreateTopicAsync("orders", partitions: 2);
         using KafkaWire other = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);

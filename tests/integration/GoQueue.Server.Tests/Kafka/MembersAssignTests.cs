@@ -15,7 +15,7 @@ public sealed class MembersAssignTests
     [Fact]
     public async Task A_consumer_with_a_strategy_of_its_own_leads_and_commits_what_it_gave_itself()
     {
-        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "groups.initial-rebalance-delay=0s"]);
         using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         byte[] subscription = ResponseWriter.Pack(new Subscription { Topics = ["later"], Data = [1, 2, 3] });
 

@@ -223,6 +223,18 @@ public sealed class AssignmentRoundTests : IDisposable
         Assert.Equal(0, nodes.Image.Offsets.Bytes);
     }
 
+    [Fact]
+    public void The_first_round_of_a_classic_group_waits_for_more_members()
+    {
+        MemberProfile classic = new() { JoinsRounds = true, ProtocolType = "connect" };
+        Task<Result<AssignmentRoundResponse>> first = Offer(Join(1, classic), "p");
+        nodes.Context.For(TimeSpan.FromSeconds(2));
+
+        Await(Offer(Join(2, classic), "p"));
+
+        Assert.Equal(2, Await(first).Parts.Count);
+    }
+
     private static JoinRequest Request() => GroupNodes.Request(Group) with { IsAssignedByMembers = true };
 
     private static TopicPartition[] Partitions(TopicId topic, int count) =>

@@ -19,7 +19,7 @@ public sealed class TenantCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Node = await SecureNode.StartAsync("kafka-port=0");
+        Node = await SecureNode.StartAsync("kafka-port=0", "groups.initial-rebalance-delay=0s");
         foreach (Roles role in (Roles[])[Roles.Admin, Roles.Operator, Roles.Producer, Roles.Consumer, Roles.Viewer])
         {
             Keys[role] = await CreateKeyAsync("default", role.ToString().ToLowerInvariant());
