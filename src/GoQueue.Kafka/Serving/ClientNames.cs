@@ -41,9 +41,12 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
         return isAllowed ? KafkaError.None : KafkaError.UnknownTopicId;
     }
 
-    /// <summary>Resolves a topic by name or by ID, whichever the client sent.</summary>
+    /// <summary>Resolves a topic by name or by ID, whichever the client sent. A denied ID is unknown unless the topic is visible.</summary>
     public KafkaError Find(string? name, Guid id, AccessActions action, out TopicImage? topic) =>
-        name is { Length: > 0 } ? Find(name, action, out topic) : Find(id, action, out topic);
+        name is { Length: > 0 } ? Find(name, action, out topic)
+        : Find(id, action, out topic) == KafkaError.None ? KafkaError.None
+        : IsTopicVisible(new TopicId(id), out _) ? KafkaError.TopicAuthorizationFailed
+        : KafkaError.UnknownTopicId;
 
     /// <summary>Resolves a partition of a topic that <see cref="Find(string, AccessActions, out TopicImage)"/> has looked up.</summary>
     public static KafkaError FindPartition(KafkaError lookup, TopicImage? topic, int index, out TopicPartition partition)
