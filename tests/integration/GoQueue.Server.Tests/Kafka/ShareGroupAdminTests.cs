@@ -115,7 +115,16 @@ public sealed class ShareGroupAdminTests
         Assert.Equal(1, Count(await FetchAsync(node, client, "g", maxBytes: 100)));
 
         await node.SendAsync("DELETE", "/v1/topics/orders");
-        ShareAcknowledgeResponse closed = await client.AskAsync<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(ApiKey.ShareAcknowledge, 1, new() { Group = "g", MemberId = "m", Epoch = -1 });
+        ShareAcknowledgeResponse closed = await client.AskAsync<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(
+            ApiKey.ShareAcknowledge,
+            1,
+            new()
+            {
+                Group = "g",
+                MemberId = "m",
+                Epoch = -1,
+            }
+        );
         Assert.Equal((KafkaError.None, 0), (closed.Error, closed.Topics.Length));
     }
 
