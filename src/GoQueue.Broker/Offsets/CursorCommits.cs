@@ -54,26 +54,9 @@ internal sealed class CursorCommits(IGroupRequests groups, IMetadataLog metadata
         return default;
     }
 
-    /// <summary>A group without lag is reported at the end of the partition, because Kafka tools compute lag from offsets.</summary>
-    /// <param name="partitions">Null selects the partitions in which the group has an offset.</param>
-    public async ValueTask<Result<FetchedOffset[]>> FetchAsync(
-        string group,
-        TopicPartition[]? partitions,
-        CancellationToken cancellationToken
-    )
+    /// <summary>Returns the offsets in all partitions in which the group has one.</summary>
+    public async ValueTask<Result<FetchedOffset[]>> FetchAllAsync(string group, CancellationToken cancellationToken)
     {
-        if (partitions is not null)
-        {
-            return (await groups.PositionsAsync(group, partitions, cancellationToken)).TryGet(
-                out IReadOnlyList<CommittedPosition>? positions,
-                out Error failed
-            )
-                ? positions
-                    .Select(static position => new FetchedOffset(new StoredOffset(position.Partition, position.Done), position.IsUndecided))
-                    .ToArray()
-                : failed;
-        }
-
         if (!(await groups.DescribeAsync(group, cancellationToken)).TryGet(out GroupDescription? described, out Error error))
         {
             return error;

@@ -25,6 +25,8 @@ internal sealed class OffsetRequests(
     IPartitionRoutes routes
 ) : IOffsetRequests
 {
+    private const int MaxConcurrentQueries = 64;
+
     private readonly CursorCommits cursors = new(groups, metadata);
 
     public ValueTask<Error?> CatchUpAsync(CancellationToken cancellationToken) => environment.CatchUpAsync(cancellationToken);
@@ -91,7 +93,10 @@ internal sealed class OffsetRequests(
         IEnumerable<StoredOffset> stored = partitions?.Select(partition => offsets.Find(known.Id, partition)).OfType<StoredOffset>()
             ?? offsets.Of(known.Id);
         TopicPartition[]? others = partitions?.Where(partition => offsets.Find(known.Id, partition) is null).ToArray();
-        return (await cursors.FetchAsync(group, others, cancellationToken)).TryGet(out FetchedOffset[]? rest, out error)
+        Result<FetchedOffset[]> fetched = others is null
+            ? await cursors.FetchAllAsync(group, cancellationToken)
+            : await FetchCursorsAsync(known.Id, others, offsets, cancellationToken);
+        return fetched.TryGet(out FetchedOffset[]? rest, out error)
             ? stored
                 .Select(offset => new FetchedOffset(offset, offsets.IsPending(known.Id, offset.Partition)))
                 .UnionBy(rest, static offset => offset.Committed.Partition)
@@ -146,11 +151,48 @@ internal sealed class OffsetRequests(
         return error.Code == ErrorCode.None ? subscribed : error;
     }
 
+    /// <summary>A cursor without lag is reported at the end of the partition, because Kafka tools compute lag from offsets.</summary>
+    private async ValueTask<Result<FetchedOffset[]>> FetchCursorsAsync(
+        GroupId group,
+        TopicPartition[] partitions,
+        OffsetRegistry offsets,
+        CancellationToken cancellationToken
+    )
+    {
+        List<FetchedOffset> fetched = [];
+        foreach (TopicPartition[] some in partitions.Chunk(MaxConcurrentQueries))
+        {
+            Result<PositionReply>[] replies = new Result<PositionReply>[some.Length];
+            await TaskWaiting.AllAsync(some.Select(async (one, i) => replies[i] = await ReadCursorAsync(group, one, cancellationToken)));
+            foreach ((TopicPartition partition, Result<PositionReply> reply) in some.Zip(replies))
+            {
+                if (!reply.TryGet(out PositionReply cursor, out Error error))
+                {
+                    return error;
+                }
+
+                Offset next = cursor is { Lag: 0, Committed.IsNone: false } ? Offset.Max(cursor.Committed, cursor.End) : cursor.Committed;
+                bool isPending = cursor.IsUndecided || offsets.IsPending(group, partition);
+                fetched.Add(new FetchedOffset(new StoredOffset(partition, next), isPending));
+            }
+        }
+
+        return fetched.ToArray();
+    }
+
+    private async Task<Result<PositionReply>> ReadCursorAsync(GroupId group, TopicPartition partition, CancellationToken cancellationToken)
+    {
+        using OperationReply reply = await routes.OperateAsync(partition, GroupQuery.Describe(group), cancellationToken);
+        return reply.Error.Code != ErrorCode.None ? reply.Error
+            : PositionReply.Read(reply.Body.Span) is { } cursor ? cursor
+            : new Error(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request for group offsets");
+    }
+
     /// <summary>Checks for a cursor first, because its deletion is a record that takes an offset.</summary>
     private async ValueTask<Error> DeleteCursorAsync(GroupId group, TopicPartition partition, CancellationToken cancellationToken)
     {
-        using OperationReply cursor = await routes.OperateAsync(partition, GroupQuery.Describe(group), cancellationToken);
-        if (cursor.Error.Code != ErrorCode.None || PositionReply.Read(cursor.Body.Span) is { Committed.IsNone: true })
+        Result<PositionReply> cursor = await ReadCursorAsync(group, partition, cancellationToken);
+        if (!cursor.IsOk || cursor.Value.Committed.IsNone)
         {
             return cursor.Error;
         }
