@@ -33,7 +33,7 @@ public sealed class StoppedMember
     /// <exception cref="MetadataLogUnusableException">The stored metadata is unusable.</exception>
     public static StoppedMember Read(ILogDirectory directory, Genesis genesis, NodeId node, Guid incarnation, UnixMillis now)
     {
-        ILogDirectory copy = new VirtualDisk().Root;
+        VirtualLogDirectory copy = new VirtualDisk().Root;
         Copy(directory, copy);
         copy.Delete(HardStateFile.FileName); // after an interrupted recovery, it names a different cluster than the genesis
         RecoveredRaft recovered = RaftRecovery.Open(
