@@ -13,7 +13,7 @@ internal static class ConnectionSettings
     {
         ["Address"] = (options, value) => options with { Address = value },
         ["ApiKey"] = (options, value) => options with { Credential = Credential(() => GoQueueCredential.Of(value)) },
-        ["ApiKeyFile"] = (options, value) => options with { Credential = Credential(() => GoQueueCredential.FromFile(value)) },
+        ["ApiKeyFile"] = (options, value) => options with { Credential = Credential(() => GoQueueCredential.FromFile(ExistingFile(value))) },
         ["ClientId"] = (options, value) => options with { ClientId = value },
         ["DirectConnection"] = (options, value) => options with { DirectConnection = Boolean(value) },
         ["ConnectTimeout"] = (options, value) => options with { ConnectTimeout = Duration(value) },
@@ -94,13 +94,13 @@ internal static class ConnectionSettings
             credential.Check();
             return credential;
         }
-        catch (ArgumentException)
+        catch (ArgumentException invalid)
         {
-            throw new FormatException("expected an API key or token: a single word of ASCII characters");
+            throw new FormatException("expected an API key or token: a single word of ASCII characters", invalid);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new FormatException("the file does not exist or cannot be read");
+            throw new FormatException("the file cannot be read", failure);
         }
     }
 }

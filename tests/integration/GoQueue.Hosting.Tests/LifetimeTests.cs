@@ -17,6 +17,7 @@ public sealed class LifetimeTests : HostTest
             $"ConnectionStrings:goqueue={tunnel.ConnectionString}",
             "GoQueue:StartupTimeout=0s"
         );
+        IMessagePublisher publisher = host.Services.GetRequiredService<IMessagePublisher>();
         await Log.ContainsAsync("cannot connect to the broker");
 
         for (int outage = 1; outage <= 2; outage++)
@@ -24,8 +25,8 @@ public sealed class LifetimeTests : HostTest
             tunnel.Close();
             await HealthIsAsync(host, HealthStatus.Unhealthy);
             Task publishing = Task.WhenAll(
-                PublishAsync(host, new OrderPlaced(outage)),
-                PublishAsync(host, new OrderPlaced(-outage), new() { Delay = TimeSpan.FromMilliseconds(1) })
+                publisher.PublishAsync("orders", new OrderPlaced(outage)),
+                publisher.PublishAsync("orders", new OrderPlaced(-outage), new() { Delay = TimeSpan.FromMilliseconds(1) })
             );
             await Log.ContainsAsync(outage == 1 ? "failed or was lost" : "Consuming in group billing failed and will be retried");
 
