@@ -75,9 +75,9 @@ public sealed class FollowerReadTests : IAsyncLifetime
         Assert.Equal((KafkaError.None, -1, true), await FetchAsync(follower, "rack-2"));
         Assert.Equal((KafkaError.NotLeaderOrFollower, -1, false), await FetchAsync(follower, ""));
 
-        Task<(KafkaError, int, bool)> waiting = FetchAsync(follower, "rack-2", offset: 1);
-        await nodes[0].PublishAsync("orders", """{"value":"b"}""");
-        Assert.Equal((KafkaError.None, -1, true), await waiting);
+        await Task.WhenAll(WaitForNextAsync(), nodes[0].PublishAsync("orders", """{"value":"b"}"""));
+
+        async Task WaitForNextAsync() => Assert.Equal((KafkaError.None, -1, true), await FetchAsync(follower, "rack-2", offset: 1));
     }
 
     private static async Task<(KafkaError Error, int PreferredReplica, bool HasRecords)> FetchAsync(
