@@ -81,7 +81,7 @@ internal sealed class DelayedRequests(
             .. (receipt.Duplicates ?? []).Where(static one => one.Partition is not null).Select(static one => one.Index),
         ];
         List<(PartitionIndex Owner, byte[] ScheduleKey)> lookups = [];
-        foreach (DelayedMessage message in messages.Where((_, index) => !storedElsewhere.Contains(index)))
+        foreach (DelayedMessage message in messages.Where((one, index) => one.IsRoutedByKey && !storedElsewhere.Contains(index)))
         {
             if (
                 DelayHeaders.ScheduleKeyOf(message.Batch.Span) is { Length: > 0 } scheduleKey
@@ -97,7 +97,7 @@ internal sealed class DelayedRequests(
         {
             Task<Error>[] cancellations =
             [
-                .. chunk.Select(one => CancelByKeyAsync(new TopicPartition(topic.Id, one.Owner), one.ScheduleKey)),
+                .. chunk.Select(one => CancelMovedAsync(topic, one.Owner, partition.Partition, one.ScheduleKey)),
             ];
             await TaskWaiting.AllAsync(cancellations);
             foreach (Task<Error> cancellation in cancellations)
@@ -112,10 +112,14 @@ internal sealed class DelayedRequests(
         return null;
     }
 
-    private async Task<Error> CancelByKeyAsync(TopicPartition partition, byte[] scheduleKey)
+    /// <summary>Cancels the message with a schedule key, unless its own key did not move to the new owner.</summary>
+    private async Task<Error> CancelMovedAsync(TopicImage topic, PartitionIndex oldOwner, PartitionIndex newOwner, byte[] scheduleKey)
     {
+        TopicPartition partition = new(topic.Id, oldOwner);
         Result<WaitingMessages> found = await QueryAsync(partition, new ScheduleQuery(Offset.None, 1, scheduleKey), CancellationToken.None);
-        return found.IsOk ? await CancelAsync(partition, found.Value.Messages[0].Offset, CancellationToken.None) : found.Error;
+        return found.IsOk && topic.PartitionOf(RoutingKeys.OfDelayed(found.Value.Messages[0].Batch.Span)) == newOwner
+            ? await CancelAsync(partition, found.Value.Messages[0].Offset, CancellationToken.None)
+            : found.Error;
     }
 
     public async ValueTask<Result<WaitingMessages>> ListAsync(TopicImage topic, int maxMessages, CancellationToken cancellationToken)

@@ -13,4 +13,10 @@ public readonly record struct DelayedMessage(UnixMillis DeliverAt, ReadOnlyMemor
     /// and a schedule key must be published alone.
     /// </summary>
     public IdHash Id { get; init; }
+
+    /// <summary>
+    /// Whether the producer named no partition. Only then does a schedule key also replace a message in a partition that owned the key
+    /// before partitions were added.
+    /// </summary>
+    public bool IsRoutedByKey { get; init; }
 }

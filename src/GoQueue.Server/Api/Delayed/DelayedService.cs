@@ -105,6 +105,7 @@ internal sealed class DelayedService(
                 .. places.Select(place => new DelayedMessage(messages[place].DueAt, batches.Memory[messages[place].Batch])
                 {
                     Id = messages[place].Id,
+                    IsRoutedByKey = !request.HasPartition,
                 }),
             ];
             PublishReceipt receipt =

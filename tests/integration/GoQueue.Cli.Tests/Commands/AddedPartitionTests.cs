@@ -33,4 +33,31 @@ public sealed class AddedPartitionTests(RunningBroker broker) : IClassFixture<Ru
             await client.Admin.AddPartitionsAsync(topic, nextCount);
         }
     }
+
+    [Fact]
+    public async Task A_schedule_key_replaces_a_message_in_the_parent_only_if_that_message_has_moved()
+    {
+        string topic = await broker.CreateTopicAsync("--partitions", "1");
+        await using GoQueueClient client = GoQueueClient.Connect(broker.Grpc);
+        string[] keys = [.. Enumerable.Range(0, 8).Select(static i => $"key-{i}")];
+        await Task.WhenAll(keys.Select(key => ReplaceAsync(key, key, null)));
+        await client.Admin.AddPartitionsAsync(topic, 2);
+
+        DelayedReport[] replaced = await Task.WhenAll(keys.Select(key => ReplaceAsync(key, key, null)));
+        Assert.Equal(keys.Length, await client.Delayed.CountAsync(topic));
+
+        string stayed = keys[Array.FindIndex(replaced, static report => report.Partition == 0)];
+        string moved = keys[Array.FindIndex(replaced, static report => report.Partition == 1)];
+        await ReplaceAsync("two-keys", stayed, null);
+        await ReplaceAsync("two-keys", moved, null);
+        await ReplaceAsync("two-partitions", moved, 0);
+        await ReplaceAsync("two-partitions", moved, 1);
+        Assert.Equal(keys.Length + 4, await client.Delayed.CountAsync(topic));
+
+        Task<DelayedReport> ReplaceAsync(string scheduleKey, string key, int? partition)
+        {
+            ProducerMessage message = ProducerMessage.OfText(key, "value") with { Partition = partition };
+            return client.Delayed.ReplaceAsync(topic, scheduleKey, message, TimeSpan.FromHours(1));
+        }
+    }
 }

@@ -235,7 +235,7 @@ internal sealed class BatchAssembly(
         }
 
         using SharedBuffer batch = single.Build();
-        delays.Messages.Add(new DelayedMessage(deliverAt, batch.Span.ToArray()) { Id = id });
+        delays.Messages.Add(new DelayedMessage(deliverAt, batch.Span.ToArray()) { Id = id, IsRoutedByKey = message.Partition is null });
         positions.Add((delays.Index, delays.Messages.Count - 1, deliverAt));
     }
 

@@ -81,7 +81,7 @@ internal sealed class DelayClient(ClientWorld world, int number) : SimulatedClie
         bool isReplacing = keyed.TryGetValue(partition, out long old) && isKeyed;
         DelayedMessage message = new(
             new UnixMillis(now.Value + delay),
-            isKeyed ? WithKey(batch.Span, $"{Number}.{keys}.{partition.Partition}") : batch.Span.ToArray()
+            isKeyed ? WithKey(batch.Span, $"{Number}.{keys}") : batch.Span.ToArray()
         );
         if (isReplacing)
         {
