@@ -28,7 +28,6 @@ public enum Operation : byte
     Nack,
     Reject,
     Extend,
-    Purge,
 
     // Delayed messages.
     Schedule,
@@ -58,4 +57,7 @@ public enum Operation : byte
     Metadata,
     Raft,
     Audit,
+
+    // Administration of queues.
+    Purge,
 }

@@ -26,7 +26,6 @@ public static class Operations
         Asked<SettleValue>(Operation.Nack, "nack"),
         Asked<SettleValue>(Operation.Reject, "reject"),
         Asked<SettleValue>(Operation.Extend, "extend"),
-        Asked<PurgeValue>(Operation.Purge, "purge"),
         Asked<ScheduleValue>(Operation.Schedule, "schedule"),
         Asked<CancelValue>(Operation.Cancel, "cancel"),
         Asked<TopicValue>(Operation.Create, "create"),
@@ -48,6 +47,7 @@ public static class Operations
         Seen<MetadataValue>(Operation.Metadata, "metadata"),
         Seen<RaftValue>(Operation.Raft, "raft"),
         Seen<AuditValue>(Operation.Audit, "audit"),
+        Asked<PurgeValue>(Operation.Purge, "purge"),
     ];
 
     private static readonly FrozenDictionary<string, Operation> ByName = Entries.ToFrozenDictionary(
