@@ -33,6 +33,15 @@ internal sealed class PublishLink(Uri address, GrpcChannel channel) : IDisposabl
 
     public bool CanWrite => Call is { CanWrite: true };
 
+    /// <summary>Discards the state of an ended call and starts the reconnect backoff.</summary>
+    public void Reset(long now, GoQueueClientOptions options)
+    {
+        Frames.Clear();
+        Outstanding.Clear();
+        ConnectFailures++;
+        ConnectAt = now + Backoff.After(ConnectFailures, options).Ticks;
+    }
+
     /// <summary>Removes a partition from the blocked queue. Returns false if it was not there.</summary>
     public bool Unblock(PartitionQueue partition)
     {

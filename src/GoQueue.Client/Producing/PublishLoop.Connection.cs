@@ -124,10 +124,7 @@ internal sealed partial class PublishLoop
         link.Call = null;
         lastFailure = ended.Failure;
         await ended.DisposeAsync().ConfigureAwait(false); // afterwards nothing writes from our buffers any more
-        link.Frames.Clear();
-        link.Outstanding.Clear();
-        link.ConnectFailures++;
-        link.ConnectAt = now + Backoff.After(link.ConnectFailures, context.Client).Ticks;
+        link.Reset(now, context.Client);
         context.Catalog.Avoid(link.Address);
         context.Nodes.Log.Retrying("Publishing to broker", link.Address.Authority, ended.Failure!);
         foreach (PartitionQueue partition in partitions)
