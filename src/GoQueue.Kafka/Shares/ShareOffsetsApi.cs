@@ -113,15 +113,16 @@ internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
 
     private static Guid IdOf(TopicImage? topic, KafkaError error) => error == KafkaError.None ? topic!.Id.Value : Guid.Empty;
 
+    /// <summary>Returns the topics in which the group is known to have an offset. Unrelated unavailable topics are omitted.</summary>
     private DescribeShareGroupOffsetsRequest.Topic[] TopicsOf(IReadOnlyList<GroupPartition> offsets) =>
         [
             .. offsets
-                .Where(one => (!one.Committed.IsNone || one.Error.Code != ErrorCode.None) && names.IsTopicVisible(one.Topic))
-                .GroupBy(static one => one.Topic, static one => one.Partition.Partition.Value, StringComparer.Ordinal)
+                .GroupBy(static one => one.Topic, StringComparer.Ordinal)
+                .Where(topic => topic.Any(static one => !one.Committed.IsNone) && names.IsTopicVisible(topic.Key))
                 .Select(topic => new DescribeShareGroupOffsetsRequest.Topic
                 {
                     Name = names.ToExternal(topic.Key),
-                    Partitions = [.. topic],
+                    Partitions = [.. topic.Select(static one => one.Partition.Partition.Value)],
                 }),
         ];
 
