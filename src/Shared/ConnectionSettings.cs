@@ -13,7 +13,11 @@ internal static class ConnectionSettings
     {
         ["Address"] = (options, value) => options with { Address = value },
         ["ApiKey"] = (options, value) => options with { Credential = Credential(() => GoQueueCredential.Of(value)) },
-        ["ApiKeyFile"] = (options, value) => options with { Credential = Credential(() => GoQueueCredential.FromFile(ExistingFile(value))) },
+        ["ApiKeyFile"] = (options, value) =>
+            options with
+            {
+                Credential = Credential(() => GoQueueCredential.FromFile(ExistingFile(value))),
+            },
         ["ClientId"] = (options, value) => options with { ClientId = value },
         ["DirectConnection"] = (options, value) => options with { DirectConnection = Boolean(value) },
         ["ConnectTimeout"] = (options, value) => options with { ConnectTimeout = Duration(value) },

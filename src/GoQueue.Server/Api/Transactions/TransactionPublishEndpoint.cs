@@ -58,7 +58,10 @@ internal sealed class TransactionPublishEndpoint(
             ? await broker
                 .Api.Delayed.In(message.Transaction.Producer)
                 .By(context.Caller())
-                .ScheduleAsync(message.Partition, [new DelayedMessage(deliverAt, batch.Memory) { IsRoutedByKey = message.KnownPartitions > 0 }])
+                .ScheduleAsync(
+                    message.Partition,
+                    [new DelayedMessage(deliverAt, batch.Memory) { IsRoutedByKey = message.KnownPartitions > 0 }]
+                )
             : await rest.PublishAsync(
                 new PublishRequest(message.Partition, batch.Retain(), Acks.All) { KnownPartitions = message.KnownPartitions }
             );

@@ -396,7 +396,10 @@ internal sealed class ModelRun : IAsyncDisposable
         TopicPartition partition = new(Topic.Id, Topic.PartitionOf(message.RoutingKey));
         IdHash id = message.Id is null ? IdHash.None : IdHash.Of(Encoding.UTF8.GetBytes(message.Id));
         PublishReceipt receipt = dueAt is { } tick
-            ? await broker.Delayed.ScheduleAsync(partition, [new DelayedMessage(MiddleBefore(tick), batch.Memory) { Id = id, IsRoutedByKey = true }])
+            ? await broker.Delayed.ScheduleAsync(
+                partition,
+                [new DelayedMessage(MiddleBefore(tick), batch.Memory) { Id = id, IsRoutedByKey = true }]
+            )
             : await broker.PublishAsync(partition, batch.Retain());
         StoredMessage stored = receipt.Find(0);
         return receipt.IsOk ? stored with { MovedTo = stored.MovedTo ?? partition.Partition } : receipt.Error;

@@ -95,7 +95,10 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
     )
     {
         using SharedBuffer batch = message.Batch;
-        DelayedMessage[] delayed = [new DelayedMessage(deliverAt, batch.Memory) { Id = message.DelayedId, IsRoutedByKey = message.KnownPartitions > 0 }];
+        DelayedMessage[] delayed =
+        [
+            new DelayedMessage(deliverAt, batch.Memory) { Id = message.DelayedId, IsRoutedByKey = message.KnownPartitions > 0 },
+        ];
         PartitionIndex partition = new(message.Partition);
         return message.KnownPartitions == 0
             ? await requests.ScheduleAsync(new TopicPartition(topic.Id, partition), delayed)
