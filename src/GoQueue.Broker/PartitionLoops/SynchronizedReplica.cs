@@ -208,6 +208,20 @@ internal sealed partial class SynchronizedReplica
         }
     }
 
+    /// <summary>
+    /// Returns whether every possible successor has fetched in this leader epoch. Until then, a follower can hold uncommitted records of
+    /// an earlier epoch beyond this log's end, and would commit them if it became leader.
+    /// </summary>
+    public bool HaveSuccessorsTruncated()
+    {
+        lock (gate)
+        {
+            return replica.HasEnoughInSync && replica.View.Replicas.All(one => !one.IsInSync || one.Node == Self || HasFetched(one.Node));
+        }
+
+        bool HasFetched(NodeId node) => replica.CatchUpOf(node, TimeSpan.Zero) is ({ IsNone: false }, _, _);
+    }
+
     /// <summary>For metrics.</summary>
     public ReplicaStats Stats()
     {

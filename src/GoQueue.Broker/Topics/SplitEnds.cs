@@ -120,6 +120,7 @@ internal sealed class SplitEnds(BrokerEnvironment environment, PartitionTable pa
         }
 
         return loop.HighWatermark >= parent.End
+            && loop.Synchronized.HaveSuccessorsTruncated()
             && (await metadata.ProposeAsync(new EndSplitCommand(id, epoch, parent.End, count), cancellationToken)).IsOk;
     }
 

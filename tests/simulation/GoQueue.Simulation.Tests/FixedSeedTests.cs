@@ -21,7 +21,7 @@ public sealed class FixedSeedTests
         ("disks", [174, 175, 1795288780229, 1795288890063, 1795293490151, 1795296093124]),
         ("disks", [1795296334443, 1795297120315]),
         ("members", [36, 1797967052399]),
-        ("delays", [54, 59, 358, 982]),
+        ("delays", [6, 16, 54, 59, 358, 982]),
     ];
 
     public static TheoryData<string, long> Seeds
