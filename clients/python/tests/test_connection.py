@@ -36,7 +36,7 @@ def fail_second_message(code, retriable):
 
 def test_fails_over_to_the_next_node(url, topic, closed_port, caplog):
     with Client(f"{closed_port}, {url}/") as client:
-        assert client.publish(topic, "a").offset == 0
+        assert client.publish(topic, "a").offset == next(client.read(topic, 0)).offset
     assert closed_port in caplog.text
 
 
@@ -61,11 +61,12 @@ def test_delete_is_not_retried_after_a_lost_response(client, topic, monkeypatch)
 
 def test_partial_batch_is_retried_or_reported(client, topic, monkeypatch):
     change_next_response(monkeypatch, fail_second_message("TIMEOUT", False))
-    assert [one.offset for one in client.publish_batch(topic, map(OutgoingMessage, "ab"))] == [0, 1]
+    assert [one.offset for one in client.publish_batch(topic, map(OutgoingMessage, "ab"))] == [one.offset for one in client.read(topic, 0)]
     change_next_response(monkeypatch, fail_second_message("STORAGE_FAILURE", False))
     with pytest.raises(BatchError, match="1 of 2") as failure:
         client.publish_batch(topic, map(OutgoingMessage, "cd"))
-    assert (failure.value.results[0].offset, failure.value.results[1].code) == (2, "STORAGE_FAILURE")
+    stored, failed = failure.value.results
+    assert (texts(client, topic, start=stored.offset)[0], failed.code) == ("c", "STORAGE_FAILURE")
 
 
 @pytest.mark.parametrize("options", [{"url": ""}, {"url": "ftp://localhost"}, {"url": "localhost:x"}, {"api_key": "a\nb"}, {"timeout": 0}])

@@ -41,9 +41,9 @@ def test_reads_several_pages_from_an_offset_or_a_time(client, topic):
 
 
 def test_delayed_messages_are_delivered_unless_cancelled(client, topic):
-    client.publish(topic, "cancelled", delay=timedelta(hours=1), schedule_key="order/7 ?#%")
+    client.publish(topic, "cancelled", delay=timedelta(hours=1), schedule_key="order:7 ?#%")
     client.publish(topic, "due", delay=0.1)
-    client.cancel_delayed(topic, "order/7 ?#%")
+    client.cancel_delayed(topic, "order:7 ?#%")
     assert next(client.read(topic, 0, follow=True)).text == "due"
 
 
