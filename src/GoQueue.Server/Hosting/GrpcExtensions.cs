@@ -50,10 +50,10 @@ internal static class GrpcExtensions
     private static void Map(IEndpointRouteBuilder endpoints)
     {
         CancelOnShutdownAttribute endsWithTheNode = new();
-        AllowAnonymousAttribute everybody = new();
+        AllowAnonymousAttribute anonymous = new();
         endpoints.ServiceProvider.GetRequiredService<CallTable>().MapGrpc(endpoints);
-        endpoints.MapGrpcService<HealthServiceImpl>().WithMetadata(endsWithTheNode, everybody);
-        endpoints.MapGrpcService<ReflectionV1ServiceImpl>().WithMetadata(endsWithTheNode, everybody);
-        endpoints.MapGrpcService<ReflectionServiceImpl>().WithMetadata(endsWithTheNode, everybody);
+        endpoints.MapGrpcService<HealthServiceImpl>().WithMetadata(endsWithTheNode, anonymous);
+        endpoints.MapGrpcService<ReflectionV1ServiceImpl>().WithMetadata(endsWithTheNode, anonymous);
+        endpoints.MapGrpcService<ReflectionServiceImpl>().WithMetadata(endsWithTheNode, anonymous);
     }
 }
