@@ -1,11 +1,10 @@
 // Consumer activity, charts, partition statistics, settings with units, ACLs and similar dead-letter reasons.
 
 /** Leaves a backlog without a consumer. Called early, because a group counts as stalled only after a minute. */
-export async function abandonGroup({ topic, poll, publish, rest }) {
+export async function abandonGroup({ topic, publish, rest }) {
   await topic('exports');
+  await rest('POST', '/v1/groups', { group: 'exporters', settings: { topics: ['exports'] } });
   for (const value of ['a', 'b', 'c']) await publish('exports', { value });
-  const leased = await poll('exporters', 'exports', { waitMs: 30_000, consumer: 'exporter-1' });
-  await rest('POST', '/v1/groups/exporters/visibility', { receipts: leased.map((message) => message.receipt), visibilityMs: 0 });
 }
 
 export async function monitoring({ check, open, visit, see, shoot, publish, poll, until, topic, rest, page, assert }) {
@@ -72,6 +71,8 @@ export async function monitoring({ check, open, visit, see, shoot, publish, poll
   });
 
   await check('the overview reports stalled groups and dead letters, and the history exists before a page opens', async () => {
+    const history = async () => (await rest('GET', '/v1/groups/exporters/history')).points;
+    await until('the backlog is sampled', async () => (await history()).filter((point) => point.lag === 3).length >= 4);
     await until('the group stalls', async () => (await rest('GET', '/v1/groups/exporters/consumers')).stats.activity === 'stalled');
     await open('health');
     await see(/^Needs attention: \d+ stalled groups?, .*dead letters\.$/);
@@ -82,7 +83,7 @@ export async function monitoring({ check, open, visit, see, shoot, publish, poll
     await page.getByRole('link', { name: 'Consumers', exact: true }).click();
     await row(/^exporters stalled 0 3/).getByRole('link').click();
     await page.locator('.chart', { hasText: 'Consumer lag' }).locator('dd', { hasText: /^3$/ }).waitFor();
-    const { points } = await rest('GET', '/v1/groups/exporters/history');
+    const points = await history();
     assert.ok(points.some((point) => point.publishRate > 0) && points.filter((point) => point.lag === 3).length >= 6);
     await poll('exporters', 'exports', { max: 2, consumer: 'exporter-2', visibilityMs: 600_000 });
     await open('groups/exporters');

@@ -59,8 +59,6 @@ export async function scenarios(kit) {
     await shoot('capacity');
   });
 
-  await abandonGroup(kit);
-
   await check('numbers keep their digits', async () => {
     await open('topics/orders');
     await see('customer-1');
@@ -188,6 +186,7 @@ export async function scenarios(kit) {
     await shoot('find');
   });
 
+  await abandonGroup(kit);
   await redrives(kit);
 
   await check('a group that is being read goes back to a time as planned', async () => {
