@@ -11,13 +11,24 @@ internal sealed partial class DeleteGroupsRequest
 {
     private static readonly TimeSpan CleanupWait = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The coordinator checks sessions periodically, so it needs this long to remove a member that has just expired.</summary>
+    private static readonly TimeSpan EvictionWait = TimeSpan.FromMilliseconds(500);
+
     public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, TimeProvider time, CancellationToken gone)
     {
         DeleteGroupsResponse.Group[] groups = new DeleteGroupsResponse.Group[Groups.Length];
+        bool hasWaited = false;
         for (int i = 0; i < groups.Length; i++)
         {
             KafkaError error = names.Group(Groups[i], AccessActions.Delete, out string group);
             ErrorCode outcome = error == KafkaError.None ? await DeleteAsync(group, broker, time, gone) : ErrorCode.None;
+            if (outcome == ErrorCode.GroupNotEmpty && !hasWaited)
+            {
+                hasWaited = true;
+                await Task.Delay(EvictionWait, time, gone);
+                outcome = await DeleteAsync(group, broker, time, gone);
+            }
+
             groups[i] = new DeleteGroupsResponse.Group
             {
                 Name = Groups[i],
