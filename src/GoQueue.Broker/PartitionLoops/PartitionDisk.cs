@@ -14,6 +14,9 @@ internal sealed class PartitionDisk(TopicPartition partition, BrokerEnvironment 
     /// <summary>Whether the last write failed for lack of space. A follower reports this to the leader. Thread-safe.</summary>
     public bool WasFull => wasFull;
 
+    /// <summary>Whether this node or another one has reached its reserve.</summary>
+    public bool IsAnyNodeFull => environment.Disk.IsFull || environment.FullPeers().Count > 0;
+
     /// <summary>
     /// Returns null if the leader may append new messages. A rejection lasts until <see cref="EndTurn"/>, so that a small batch does not
     /// overtake a rejected one.

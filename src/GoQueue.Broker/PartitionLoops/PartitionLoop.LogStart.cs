@@ -35,6 +35,11 @@ internal sealed partial class PartitionLoop
             CommitInternalBatches(retention.ReportLoss(promised, start));
         }
 
+        if (disk.IsAnyNodeFull && HasOnlyStateRecordsLeft())
+        {
+            Promise(Status.HighWatermark); // they would keep the last segment, and the deleted messages in it, on disk
+        }
+
         if (Status.Role != ReplicaRole.None && partitionLog.HasSegmentsBelow(Status.LogStart))
         {
             Leased.Preserve(Status.LogStart);
@@ -49,6 +54,12 @@ internal sealed partial class PartitionLoop
         // if both are equal, a restarted leader can report the start immediately
         partitionLog.PersistStart(Status.PromisedStart, Status.LogStart);
     }
+
+    /// <summary>Whether this replica leads and all its messages are deleted, as after a purge that the groups' commits follow.</summary>
+    private bool HasOnlyStateRecordsLeft() =>
+        Status is { Role: ReplicaRole.Leader, KnowsStart: true, KnowsEnd: true, PromisedStart.Value: > 0 }
+        && Topic.CleanupPolicy.Deletes()
+        && Interlocked.Read(ref endOfMessages) <= Status.PromisedStart.Value;
 
     /// <summary>
     /// On a follower, persists the leader's promised start once it is known to be committed. Returns true if the leader must be notified.
