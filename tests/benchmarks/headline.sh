@@ -16,21 +16,21 @@ repeated() { # A measurement that fails is reported, and does not stop the other
 headline() {
   local step seconds=${BENCH_SECONDS:-6} warm_up=${BENCH_WARM_UP:-10}
   fact seconds "$seconds" && fact warm-up "$warm_up"
-  for step in rounds one_node three_nodes failover; do
+  for step in rounds workloads one_node three_nodes failover; do
     note "$step, after $SECONDS s"
     "headline_$step" || failed+=("headline ($step)")
   done
 }
 
-headline_rounds() { peer_rounds goqueue nats redis_always redis_everysec; }
+headline_rounds() { peer_rounds publish goqueue nats redis_always redis_everysec; }
+headline_workloads() { workloads; }
 
-peers() { fact seconds "$seconds" && peer_rounds goqueue nats redis_always redis_everysec rabbitmq; }
+peers() { fact seconds "$seconds" && peer_rounds publish goqueue nats redis_always redis_everysec rabbitmq; }
 
-headline_one_node() { repeated one_node_latency && repeated one_node_consume && repeated one_node_queue; }
+headline_one_node() { repeated one_node_latency && repeated one_node_consume; }
 
 one_node_latency() { fresh && load produce --rate 100000 --linger 0 --duration "${seconds}s" --warm-up "${warm_up}s" && latencies one; }
 one_node_consume() { fresh && load consume --messages $((seconds * 350000)) && sample_of consume .result.messagesPerSecond; }
-one_node_queue() { fresh && load queue --messages $((seconds * 80000)) && sample_of queue .result.messagesPerSecond; }
 latencies() { sample_of "latency.$1.p50" .latencyMs.p50 && sample_of "latency.$1.p99" .latencyMs.p99; }
 
 headline_three_nodes() { # One cluster serves all runs, so that its code is compiled when latencies are measured.

@@ -4,12 +4,12 @@
 peer=
 
 peer_rounds() { # Brokers take turns, because the machine's speed drifts from minute to minute. Each round starts with the next broker.
-  local order=("$@") round name status=0 folder=$data/peer port=$((20000 + RANDOM % 10000))
+  local kind=$1 order=("${@:2}") round name status=0 folder=$data/peer port=$((20000 + RANDOM % 10000))
   local peer_load=$root/tests/benchmarks/GoQueue.PeerLoad/bin/Release/net10.0/GoQueue.PeerLoad.dll
   export RUNLEVEL=1 # installing a package does not start its service
   need nats-server && need redis-server && need redis-benchmark redis-tools || return 1
   [[ " $* " != *' rabbitmq '* ]] || need rabbitmq-server || return 1
-  [ -f "$peer_load" ] || dotnet build "$root/tests/benchmarks/GoQueue.PeerLoad" -c Release --nologo -v q >"$scratch/peers.build" 2>&1 || { tail "$scratch/peers.build"; return 1; }
+  dotnet build "$root/tests/benchmarks/GoQueue.PeerLoad" -c Release -p:RunAnalyzers=false --nologo -v q >"$scratch/peers.build" 2>&1 || { tail "$scratch/peers.build"; return 1; }
   fact version.nats "$(nats-server --version | grep -o '[0-9.]*$')"
   fact version.redis "$(redis-server --version | grep -oE 'v=[0-9.]+' | cut -c3-)"
   for ((round = 0; round < repeats; round++)); do
@@ -17,7 +17,7 @@ peer_rounds() { # Brokers take turns, because the machine's speed drifts from mi
     for name in "${order[@]}"; do
       stop_broker
       rm -rf "$data" && mkdir -p "$folder" && sync -f "$folder" # the previous broker's dirty pages must not slow this one
-      "publish_$name" || { note "  failed: $name"; status=1; }
+      "${kind}_$name" || { note "  failed: $name"; status=1; }
       stop_peer
     done
     order=("${order[@]:1}" "${order[0]}")
@@ -62,15 +62,23 @@ publish_nats() {
 publish_redis_always() { publish_redis always; }
 publish_redis_everysec() { publish_redis everysec; }
 
-publish_redis() {
+start_redis() {
   redis-server --bind 127.0.0.1 --port "$port" --dir "$folder" --save '' --appendonly yes --appendfsync "$1" >"$scratch/redis.log" 2>&1 &
   peer=$!
-  await_peer && peer_sample "redis.$1" "$(redis-benchmark -h 127.0.0.1 -p "$port" -c 16 -P 256 -n $((seconds * 100000)) --csv \
+  await_peer
+}
+
+publish_redis() {
+  start_redis "$1" && peer_sample "redis.$1" "$(redis-benchmark -h 127.0.0.1 -p "$port" -c 16 -P 256 -n $((seconds * 100000)) --csv \
     XADD bench '*' m "$(head -c 1024 /dev/zero | tr '\0' x)" | awk -F'"' 'END { printf "%d", $4 }')"
 }
 
-publish_rabbitmq() {
-  local rate=''
+load_peer() { dotnet "$peer_load" "$1" "$port" "${@:2}" >"$scratch/result.json"; }
+
+publish_rabbitmq() { with_rabbitmq load_peer rabbitmq "$seconds" && peer_sample rabbitmq "$(cat "$scratch/result.json")"; }
+
+with_rabbitmq() {
+  local status=1
   chmod 700 "$folder"
   fact version.rabbitmq "$(dpkg-query -W -f '${source:Upstream-Version}' rabbitmq-server)"
   (
@@ -79,8 +87,8 @@ publish_rabbitmq() {
     exec /usr/lib/rabbitmq/bin/rabbitmq-server
   ) >"$scratch/rabbitmq.log" 2>&1 &
   peer=$!
-  await_peer && sleep 2 && rate=$(dotnet "$peer_load" rabbitmq "$port" "$seconds")
+  await_peer && sleep 2 && "$@" && status=0
   kill "$(cat "$folder/pid")" && wait "$peer"
   ERL_EPMD_PORT=$((port + 2)) epmd -kill >"$scratch/epmd.log"
-  peer_sample rabbitmq "$rate"
+  return $status
 }

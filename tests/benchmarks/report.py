@@ -17,7 +17,6 @@ THROUGHPUT = [
     ("publish.one", "Publish, 1 node", "msg/s"),
     ("publish.three", "Publish, 3 nodes", "msg/s"),
     ("consume", "Consume from the start of the log, 1 node", "msg/s"),
-    ("queue", "Receive and acknowledge from a queue, 1 node", "msg/s"),
     ("transactions", "Transactions of 10 messages, 32 producers, 3 nodes", "transactions/s"),
 ]
 LATENCY = [
@@ -35,6 +34,21 @@ PEERS = [
     ("publish.redis.everysec", "Redis Streams", "redis", "fsync every second"),
     ("publish.rabbitmq", "RabbitMQ quorum queue", "rabbitmq", "fsync before ack"),
 ]
+WORKLOADS = [
+    ("light.1000.cpu", "1,000 msg/s: CPU µs per message"),
+    ("light.1000.switches", "1,000 msg/s: context switches per message"),
+    ("light.1000.p50", "1,000 msg/s: p50 in ms"),
+    ("light.10000.cpu", "10,000 msg/s: CPU µs per message"),
+    ("light.10000.p50", "10,000 msg/s: p50 in ms"),
+    ("spread.3", "20,000 msg/s over 3 partitions: p50 in ms"),
+    ("spread.1000", "20,000 msg/s over 1,000 partitions: p50 in ms"),
+    ("saturated.3", "Saturated, 3 partitions: CPU µs per message"),
+    ("saturated.10", "Saturated, 10 partitions: CPU µs per message"),
+    ("saturated.1000", "Saturated, 1,000 partitions: CPU µs per message"),
+    ("workers.1", "Receive and acknowledge, 1 worker: msg/s"),
+    ("workers.8", "Receive and acknowledge, 8 workers: msg/s"),
+]
+SYSTEMS = {"goqueue": "GoQueue.Raft", "baseline": "Baseline build", "redis": "Redis Streams", "rabbitmq": "RabbitMQ quorum queue"}
 
 
 def number(value: float) -> str:
@@ -94,6 +108,15 @@ class Report:
             if self.has(name)
         ]
 
+    def workloads(self) -> str:
+        systems = [system for system in SYSTEMS if any(self.has(f"{name}.{system}") for name, _ in WORKLOADS)]
+        titles = [f"{SYSTEMS[system]} {self.facts.get(f'version.{system}', '')}".strip() for system in systems]
+        rows = [
+            [label, *(self.cell(f"{name}.{system}") if self.has(f"{name}.{system}") else "" for system in systems)]
+            for name, label in WORKLOADS
+        ]
+        return section("Light load, many partitions and queues", ["Workload on 1 node", *titles], [row for row in rows if any(row[1:])])
+
     def charts(self) -> dict[str, tuple[str, list[Bar]]]:
         """The title and the bars of each chart, by file name."""
         publish = [self.bar("publish.one", "GoQueue.Raft, fsync before ack")] if self.has("publish.one") else []
@@ -130,6 +153,7 @@ class Report:
             section("Setup", ["Item", "Value"], setup),
             section("Throughput", ["Workload", "Rate"], throughput),
             section("Latency", ["Workload", "p50 (ms)", "p99 (ms)"], latency, images.get("bench-latency.svg", "")),
+            self.workloads(),
             section("Failover", ["Killed node", "Write interruption (ms)"], failover, images.get("bench-failover.svg", "")),
             section(
                 "Comparison with other brokers",

@@ -5,14 +5,23 @@ namespace GoQueue.PeerLoad;
 /// <summary>Keeps so many messages unconfirmed that the broker always has work, and counts what it confirms after a warm-up.</summary>
 internal static class Load
 {
+    /// <summary>The unacknowledged messages per queue worker; the default of <c>groups.max-in-flight</c>.</summary>
+    public const int MaxInFlight = 1000;
+
     private const int MessageBytes = 1024;
     private const int MostUnconfirmed = 8192;
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
 
-    public static async Task<long> MeasureAsync(IPeer peer, TimeSpan duration)
+    public static byte[] NewMessage()
     {
         byte[] message = new byte[MessageBytes];
         new Random(1).NextBytes(message);
+        return message;
+    }
+
+    public static async Task<long> MeasureAsync(IPeer peer, TimeSpan duration)
+    {
+        byte[] message = NewMessage();
         long sent = 0;
         long before = 0;
         Stopwatch clock = Stopwatch.StartNew();

@@ -1,22 +1,33 @@
 using System.Globalization;
 using GoQueue.PeerLoad;
 
-// The load of `make bench BENCH=peers` on brokers of others: messages of 1 KiB as fast as they are confirmed.
-// usage: GoQueue.PeerLoad nats|rabbitmq PORT [SECONDS]      prints the messages confirmed in a second
-if (args.Length < 2)
+// The loads that `make bench` puts on other brokers, with messages of 1 KiB.
+const string Usage = """
+    usage: GoQueue.PeerLoad nats|rabbitmq PORT SECONDS                        prints confirmed messages per second
+           GoQueue.PeerLoad redis-paced PORT RATE WARM_UP_SECONDS SECONDS     prints the median latency in milliseconds
+           GoQueue.PeerLoad redis-queue|rabbitmq-queue PORT WORKERS MESSAGES  prints acknowledged messages per second
+    """;
+
+int[] numbers = [.. args.Skip(1).Select(static text => int.Parse(text, CultureInfo.InvariantCulture))];
+double? result = (args.FirstOrDefault(), numbers) switch
 {
-    Console.Error.WriteLine("usage: GoQueue.PeerLoad nats|rabbitmq PORT [SECONDS]");
+    ("nats" or "rabbitmq", [int port, int seconds]) => await PublishAsync(args[0], port, seconds),
+    ("redis-paced", [int port, int rate, int warmUp, int seconds]) => await RedisLoads.PublishAsync(port, rate, warmUp, seconds),
+    ("redis-queue", [int port, int workers, int messages]) => await RedisLoads.ConsumeAsync(port, workers, messages),
+    ("rabbitmq-queue", [int port, int workers, int messages]) => await RabbitQueueLoad.ConsumeAsync(port, workers, messages),
+    _ => null,
+};
+if (result is null)
+{
+    Console.Error.WriteLine(Usage);
     return 2;
 }
 
-int port = int.Parse(args[1], CultureInfo.InvariantCulture);
-TimeSpan duration = TimeSpan.FromSeconds(args.Length > 2 ? int.Parse(args[2], CultureInfo.InvariantCulture) : 10);
-await using IPeer peer = args[0] switch
-{
-    "nats" => await NatsPeer.ConnectAsync(port),
-    "rabbitmq" => await RabbitPeer.ConnectAsync(port),
-    _ => throw new ArgumentException($"no load for '{args[0]}'; there is nats and rabbitmq"),
-};
-long rate = await Load.MeasureAsync(peer, duration);
-Console.WriteLine(rate.ToString(CultureInfo.InvariantCulture));
+Console.WriteLine(result.Value.ToString(CultureInfo.InvariantCulture));
 return 0;
+
+static async Task<double> PublishAsync(string broker, int port, int seconds)
+{
+    await using IPeer peer = broker is "nats" ? await NatsPeer.ConnectAsync(port) : await RabbitPeer.ConnectAsync(port);
+    return await Load.MeasureAsync(peer, TimeSpan.FromSeconds(seconds));
+}

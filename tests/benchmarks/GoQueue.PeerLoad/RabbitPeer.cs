@@ -5,7 +5,7 @@ namespace GoQueue.PeerLoad;
 /// <summary>A quorum queue: it flushes what it confirms.</summary>
 internal sealed class RabbitPeer : IPeer
 {
-    private const string Queue = "bench";
+    public const string Queue = "bench";
     private static readonly BasicProperties Persistent = new() { Persistent = true };
     private readonly IConnection connection;
     private readonly IChannel channel;
