@@ -56,7 +56,7 @@ internal sealed class PhysicalLogFile : ILogFile
             }
 
             using Use use = new(this);
-            return RandomAccess.GetLength(use.Handle);
+            return Posix.TryGetLength(use.Handle) ?? RandomAccess.GetLength(use.Handle);
         }
     }
 

@@ -89,6 +89,17 @@ internal static partial class Posix
         }
     }
 
+    /// <summary>
+    /// Returns the file's length without <c>fstat</c>, or null if that is not possible. After an <c>fstat</c>, Linux gives the next write
+    /// an exact modification time, which can add an inode write to every flush.
+    /// </summary>
+    public static long? TryGetLength(SafeFileHandle file)
+    {
+        const int FromEnd = 2;
+        long length = OperatingSystem.IsLinux() && Environment.Is64BitProcess ? Seek(file, 0, FromEnd) : -1;
+        return length < 0 ? null : length;
+    }
+
     /// <summary>Reopens a file for direct I/O. Returns null if the platform or file system does not support it.</summary>
     /// <exception cref="IOException">No file handle is available.</exception>
     public static SafeFileHandle? OpenDirect(SafeFileHandle file, FileAccess access)
@@ -254,6 +265,10 @@ internal static partial class Posix
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int FDataSync(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "lseek")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial nint Seek(SafeFileHandle file, nint offset, int origin);
 
     [LibraryImport("libc", EntryPoint = "pwrite", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
