@@ -9,14 +9,14 @@ namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
 /// A batch being processed by a partition loop, and the pooled completion source for its response. Continuations run on the thread pool,
-/// never on a committer thread.
+/// except for a <see cref="PublishCallback"/>.
 /// </summary>
 internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
 {
     private const int MaxPooled = 16_384;
     private static readonly ConcurrentQueue<PublishOperation> Pool = new();
 
-    private ManualResetValueTaskSourceCore<PublishReceipt> source = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<PublishReceipt> source;
     private bool awaited;
     private (LatencyHistogram? Histogram, TimeProvider Time, long Started) timing;
 
@@ -133,7 +133,11 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
         object? state,
         short token,
         ValueTaskSourceOnCompletedFlags flags
-    ) => source.OnCompleted(continuation, state, token, flags);
+    )
+    {
+        source.RunContinuationsAsynchronously = state is not Action { Target: PublishCallback };
+        source.OnCompleted(continuation, state, token, flags);
+    }
 
     private void Return()
     {

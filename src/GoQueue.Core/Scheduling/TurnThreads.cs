@@ -9,8 +9,11 @@ namespace GoQueue.Core.Scheduling;
 /// </remarks>
 public sealed class TurnThreads : ITurnScheduler, IDisposable
 {
+    [ThreadStatic]
+    private static Worker? current;
+
     private readonly Lock gate = new();
-    private readonly Queue<ITurn> waiting = new(); // empty while a thread is idle
+    private readonly Queue<ITurn> waiting = new();
     private readonly Stack<Worker> idle = new();
     private readonly Thread[] threads;
     private bool stopping;
@@ -29,13 +32,30 @@ public sealed class TurnThreads : ITurnScheduler, IDisposable
         }
     }
 
+    /// <summary>
+    /// Runs short work that neither blocks nor throws on the calling thread after its turn, when it holds no lock. This saves a thread
+    /// switch. Returns false if the caller is not in a turn.
+    /// </summary>
+    public static bool TryRunAfterTurn(IThreadPoolWorkItem work)
+    {
+        if (current is not { Running: not null } worker)
+        {
+            return false;
+        }
+
+        worker.AfterTurn.Enqueue(work);
+        return true;
+    }
+
     /// <remarks>Bounded by construction: an object is in the queue at most once.</remarks>
     public void Schedule(ITurn turn)
     {
-        Worker? free;
+        // A turn that schedules itself is ending, so its thread is about to be free.
+        bool isRepeat = current is { } worker && worker.Owner == this && worker.Running == turn;
+        Worker? free = null;
         lock (gate)
         {
-            if (!idle.TryPop(out free))
+            if (isRepeat || !idle.TryPop(out free))
             {
                 waiting.Enqueue(turn);
             }
@@ -64,7 +84,8 @@ public sealed class TurnThreads : ITurnScheduler, IDisposable
 
     private void Run()
     {
-        Worker self = new();
+        using Worker self = new(this);
+        current = self;
         while (true)
         {
             ITurn? turn;
@@ -87,39 +108,42 @@ public sealed class TurnThreads : ITurnScheduler, IDisposable
                 return;
             }
 
+            self.Running = turn;
             turn.RunTurn();
+            self.Running = null;
+            while (self.AfterTurn.TryDequeue(out IThreadPoolWorkItem? work))
+            {
+                work.Execute();
+            }
         }
     }
 
     /// <summary>A thread's slot for the turn that is handed to it while it is idle.</summary>
-    private sealed class Worker
+    private sealed class Worker(TurnThreads owner) : IDisposable
     {
-        private readonly object signal = new();
+        // Unlike a monitor, an event does not wake the thread while the sender still holds a lock that the thread needs.
+        private readonly AutoResetEvent signal = new(initialState: false);
         private ITurn? given;
-        private bool isGiven;
+
+        public TurnThreads Owner => owner;
+
+        public ITurn? Running { get; set; }
+
+        public Queue<IThreadPoolWorkItem> AfterTurn { get; } = new();
 
         /// <param name="turn">The turn to run, or null to stop the thread.</param>
         public void Give(ITurn? turn)
         {
-            lock (signal)
-            {
-                (given, isGiven) = (turn, true);
-                Monitor.Pulse(signal);
-            }
+            given = turn;
+            signal.Set();
         }
 
         public ITurn? Await()
         {
-            lock (signal)
-            {
-                while (!isGiven)
-                {
-                    Monitor.Wait(signal);
-                }
-
-                isGiven = false;
-                return given;
-            }
+            signal.WaitOne();
+            return given;
         }
+
+        public void Dispose() => signal.Dispose();
     }
 }

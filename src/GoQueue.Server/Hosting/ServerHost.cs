@@ -74,6 +74,8 @@ internal sealed class ServerHost : IAsyncDisposable
         );
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = options.ShutdownTimeout);
 
+        // Socket completions already run on the thread pool. Dispatching them again costs a thread switch in each direction.
+        builder.Services.Configure<SocketTransportOptions>(static sockets => sockets.UnsafePreferInlineScheduling = true);
         builder.Services.Replace(
             ServiceDescriptor.Singleton<IConnectionListenerFactory>(static all => new DescriptorReservingTransport(
                 ActivatorUtilities.CreateInstance<SocketTransportFactory>(all),

@@ -66,8 +66,39 @@ public sealed class TurnThreadsTests
         Assert.Equal(1, ended);
     }
 
-    private sealed class Turn(Action work) : ITurn
+    [Fact]
+    public void Deferred_work_runs_on_the_same_thread_before_the_next_turn()
     {
+        using CountdownEvent left = new(2);
+        using TurnThreads threads = new("deferring", 1);
+        List<(string Step, int Thread)> steps = [];
+        Turn deferred = new(() =>
+        {
+            steps.Add(("deferred", Environment.CurrentManagedThreadId));
+            left.Signal();
+        });
+        Turn? turn = null;
+        turn = new Turn(() =>
+        {
+            steps.Add((TurnThreads.TryRunAfterTurn(deferred) ? "turn" : "rejected", Environment.CurrentManagedThreadId));
+            if (steps.Count == 1)
+            {
+                threads.Schedule(turn!);
+            }
+        });
+
+        Assert.False(TurnThreads.TryRunAfterTurn(deferred));
+        threads.Schedule(turn);
+
+        Assert.True(left.Wait(Patience));
+        Assert.Equal(["turn", "deferred", "turn", "deferred"], steps.Select(static step => step.Step));
+        Assert.Single(steps.DistinctBy(static step => step.Thread));
+    }
+
+    private sealed class Turn(Action work) : ITurn, IThreadPoolWorkItem
+    {
+        public void Execute() => work();
+
         public void RunTurn() => work();
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Runtime.CompilerServices;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
@@ -9,23 +8,16 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Server.Api.Publishing.Grpc;
 
 /// <summary>One batch of a publish stream, from request parsing to response serialization. Pooled.</summary>
-internal sealed class PendingBatch
+internal sealed class PendingBatch : PublishCallback
 {
     /// <summary>Longer names are truncated. They remain invalid, so the broker still rejects them.</summary>
     private const int MaxTopicBytes = (TopicName.MaxLength + 1) * 4;
 
     private readonly byte[] topic = new byte[MaxTopicBytes];
-    private readonly Action completed;
     private int topicBytes;
     private SharedBuffer? batch;
     private int knownPartitions;
     private PublishStreamCall? stream;
-    private ValueTaskAwaiter<PublishReceipt> awaiter;
-
-    public PendingBatch()
-    {
-        completed = Complete;
-    }
 
     public ulong CorrelationId { get; private set; }
 
@@ -112,34 +104,11 @@ internal sealed class PendingBatch
         IsCompleted = false;
     }
 
-    private void WaitFor(ValueTask<PublishReceipt> task)
-    {
-        awaiter = task.GetAwaiter();
-        if (awaiter.IsCompleted)
-        {
-            Complete();
-        }
-        else
-        {
-            awaiter.UnsafeOnCompleted(completed);
-        }
-    }
+    protected override void OnCompleted(in PublishReceipt receipt) => stream!.Complete(this, receipt);
 
-    private void Complete()
+    protected override void OnFailed(Exception failure)
     {
-        ValueTaskAwaiter<PublishReceipt> done = awaiter;
-        awaiter = default;
-        PublishReceipt receipt;
-        try
-        {
-            receipt = done.GetResult();
-        }
-        catch (Exception failure)
-        {
-            stream!.Fail(failure);
-            receipt = PublishReceipt.Refused(ErrorCode.Internal, "internal server error; see the server log");
-        }
-
-        stream!.Complete(this, receipt);
+        stream!.Fail(failure);
+        OnCompleted(PublishReceipt.Refused(ErrorCode.Internal, "internal server error; see the server log"));
     }
 }

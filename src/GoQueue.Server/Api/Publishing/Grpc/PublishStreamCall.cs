@@ -3,6 +3,7 @@ using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols;
@@ -32,13 +33,13 @@ internal sealed class PublishStreamCall(
     QuotaGate quotas,
     HttpContext http,
     GrpcLimits limits
-)
+) : IThreadPoolWorkItem
 {
     private readonly Lock gate = new();
     private readonly StreamTopics streamTopics = new(topics, access);
     private readonly PendingBatchQueue rejected = new();
     private readonly TenantShare share = quotas.ShareOf(http);
-    private readonly AsyncSignal responsesReady = new();
+    private readonly AsyncSignal responsesReady = new(runsInline: true);
     private readonly AsyncSignal capacityFreed = new();
     private readonly List<PendingBatch> sending = [];
 
@@ -97,10 +98,20 @@ internal sealed class PublishStreamCall(
 
             batch.Queue.IsReady = true;
             readyQueues.Add(batch.Queue);
+            if (readyQueues.Count > 1)
+            {
+                return; // the writer is already due
+            }
         }
 
-        responsesReady.Set();
+        if (!TurnThreads.TryRunAfterTurn(this))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
+        }
     }
+
+    /// <summary>Resumes the writer on the calling thread, which holds no lock.</summary>
+    void IThreadPoolWorkItem.Execute() => responsesReady.Set();
 
     /// <summary>
     /// Fails the call, because the broker threw (which client input never causes) or the client stopped reading responses.
@@ -213,6 +224,8 @@ internal sealed class PublishStreamCall(
         {
             Fail(thrown);
         }
+
+        await Task.Yield(); // the rest of the call must not run on a committer thread
     }
 
     /// <summary>Moves completed batches into <c>sending</c>. Returns true if they are the last ones.</summary>
@@ -263,7 +276,7 @@ internal sealed class PublishStreamCall(
 
     private void WakeBoth()
     {
-        responsesReady.Set();
+        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         capacityFreed.Set();
     }
 }
