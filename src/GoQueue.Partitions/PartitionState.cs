@@ -9,6 +9,7 @@ using GoQueue.Partitions.Pending;
 using GoQueue.Partitions.Producers;
 using GoQueue.Partitions.Schedule;
 using GoQueue.Partitions.Snapshots;
+using GoQueue.Partitions.Tiering;
 using GoQueue.Partitions.Transactions;
 
 namespace GoQueue.Partitions;
@@ -53,7 +54,7 @@ public sealed class PartitionState
     {
         Invariant.Check(maxProducers > 0, "a partition remembers at least one producer");
         producers = new ProducerPart(maxProducers);
-        parts = [producers, new CursorPart(), new SchedulePart(), new TransactionPart(), MessageIds, new LanePart()];
+        parts = [producers, new CursorPart(), new SchedulePart(), new TransactionPart(), MessageIds, new LanePart(), new TierPart()];
         foldedTo = new Offset[parts.Length];
         isRead = new bool[parts.Length];
     }
@@ -77,6 +78,9 @@ public sealed class PartitionState
 
     /// <summary>The priority index, readable from any thread. Do not cache: a snapshot record replaces the instance.</summary>
     public LanePart Lanes => (LanePart)parts[5];
+
+    /// <summary>The ranges in the object store. Do not cache: a snapshot record replaces the instance.</summary>
+    public TierPart Tier => (TierPart)parts[6];
 
     /// <summary>The parts' long-lived entries by section number. The caller writes their seals to files.</summary>
     public IEnumerable<(short Part, PendingSeals Entries)> Pending =>

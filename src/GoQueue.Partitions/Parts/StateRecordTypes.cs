@@ -28,4 +28,5 @@ internal static class StateRecordTypes
     public const short ScheduleCameBack = 135;
 
     public const short IdMark = 140;
+    public const short RangeUploaded = 150;
 }
