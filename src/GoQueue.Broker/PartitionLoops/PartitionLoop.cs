@@ -1,14 +1,23 @@
-using System.Runtime.ExceptionServices;
+using System.Collections.Immutable;
+using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Operations;
-using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Replication;
+using GoQueue.Broker.Replication.Following;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
+using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Lanes;
+using GoQueue.Partitions.Schedule;
 using GoQueue.Replication;
+using GoQueue.Replication.Wire;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
+using GoQueue.Storage.Pending;
+using GoQueue.Storage.Shipping;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker.PartitionLoops;
@@ -29,6 +38,11 @@ namespace GoQueue.Broker.PartitionLoops;
 /// partition state and snapshots                        PartitionFold         turns
 /// reads                                                Reader                any thread
 /// compaction and scrubbing                             LogMaintenance        maintenance loops, outside turns
+/// dequeued publishes and the current group             GroupCommit           turns
+/// replicated appends and truncation                    FollowerWriter        turns
+/// pending flushes                                      LogFlusher            turns
+/// promised log start offset                            LogStartKeeper        turns
+/// deferred metadata updates                            RoleTransitions       turns
 /// all other fields                                     this class            turns; fields that other threads read are volatile
 /// </code>
 /// <code>
@@ -39,27 +53,30 @@ namespace GoQueue.Broker.PartitionLoops;
 /// Closed   the log is closed                       none
 /// </code>
 /// </remarks>
-internal sealed partial class PartitionLoop : ITurn
+internal sealed class PartitionLoop : ITurn, ILeaderPartition
 {
     private readonly PartitionInbox inbox;
-    private readonly ITurnScheduler readers;
     private readonly ITurnScheduler closers;
-    private readonly SparePreparation sparePreparation;
-    private readonly RollCompletion rollCompletion;
-    private readonly FileTidying tidying;
     private readonly BrokerMetrics metrics;
     private readonly TimeProvider time;
     private readonly Func<bool> isMachineBusy;
-    private readonly WritingTenants? writing;
     private readonly ILogger log;
     private readonly PartitionLog partitionLog;
     private readonly BrokerReplication replication;
-    private readonly RegisteredEpoch registration;
     private readonly PartitionFold fold;
-    private readonly LeaderRetention retention;
+    private readonly PartitionDisk disk;
+    private readonly SplitGate split;
+    private readonly PublishTracer tracer;
+    private readonly PartitionBackgroundWork background;
+    private readonly LogFlusher flusher;
+    private readonly GroupCommit commit;
+    private readonly LogStartKeeper logStart;
+    private readonly FollowerWriter follower;
+    private readonly RoleTransitions roles;
+    private readonly PartitionHousekeeping housekeeping;
 
-    private List<PublishOperation> taken = [];
-    private int takenNext; // earlier entries of `taken` are sequenced or completed
+    private volatile bool closed;
+    private volatile bool mustReopen;
     private volatile bool failed; // ticks of other threads read it
     private List<Action> takenCommands = [];
     private volatile PartitionLoopOptions options; // changed in a turn, read anywhere
@@ -76,29 +93,43 @@ internal sealed partial class PartitionLoop : ITurn
     {
         Partition = partition;
         this.replication = replication;
-        registration = environment.Registration;
-        epochAtOpen = partitionLog.Epochs.Latest;
         this.options = options;
         this.partitionLog = partitionLog;
         partitionLog.OnCorruption = WatchIfNeeded;
         this.fold = fold;
         disk = new PartitionDisk(partition, environment);
-        retention = new LeaderRetention(partition, partitionLog, fold, replication.Metadata, environment);
+        LeaderRetention retention = new(partition, partitionLog, fold, replication.Metadata, environment);
         Synchronized = new SynchronizedReplica(partition, replica, new LogEpochs(partitionLog), end => fold.Transactions.Stable.At(end));
         inbox = new PartitionInbox(partition, this, environment.Committers, environment.Time);
         Reader = new Reader(partition, partitionLog, fold, Synchronized, Listeners, inbox, replication.Proofs, environment);
         Maintenance = new LogMaintenance(partition, partitionLog, fold, Synchronized, inbox, environment);
-        readers = environment.Readers;
         closers = environment.Openers ?? environment.Committers;
-        sparePreparation = new SparePreparation(partitionLog);
-        rollCompletion = new RollCompletion(this);
-        tidying = new FileTidying(this);
         metrics = environment.Metrics;
         time = environment.Time;
         isMachineBusy = environment.IsMachineBusy;
-        writing = environment.Writing;
-        traces = environment.Traces;
         log = environment.Logger;
+        split = new SplitGate(this, inbox, environment);
+        tracer = new PublishTracer(this, environment);
+        background = new PartitionBackgroundWork(this, partitionLog, fold, inbox, environment);
+        flusher = new LogFlusher(this, partitionLog, fold, inbox, tracer, environment);
+        commit = new GroupCommit(
+            this,
+            partitionLog,
+            fold,
+            inbox,
+            disk,
+            retention,
+            split,
+            tracer,
+            background,
+            flusher,
+            replication,
+            environment
+        );
+        logStart = new LogStartKeeper(this, partitionLog, fold, inbox, disk, retention, commit, replication, environment);
+        follower = new FollowerWriter(this, partitionLog, fold, inbox, disk, background, flusher, logStart, replication, environment);
+        roles = new RoleTransitions(this, partitionLog, fold, inbox, tracer, flusher, commit, follower, replication, environment);
+        housekeeping = new PartitionHousekeeping(this, partitionLog, fold, background, commit, logStart, environment);
     }
 
     public TopicPartition Partition { get; }
@@ -123,27 +154,465 @@ internal sealed partial class PartitionLoop : ITurn
     /// <summary>The error with which the partition rejects all requests, or None.</summary>
     public Error CloseError => inbox.CloseError;
 
+    public LeaderEpoch LeadingEpoch => Status.LeadingEpoch;
+
+    public Offset HighWatermark => Status.ReadableEnd;
+
+    public Offset StableEnd => Status.StableEnd;
+
+    public Offset LogStart => Status.LogStart;
+
+    public Offset LogEnd => Status.LogEnd;
+
+    /// <summary>Whether any consumer group has an offset here. Thread-safe; may be slightly stale.</summary>
+    public bool HasGroups => fold.State.Cursors.Count > 0;
+
+    public LanePart Lanes => fold.State.Lanes;
+
+    public LeasedBatches Leased => Maintenance.Leased;
+
+    public ImmutableSortedDictionary<GroupId, GroupCursor> PurgingCursors => fold.State.Cursors.Purging;
+
+    /// <summary>Monotonic time, for the replica.</summary>
+    public TimeSpan Now => time.GetElapsedTime(0);
+
+    /// <summary>The offsets sent to followers in every fetch response. Thread-safe.</summary>
+    public LeaderMarks Marks
+    {
+        get
+        {
+            ReplicaStatus status = Status;
+            return new LeaderMarks(status.HighWatermark, partitionLog.StartOffset, status.PromisedStart, status.LogStart);
+        }
+    }
+
+    /// <summary>
+    /// Whether the partition needs periodic ticks. Thread-safe. Code that makes this true must then call <see cref="WatchIfNeeded"/>.
+    /// </summary>
+    public bool MustBeWatched =>
+        !closed && (failed || !Synchronized.IsSettled || ScheduledCount > 0 || roles.DeferredView is not null || IsDamaged);
+
+    /// <summary>Owned by <see cref="WatchedPartitions"/>.</summary>
+    public bool IsWatched;
+
+    /// <summary>Whether a reassignment is adding this replica and it is not yet in sync. Its fetches are then throttled.</summary>
+    public bool IsBeingAdded => IsAdding(Synchronized.Self);
+
+    /// <summary>The number of pending delayed messages. Thread-safe; may be slightly stale.</summary>
+    public long ScheduledCount => fold.State.Schedule.Count;
+
+    /// <summary>The files holding delayed messages that are not in memory. Thread-safe.</summary>
+    public PendingFiles ScheduleFiles => PendingFilesOf(SchedulePart.SectionNumber)!;
+
+    /// <summary>Whether this replica is corrupt and the partition has other replicas. Thread-safe.</summary>
+    public bool IsDamaged => !DamagedAt.IsNone && Status.View.Replicas.Count > 1;
+
+    /// <summary>
+    /// Whether the log must be reopened to recover its contents (<see cref="PartitionTable.RequestDirectoryCheck"/>). Set when its active
+    /// file was truncated externally, or when memory or file handles ran out during a turn. Thread-safe.
+    /// </summary>
+    public bool MustReopen => HasFailed && mustReopen;
+
+    /// <summary>Whether this follower must resend its position because the leader does not know about the corruption.</summary>
+    public bool MustReportDamage => IsDamaged && Synchronized.IsDamageUnreported;
+
+    /// <summary>The first corrupt offset in the retained log; None if none is known.</summary>
+    public Offset DamagedAt => partitionLog.FirstCorruptOffset;
+
+    /// <summary>The first offset still on disk, at or before the log start offset.</summary>
+    public Offset FirstKept => partitionLog.StartOffset;
+
+    public PartitionReplica Replica => Synchronized.Replica;
+
+    public PartitionState State => fold.State;
+
+    /// <summary>All records below this offset are fsynced locally, regardless of replication state.</summary>
+    public Offset FlushedOffset => partitionLog.FlushedOffset;
+
+    public Offset EndOffset => partitionLog.EndOffset;
+
+    /// <summary>
+    /// False until a rebuilt log reaches the leader's snapshot. Until then, the state lacks the effects of deleted records.
+    /// </summary>
+    public bool HasWholeState => fold.IsComplete;
+
+    public bool HasFailed => failed;
+
+    /// <summary>Whether the partition has failed or is closed, so that it serves no reads.</summary>
+    public bool HasEnded => failed || closed;
+
+    public PartitionLoopOptions Options => options;
+
+    /// <summary>For tests: whether publishes are being traced.</summary>
+    public bool IsTraced => tracer.Uncommitted is not null;
+
+    /// <summary>
+    /// Opens and recovers the log, then restores the state from the newest snapshot and the records after it. The replica has no role until
+    /// a view is applied. Performs blocking disk I/O.
+    /// </summary>
+    public static PartitionLoop Open(
+        TopicPartition partition,
+        NodeId self,
+        ILogDirectory directory,
+        PartitionLoopOptions options,
+        BrokerEnvironment environment,
+        BrokerReplication replication
+    )
+    {
+        UnixMillis now = UnixMillis.From(environment.Time);
+        PartitionLog partitionLog = PartitionLog.Open(
+            directory,
+            LogIdentity.Of(partition),
+            options.ToLogOptions(),
+            now,
+            hasMoreToRead: true
+        );
+        try
+        {
+            if (!options.KnownDamage.IsNone)
+            {
+                partitionLog.RecordCorruption(options.KnownDamage);
+            }
+
+            // What recovery found may be in the page cache only; it counts as durable after this flush (rule 1, flush then count).
+            partitionLog.Flush();
+            PartitionFold fold = new(partition, partitionLog, environment.Logger);
+            partitionLog.Opened();
+            PartitionReplica replica = new(self, options.Replica);
+            replica.Open(
+                partitionLog.StartOffset,
+                partitionLog.FlushedOffset,
+                partitionLog.CommittedEnd,
+                partitionLog.PromisedStart,
+                partitionLog.ReportedStart
+            );
+            return new PartitionLoop(partition, options, partitionLog, fold, replica, environment, replication);
+        }
+        catch
+        {
+            partitionLog.Dispose();
+            throw;
+        }
+    }
+
     public void RunTurn()
     {
-        inbox.Take(ref taken, ref takenCommands);
+        commit.BeginTurn(ref takenCommands);
         try
         {
             RunCommands();
-            FlushFetched();
-            RunPublishes();
+            follower.FlushFetched();
+            commit.RunPublishes();
         }
         catch (Exception failure)
         {
             Fail(failure);
         }
 
-        Invariant.Check(takenNext == taken.Count, "every batch taken into a turn is ordered or answered", taken.Count, takenNext);
-        taken.Clear();
-        takenNext = 0;
+        commit.EndTurn();
         takenCommands.Clear();
         disk.EndTurn();
         inbox.EndTurn();
     }
+
+    /// <summary>Queues a metadata update and completes once this replica has processed it.</summary>
+    /// <param name="view">The partition's metadata. Ignored if older than the current view.</param>
+    /// <param name="changed">The new options; null keeps the current ones.</param>
+    public Task ApplyAsync(PartitionView view, PartitionLoopOptions? changed) =>
+        inbox.PostAsync(() =>
+        {
+            if (changed is not null && changed != options)
+            {
+                UseOptions(changed);
+            }
+
+            roles.TakeViewOrDefer(view);
+        });
+
+    /// <summary>Completes pending requests, snapshots the state and closes the log with a clean-shutdown marker. Idempotent.</summary>
+    /// <param name="hurry">If cancelled, only flushes the log, which makes the next start slower.</param>
+    public async Task CloseAsync(CancellationToken hurry = default)
+    {
+        await Maintenance.StopAsync();
+        inbox.Close(new Error(ErrorCode.ShuttingDown, $"partition {Partition} is closing"));
+        inbox.MoveTo(closers);
+        await inbox.PostAsync(() => CloseInTurn(hurry));
+    }
+
+    /// <summary>Applies retention and expires idle producers on the partition loop. A failure stops the partition.</summary>
+    /// <param name="on">Scheduler to use if the partition is idle. Null uses the partition's scheduler.</param>
+    public Task MaintainAsync(ITurnScheduler? on = null)
+    {
+        return inbox.PostAsync(
+            () =>
+            {
+                if (!HasEnded)
+                {
+                    if (roles.DeferredView is { } view)
+                    {
+                        roles.TakeViewOrDefer(view);
+                    }
+
+                    try
+                    {
+                        housekeeping.Maintain();
+                    }
+                    catch (DiskFullException full)
+                    {
+                        Log.DiskFull(log, full, Partition); // harmless; the next pass retries
+                    }
+                }
+            },
+            on
+        );
+    }
+
+    /// <summary>
+    /// Validates and queues a batch, taking ownership of one reference. A batch rejected here fails immediately and has no effect.
+    /// </summary>
+    /// <param name="registeredIn">
+    /// The leader epoch in which the transaction was registered with the coordinator; null for a non-transactional batch.
+    /// </param>
+    /// <param name="since">See <see cref="PublishRequest"/>.</param>
+    /// <param name="knownPartitions">Partition count the sender used to route the batch; 0 skips the check.</param>
+    public ValueTask<PublishReceipt> Publish(
+        SharedBuffer batch,
+        Acks acks,
+        LeaderEpoch? registeredIn = null,
+        short since = -1,
+        int knownPartitions = 0,
+        bool isRepublished = false,
+        Dictionary<IdHash, DeduplicatedMessage>? moved = null
+    )
+    {
+        Error? bad = new PublishValidation(Topic, time, registeredIn is not null, isRepublished).Apply(ref batch, out BatchIds? ids)
+            ?? (options.Memory.HasRoom() ? (Error?)null : MemoryBudget.Refusal)
+            ?? (acks == Acks.None ? split.CheckRouting(knownPartitions) : null); // other acks levels are checked on the partition loop
+        if (bad is { } error)
+        {
+            batch.Release();
+            ids?.Dispose();
+            metrics.PublishRejected(error.Code);
+            return new(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
+        }
+
+        PublishOperation operation = PublishOperation.Rent(batch, acks, registeredIn, ids).Timed(metrics.Monitoring.PublishLatency, time);
+        tracer.TraceReceived(operation);
+        operation.Since = since;
+        operation.HasMessages = true;
+        operation.Moved = moved;
+        operation.KnownPartitions = acks == Acks.None ? 0 : knownPartitions;
+        ValueTask<PublishReceipt> response =
+            acks == Acks.None ? new(new PublishReceipt(default, Offset.None, UnixMillis.None, 0, Flushed: false)) : operation.AsValueTask();
+        Enqueue(operation, mayLinger: registeredIn is not null && Lingering.IsWorthwhile(fold.Transactions.OpenCount, isMachineBusy));
+        return response;
+    }
+
+    /// <summary>
+    /// Appends state records and completes on commit. Takes ownership of one batch reference. Fails if the leader epoch has changed, even
+    /// if this node leads again, because the records may be based on stale state.
+    /// </summary>
+    public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn) =>
+        SubmitAsync(PublishOperation.Rent(batch, Acks.All, decidedIn));
+
+    /// <summary>Appends state records that contain messages, and completes on commit.</summary>
+    /// <param name="ids">The message ids; ownership is transferred. Duplicates are omitted and listed in the receipt.</param>
+    /// <param name="knownPartitions">See <see cref="PublishRequest"/>.</param>
+    public ValueTask<PublishReceipt> AppendStateAsync(
+        SharedBuffer batch,
+        LeaderEpoch decidedIn,
+        BatchIds? ids,
+        int knownPartitions = 0,
+        Dictionary<IdHash, DeduplicatedMessage>? moved = null
+    )
+    {
+        PublishOperation operation = PublishOperation.Rent(batch, Acks.All, decidedIn, ids);
+        operation.KnownPartitions = knownPartitions;
+        operation.HasMessages = true;
+        operation.Moved = moved;
+        return SubmitAsync(operation);
+    }
+
+    /// <summary>Like <see cref="AppendStateAsync(SharedBuffer, LeaderEpoch)"/>, for several batches processed in one turn.</summary>
+    public ValueTask<PublishReceipt>[] AppendStates(IReadOnlyList<SharedBuffer> batches, LeaderEpoch decidedIn)
+    {
+        PublishOperation[] operations = [.. batches.Select(batch => PublishOperation.Rent(batch, Acks.All, decidedIn))];
+        ValueTask<PublishReceipt>[] responses = [.. operations.Select(static operation => operation.AsValueTask())];
+        inbox.EnterTogether(() => Array.ForEach(operations, operation => Enqueue(operation)));
+        return responses;
+    }
+
+    public async Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look)
+    {
+        Result<T> seen = new Error(ErrorCode.StorageFailure, $"partition {Partition} has stopped");
+        await inbox.PostAsync(() =>
+        {
+            if (!HasEnded)
+            {
+                seen = look(fold.State);
+            }
+        });
+        return seen;
+    }
+
+    public Task<bool> ProveLeadershipAsync(LeaderEpoch epoch) =>
+        replication.Proofs.AreNeeded ? replication.Proofs.ConfirmAsync(Partition, epoch) : Task.FromResult(true);
+
+    public ValueTask<Result<PartitionOffsets>> OffsetsAsync(CancellationToken cancellationToken) => Reader.OffsetsAsync(cancellationToken);
+
+    public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>
+        Reader.FetchAsync(request, cancellationToken);
+
+    public ValueTask WaitForCommitAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken) =>
+        Reader.WaitForCommitAsync(position, timeout, cancellationToken);
+
+    /// <summary>Waits for messages, ignoring state records. Otherwise every acknowledgement would wake all waiting polls.</summary>
+    public async ValueTask WaitForMessagesAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        long started = time.GetTimestamp();
+        for (TimeSpan left = timeout; ; left = timeout - time.GetElapsedTime(started))
+        {
+            await Reader.WaitForMessagesAsync(position, left, cancellationToken);
+            Offset end = StableEnd;
+            if (end <= position || position < commit.EndOfMessages || cancellationToken.IsCancellationRequested)
+            {
+                return;
+            }
+
+            position = end;
+        }
+    }
+
+    /// <summary>Handles a follower's fetch position. Thread-safe.</summary>
+    public FetchVerdict Fetched(NodeId node, BrokerEpoch brokerEpoch, in FetchPosition position)
+    {
+        ApplyEffects(Synchronized.Fetched(node, brokerEpoch, position, partitionLog.StartOffset, Now, out FetchVerdict verdict));
+        return verdict;
+    }
+
+    /// <summary>Runs time-based replication work. Thread-safe.</summary>
+    public void Tick()
+    {
+        roles.RetryDeferredView();
+        ApplyEffects(Synchronized.Tick(Now));
+    }
+
+    public void ProposalEnded(InSyncProposal proposal, ProposalOutcome outcome) =>
+        ApplyEffects(Synchronized.ProposalEnded(proposal, outcome, Now));
+
+    /// <summary>
+    /// Returns the next position to fetch from <paramref name="from"/>, or null if no fetch is possible now. Thread-safe.
+    /// </summary>
+    public FetchPosition? NextFetch(NodeId from) => Synchronized.NextFetch(from, partitionLog.StartOffset, disk.WasFull, IsDamaged);
+
+    /// <summary>Queues the leader's fetch response. Takes ownership of the run.</summary>
+    public void Deliver(PartitionFetchResponse response, FetchedRun? run) => inbox.Post(() => follower.ApplyFetched(response, run));
+
+    /// <summary>Applies the effects of a replica state change, outside the replica's lock.</summary>
+    public void ApplyEffects(ReplicaEffects effects)
+    {
+        if ((effects & ReplicaEffects.HasMoved) != 0)
+        {
+            ReplicaStatus status = Status;
+            tracer.Uncommitted?.Committed(status.ReadableEnd);
+            Listeners.Moved(status.ReadableEnd, status.StableEnd);
+        }
+
+        if ((effects & ReplicaEffects.HasProposal) != 0)
+        {
+            replication.Proposes(this);
+        }
+
+        WatchIfNeeded();
+    }
+
+    public void WatchIfNeeded()
+    {
+        if (MustBeWatched)
+        {
+            replication.Watched.Add(this);
+        }
+    }
+
+    /// <summary>See <see cref="PartitionFold.ForFollower"/>. Errors: NotLeader, OffsetNotAvailable, StorageFailure.</summary>
+    public async Task<Result<LeaderSnapshot>> StateForFollowerAsync(LeaderEpoch epoch, Offset wanted)
+    {
+        Result<LeaderSnapshot> response = new Error(ErrorCode.StorageFailure, $"partition {Partition} failed");
+        await inbox.PostAsync(() =>
+        {
+            if (HasEnded || Status.LeadingEpoch != epoch)
+            {
+                response = new Error(ErrorCode.NotLeader, $"this node is not the leader of partition {Partition} in epoch {epoch}");
+                return;
+            }
+
+            response = fold.ForFollower(wanted, Status.HighWatermark);
+            background.Schedule(); // a large snapshot may be waiting to be written
+        });
+        return response;
+    }
+
+    /// <summary>Like <see cref="IsBeingAdded"/>, for any replica.</summary>
+    public bool IsAdding(NodeId node) => Status.View.Find(node) is { IsAdding: true, IsInSync: false };
+
+    /// <summary>
+    /// Returns the remaining bytes and transfer rate of a replica being added, or null if this node is not its leader. Thread-safe.
+    /// </summary>
+    public CatchUpReport? CatchUpOf(NodeId node)
+    {
+        if (Synchronized.CatchUpOf(node, Now) is not { } position)
+        {
+            return null;
+        }
+
+        Offset start = partitionLog.StartOffset;
+        bool hasAsked = !position.End.IsNone;
+        long left = partitionLog.EstimateBytes(hasAsked ? Offset.Max(position.End, start) : start, partitionLog.EndOffset);
+        long taken = hasAsked ? partitionLog.EstimateBytes(Offset.Max(position.FirstEnd, start), position.End) : 0;
+        return new CatchUpReport(Partition, node, left, (long)(taken / Math.Max(1, position.Since.TotalSeconds)));
+    }
+
+    /// <summary>Returns whether a follower at <paramref name="end"/> should copy a whole segment. Thread-safe.</summary>
+    public bool OffersSegmentAt(Offset end) => partitionLog.CountSealedFrom(end) is > 0 and int ahead && Synchronized.OffersSegments(ahead);
+
+    /// <summary>Returns the pending files of a state part, or null if it uses none. Thread-safe.</summary>
+    public PendingFiles? PendingFilesOf(short part) => fold.Files.Of(part);
+
+    /// <summary>
+    /// Marks the replica as corrupt because of a pending file. It is rebuilt from the leader if other replicas have all data.
+    /// </summary>
+    public void PendingIsDamaged(DamagedPendingException damage)
+    {
+        if (partitionLog.FirstCorruptOffset.IsNone)
+        {
+            Log.PendingDamaged(log, damage, Partition);
+            partitionLog.RecordCorruption(partitionLog.StartOffset);
+        }
+    }
+
+    /// <summary>Reads stored records regardless of replication state.</summary>
+    public LogRead ReadStored(Offset from, Offset upTo) => partitionLog.Read(from, upTo, 1 << 20);
+
+    /// <inheritdoc cref="LogStartKeeper.DeleteMessagesAsync"/>
+    public ValueTask<OperationReply> DeleteMessagesAsync(ReadOnlyMemory<byte> body, TimeSpan atMost, CancellationToken cancellationToken) =>
+        logStart.DeleteMessagesAsync(body, atMost, cancellationToken);
+
+    /// <inheritdoc cref="MessageDeduplicator.FindIds"/>
+    public List<DeduplicatedMessage> FindIds(ReadOnlySpan<IdHash> hashes, Dictionary<IdHash, DeduplicatedMessage>? moved) =>
+        commit.Deduplicator.FindIds(hashes, moved);
+
+    /// <inheritdoc cref="GroupCommit.DeliverAsync"/>
+    public Task<Result<Offset>> DeliverAsync(IReadOnlyList<SharedBuffer> batches, PendingKey last, LeaderEpoch decidedIn) =>
+        commit.DeliverAsync(batches, last, decidedIn);
+
+    /// <inheritdoc cref="FollowerWriter.BeginIncoming"/>
+    public IncomingSegment BeginIncoming(SealedSegment segment) => follower.BeginIncoming(segment);
+
+    /// <inheritdoc cref="FollowerWriter.AdoptAsync"/>
+    public Task<Error?> AdoptAsync(IncomingSegment incoming, LeaderEpoch epoch) => follower.AdoptAsync(incoming, epoch);
+
+    /// <inheritdoc cref="SplitGate.RejectEarly(TimeSpan)"/>
+    public void RejectEarly(TimeSpan timeout) => split.RejectEarly(timeout);
 
     private void RunCommands()
     {
@@ -182,85 +651,82 @@ internal sealed partial class PartitionLoop : ITurn
             $"partition {Partition} stopped: {failure.Message}; {(mustReopen ? "its log is being reopened" : "restart the node to recover it")}"
         );
         inbox.Close(reason);
-        flushTimer?.Dispose();
-
-        // Batches being written have an unknown outcome; batches not yet started are rejected.
-        PublishReceipt unknown = PublishReceipt.Refused(ErrorCode.OutcomeUnknown, reason.Detail);
-        foreach (PublishOperation operation in ordered)
-        {
-            operation.Complete(unknown);
-        }
-
-        ordered.Clear();
+        flusher.Stop();
+        commit.AbandonGroup(reason);
         // Stop leading. Followers cannot fetch any more, so this replica would otherwise propose removing them from the ISR.
         Synchronized.Stop(Status.View, reason.Detail);
         Listeners.LeadershipEnded(permanently: true);
         WatchIfNeeded();
         replication.Failed(this);
-
-        RejectEarly(reason);
-        PublishReceipt refused = new(reason, Offset.None, UnixMillis.None, 0, Flushed: false);
-        for (; takenNext < taken.Count; takenNext++)
-        {
-            taken[takenNext].Complete(refused);
-        }
+        commit.RejectRemaining(reason);
     }
 
-    /// <summary>Schedules background work that no publish waits for.</summary>
-    private void ScheduleBackgroundWork()
+    private void UseOptions(PartitionLoopOptions changed)
     {
-        if (partitionLog.HasBackgroundWork && rollCompletion.TryMarkScheduled())
+        if (HasEnded)
         {
-            readers.Schedule(rollCompletion);
+            return;
         }
 
-        if (fold.Files.HasWork && tidying.TryMarkScheduled())
-        {
-            readers.Schedule(tidying);
-        }
-
-        if (partitionLog.WantsSpare)
-        {
-            readers.Schedule(sparePreparation);
-        }
+        options = changed;
+        partitionLog.Reconfigure(changed.ToLogOptions());
+        flusher.BecomeDurable();
     }
 
-    /// <summary>
-    /// Finalizes a sealed segment and writes the state snapshot. A failure stops the partition in its next turn. At most one runs at a
-    /// time; on a slow disk every group commit would otherwise schedule another.
-    /// </summary>
-    private sealed class RollCompletion(PartitionLoop loop) : ITurn
+    private void CloseInTurn(CancellationToken hurry)
     {
-        private bool isScheduled;
-
-        public bool TryMarkScheduled() => !Interlocked.Exchange(ref isScheduled, true);
-
-        public void RunTurn()
+        if (closed)
         {
-            try
+            return;
+        }
+
+        closed = true;
+        try
+        {
+            if (!failed)
             {
-                loop.partitionLog.FinishRoll();
-            }
-            catch (Exception failure)
-            {
-                loop.inbox.Post(() =>
+                // This turn holds batches that were queued before the close. Write them first.
+                commit.RunPublishes();
+                partitionLog.Flush();
+                if (!hurry.IsCancellationRequested)
                 {
-                    if (!loop.HasEnded)
-                    {
-                        ExceptionDispatchInfo.Throw(failure);
-                    }
-                });
+                    fold.Save(Status.HighWatermark);
+                    logStart.PersistStartOnClose();
+                    partitionLog.Close();
+                }
             }
-            finally
-            {
-                Volatile.Write(ref isScheduled, false);
-            }
+        }
+        finally
+        {
+            flusher.Stop();
+            replication.Unfollow(this);
+            Synchronized.Stop(Status.View, $"partition {Partition} is closed");
+            Listeners.LeadershipEnded(permanently: true);
+            fold.Files.Dispose();
+            commit.Deduplicator.Dispose();
+            partitionLog.Dispose();
         }
     }
 
-    /// <summary>Zero-fills the next segment in the background so that the partition loop is not blocked.</summary>
-    private sealed class SparePreparation(PartitionLog partitionLog) : ITurn
+    private ValueTask<PublishReceipt> SubmitAsync(PublishOperation operation)
     {
-        public void RunTurn() => partitionLog.PrepareSpare();
+        ValueTask<PublishReceipt> response = operation.AsValueTask();
+        Enqueue(operation);
+        return response;
+    }
+
+    private void Enqueue(PublishOperation operation, bool mayLinger = false)
+    {
+        Error error = CloseError is { Code: not ErrorCode.None } closed ? closed : Status.NotLeaderError;
+        if (error.Code == ErrorCode.None)
+        {
+            error = inbox.Enter(operation, options, mayLinger);
+        }
+
+        if (error.Code != ErrorCode.None)
+        {
+            metrics.PublishRejected(error.Code);
+            operation.Complete(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
+        }
     }
 }

@@ -14,7 +14,6 @@ internal static class TypeSizes
     {
         ["GoQueue.Broker.Delivery.GroupDelivery"] = 1855,
         ["GoQueue.Broker.Delivery.GroupRequests"] = 1276,
-        ["GoQueue.Broker.PartitionLoops.PartitionLoop"] = 2311,
         ["GoQueue.Broker.PartitionLoops.PartitionTable"] = 889,
         ["GoQueue.Client.Producing.PublishLoop"] = 1016,
         ["GoQueue.Consensus.Core.RaftCore"] = 1619,

@@ -9,7 +9,7 @@ namespace GoQueue.Broker.PartitionLoops;
 /// Preserves key order when partitions are added (ADR 0020). The parent rejects publishes from producers that do not know the new
 /// partition. Only then does the new partition accept messages, so a key's newer message is never stored before an older one.
 /// </summary>
-internal sealed partial class PartitionLoop
+internal sealed class SplitGate(PartitionLoop loop, PartitionInbox inbox, BrokerEnvironment environment)
 {
     private readonly List<PublishOperation> early = []; // accessed only by the partition loop
     private long earlyBytes;
@@ -21,22 +21,22 @@ internal sealed partial class PartitionLoop
     public void RejectEarly(TimeSpan timeout) =>
         inbox.Post(() =>
         {
-            if (early.Count > 0 && Now - earlySince >= timeout)
+            if (early.Count > 0 && loop.Now - earlySince >= timeout)
             {
                 RejectEarly(
                     new Error(
                         ErrorCode.NotLeader,
-                        $"partition {Partition} was just added and accepts messages once its parent partition has recorded the split offset"
+                        $"partition {loop.Partition} was just added and accepts messages once its parent partition has recorded the split offset"
                     )
                 );
             }
         });
 
-    private void RejectEarly(Error reason)
+    public void RejectEarly(Error reason)
     {
         foreach (PublishOperation operation in early)
         {
-            metrics.PublishRejected(reason.Code);
+            environment.Metrics.PublishRejected(reason.Code);
             operation.Complete(new PublishReceipt(reason, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
 
@@ -45,19 +45,19 @@ internal sealed partial class PartitionLoop
     }
 
     /// <summary>Holds messages, in order, until the parent has recorded the split offset. State records are not held.</summary>
-    private void HoldEarly()
+    public void HoldEarly(List<PublishOperation> taken, int takenNext)
     {
-        if (early.Count == 0 && !options.AwaitsParent)
+        if (early.Count == 0 && !loop.Options.AwaitsParent)
         {
             return;
         }
 
-        if (early.Count > 0 && (HasEnded || Status.Role != ReplicaRole.Leader))
+        if (early.Count > 0 && (loop.HasEnded || loop.Status.Role != ReplicaRole.Leader))
         {
-            RejectEarly(HasEnded ? CloseError : Status.NotLeaderError);
+            RejectEarly(loop.HasEnded ? loop.CloseError : loop.Status.NotLeaderError);
         }
 
-        if (!options.AwaitsParent)
+        if (!loop.Options.AwaitsParent)
         {
             taken.InsertRange(takenNext, early);
             early.Clear();
@@ -75,29 +75,29 @@ internal sealed partial class PartitionLoop
                 continue;
             }
 
-            earlySince = early.Count == 0 ? Now : earlySince;
+            earlySince = early.Count == 0 ? loop.Now : earlySince;
             early.Add(operation);
             earlyBytes += operation.Batch.Length;
         }
 
         taken.RemoveRange(kept, taken.Count - kept);
-        if (early.Count > options.MaxPendingBatches || earlyBytes > options.MaxPendingBytes)
+        if (early.Count > loop.Options.MaxPendingBatches || earlyBytes > loop.Options.MaxPendingBytes)
         {
             RejectEarly(
                 new Error(
                     ErrorCode.Overloaded,
-                    $"{earlyBytes} bytes in {early.Count} batches are already waiting for new partition {Partition} to accept messages"
+                    $"{earlyBytes} bytes in {early.Count} batches are already waiting for new partition {loop.Partition} to accept messages"
                 )
             );
         }
     }
 
-    private Error? CheckRouting(int knownPartitions) =>
-        knownPartitions > 0 && knownPartitions < options.LeastKnownPartitions
+    public Error? CheckRouting(int knownPartitions) =>
+        knownPartitions > 0 && knownPartitions < loop.Options.LeastKnownPartitions
             ? new Error(
                 ErrorCode.PreconditionFailed,
-                $"the messages were routed to partition {Partition} when the topic had {knownPartitions} partitions; some keys moved to "
-                    + $"other partitions when the topic grew to {options.LeastKnownPartitions}"
+                $"the messages were routed to partition {loop.Partition} when the topic had {knownPartitions} partitions; some keys moved to "
+                    + $"other partitions when the topic grew to {loop.Options.LeastKnownPartitions}"
             )
             : null;
 }

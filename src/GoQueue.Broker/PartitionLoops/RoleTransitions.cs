@@ -1,35 +1,36 @@
+using GoQueue.Broker.Replication;
 using GoQueue.Core;
-using GoQueue.Partitions;
 using GoQueue.Replication;
+using GoQueue.Storage;
 using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>Role changes: applies metadata updates on the partition loop.</summary>
-internal sealed partial class PartitionLoop
+/// <summary>Applies metadata updates on the partition loop, which make the replica a leader, a follower or inactive.</summary>
+internal sealed class RoleTransitions(
+    PartitionLoop loop,
+    PartitionLog partitionLog,
+    PartitionFold fold,
+    PartitionInbox inbox,
+    PublishTracer tracer,
+    LogFlusher flusher,
+    GroupCommit commit,
+    FollowerWriter follower,
+    BrokerReplication replication,
+    BrokerEnvironment environment
+)
 {
-    private readonly LeaderEpoch epochAtOpen; // from before this open; must not be led again
+    private readonly LeaderEpoch epochAtOpen = partitionLog.Epochs.Latest; // from before this open; must not be led again
     private volatile PartitionView? deferredView;
 
-    /// <summary>Queues a metadata update and completes once this replica has processed it.</summary>
-    /// <param name="view">The partition's metadata. Ignored if older than the current view.</param>
-    /// <param name="changed">The new options; null keeps the current ones.</param>
-    public Task ApplyAsync(PartitionView view, PartitionLoopOptions? changed) =>
-        inbox.PostAsync(() =>
-        {
-            if (changed is not null && changed != options)
-            {
-                UseOptions(changed);
-            }
-
-            TakeViewOrDefer(view);
-        });
+    /// <summary>The view that a full disk has blocked, if any. Thread-safe.</summary>
+    public PartitionView? DeferredView => deferredView;
 
     /// <summary>
     /// Applies a view. A new leader epoch must be persisted, so on a full disk the replica stays inactive and retries later instead of
     /// failing.
     /// </summary>
-    private void TakeViewOrDefer(PartitionView view)
+    public void TakeViewOrDefer(PartitionView view)
     {
         try
         {
@@ -38,16 +39,16 @@ internal sealed partial class PartitionLoop
         }
         catch (DiskFullException full)
         {
-            Log.DiskFull(log, full, Partition);
+            Log.DiskFull(environment.Logger, full, loop.Partition);
             BecomeInactive(view);
             deferredView = view;
         }
 
-        WatchIfNeeded(); // also covers a corrupt replica that is no longer the only one
+        loop.WatchIfNeeded(); // also covers a corrupt replica that is no longer the only one
     }
 
     /// <summary>Retries a view that was blocked by a full disk. Thread-safe.</summary>
-    private void RetryDeferredView()
+    public void RetryDeferredView()
     {
         if (deferredView is not null)
         {
@@ -63,27 +64,27 @@ internal sealed partial class PartitionLoop
 
     private void TakeView(PartitionView view)
     {
-        ReplicaStatus status = Status;
+        ReplicaStatus status = loop.Status;
         PartitionView known = status.View;
-        if (HasEnded || view.LeaderEpoch < known.LeaderEpoch || view.PartitionEpoch < known.PartitionEpoch)
+        if (loop.HasEnded || view.LeaderEpoch < known.LeaderEpoch || view.PartitionEpoch < known.PartitionEpoch)
         {
             return;
         }
 
         bool mayLead = view.Replicas.Count == 1 || (view.LeaderEpoch > epochAtOpen && MatchesBrokerEpoch(view));
-        if (view.Leader == Synchronized.Self && mayLead)
+        if (view.Leader == loop.Synchronized.Self && mayLead)
         {
             if (status.LeadingEpoch == view.LeaderEpoch)
             {
-                ApplyEffects(Synchronized.ChangeView(view, Now));
-                metrics.InSyncChanged(view.InSyncCount - known.InSyncCount);
+                loop.ApplyEffects(loop.Synchronized.ChangeView(view, loop.Now));
+                environment.Metrics.InSyncChanged(view.InSyncCount - known.InSyncCount);
             }
             else
             {
                 BecomeLeader(view);
             }
         }
-        else if (view.Holds(Synchronized.Self) && view.Leader is { } other && other != Synchronized.Self)
+        else if (view.Holds(loop.Synchronized.Self) && view.Leader is { } other && other != loop.Synchronized.Self)
         {
             BecomeFollower(view, other);
         }
@@ -102,11 +103,13 @@ internal sealed partial class PartitionLoop
     /// Registration raises the epoch.
     /// </summary>
     private bool MatchesBrokerEpoch(PartitionView view) =>
-        !registration.Value.IsNone && view.Find(Synchronized.Self) is { } self && self.BrokerEpoch == registration.Value;
+        !environment.Registration.Value.IsNone
+        && view.Find(loop.Synchronized.Self) is { } self
+        && self.BrokerEpoch == environment.Registration.Value;
 
     private void BecomeLeader(PartitionView view)
     {
-        replication.Unfollow(this);
+        replication.Unfollow(loop);
         partitionLog.Flush();
         // A sole replica persists the epoch on its first append instead, so that it can serve reads on a full disk.
         if (view.Replicas.Count > 1 && partitionLog.Epochs.Latest < view.LeaderEpoch)
@@ -114,60 +117,60 @@ internal sealed partial class PartitionLoop
             partitionLog.Epochs.Assign(view.LeaderEpoch, partitionLog.EndOffset); // E5
         }
 
-        if (options.Replica.Has(DeliberateBugs.ForgetAborted))
+        if (loop.Options.Replica.Has(DeliberateBugs.ForgetAborted))
         {
             fold.State.Transactions.ForgetAborted();
         }
 
-        if (options.Replica.Has(DeliberateBugs.ForgetProducerState))
+        if (loop.Options.Replica.Has(DeliberateBugs.ForgetProducerState))
         {
             fold.Forget();
         }
 
-        Interlocked.Exchange(ref endOfMessages, partitionLog.EndOffset.Value); // an upper bound; costs at most one spurious wake-up
-        ApplyEffects(Synchronized.Lead(view, partitionLog.EndOffset, Now));
+        commit.EndOfMessages = partitionLog.EndOffset; // an upper bound; costs at most one spurious wake-up
+        loop.ApplyEffects(loop.Synchronized.Lead(view, partitionLog.EndOffset, loop.Now));
         if (view.Replicas.Count > 1)
         {
-            Log.BecameLeader(log, Partition, view.LeaderEpoch, partitionLog.EndOffset, view.InSyncCount);
+            Log.BecameLeader(environment.Logger, loop.Partition, view.LeaderEpoch, partitionLog.EndOffset, view.InSyncCount);
         }
     }
 
     private void BecomeFollower(PartitionView view, NodeId other)
     {
-        ReplicaStatus before = Status;
+        ReplicaStatus before = loop.Status;
         bool isNew = before.Role != ReplicaRole.Follower || view.LeaderEpoch > before.Epoch;
         if (isNew)
         {
             partitionLog.Flush();
         }
 
-        ApplyEffects(Synchronized.Follow(view, DurableEnd(), Now, out FollowerStep step));
+        loop.ApplyEffects(loop.Synchronized.Follow(view, flusher.DurableEnd(), loop.Now, out FollowerStep step));
         if (!isNew)
         {
-            if (view.Find(Synchronized.Self) is not { IsInSync: true })
+            if (view.Find(loop.Synchronized.Self) is not { IsInSync: true })
             {
-                Listeners.WakeAll(); // readers that wait here go to the leader
+                loop.Listeners.WakeAll(); // readers that wait here go to the leader
             }
 
             return;
         }
 
-        Listeners.LeadershipEnded();
-        uncommittedTraces?.Clear();
+        loop.Listeners.LeadershipEnded();
+        tracer.Uncommitted?.Clear();
         if (step.Move == FollowerMove.Truncate)
         {
-            Truncate(step);
+            follower.Truncate(step);
         }
 
-        Log.BecameFollower(log, Partition, other, view.LeaderEpoch, partitionLog.EndOffset);
-        replication.Follow(this, other);
+        Log.BecameFollower(environment.Logger, loop.Partition, other, view.LeaderEpoch, partitionLog.EndOffset);
+        replication.Follow(loop, other);
     }
 
     private void BecomeInactive(PartitionView view)
     {
-        replication.Unfollow(this);
-        Synchronized.Stop(view);
-        Listeners.LeadershipEnded();
-        uncommittedTraces?.Clear();
+        replication.Unfollow(loop);
+        loop.Synchronized.Stop(view);
+        loop.Listeners.LeadershipEnded();
+        tracer.Uncommitted?.Clear();
     }
 }

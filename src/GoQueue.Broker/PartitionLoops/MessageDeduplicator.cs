@@ -1,18 +1,28 @@
+using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.MessageIds;
+using GoQueue.Partitions.Transactions;
 using GoQueue.Replication;
+using GoQueue.Storage;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Pending;
 
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
-/// Deduplication by message id. The appending turn checks each message against the log and the earlier batches of its group commit.
+/// Deduplicates by message id. The appending turn checks each message against the log and the earlier batches of its group commit. Within
+/// a transaction, a retried message has the id of its first attempt and is stored once; those ids are dropped when the transaction ends.
 /// </summary>
-internal sealed partial class PartitionLoop
+internal sealed class MessageDeduplicator(
+    PartitionLoop loop,
+    PartitionLog partitionLog,
+    PartitionFold fold,
+    List<PublishOperation> ordered,
+    BrokerEnvironment environment
+) : IDisposable
 {
     /// <summary>The number of ids per batched filter lookup.</summary>
     private const int FilterBatchSize = 256;
@@ -20,38 +30,21 @@ internal sealed partial class PartitionLoop
     private readonly List<DeduplicatedMessage> duplicates = []; // duplicates in the batch being checked
     private readonly RecordBatchRewriter duplicateRewriter = new();
 
-    /// <summary>Appends a record that expires message ids on all replicas, if the deduplication window has passed or is disabled.</summary>
-    private void ForgetIds(UnixMillis now)
-    {
-        if (Status.Role == ReplicaRole.Leader && fold.State.MessageIds.ExpiryMarkDue(now, Topic.DeduplicationWindowMillis) is { } mark)
-        {
-            CommitInternalBatches(mark);
-        }
-    }
+    private readonly Dictionary<IdHash, int> idsOfBatch = []; // ids of the batch being checked
+    private bool hasTransactionIds; // the current group has ids that the state sees only after the append
 
-    /// <summary>Appends a deduplication mark, if one is due, before the group that starts with this batch.</summary>
-    private void MarkIds(PublishOperation next)
-    {
-        if (IsIdMarkDue(next))
-        {
-            CommitInternalBatches(fold.State.MessageIds.WriteMark(UnixMillis.From(time), Topic.DeduplicationWindowMillis));
-        }
-    }
+    public void BeginGroup() => hasTransactionIds = false;
 
     /// <summary>Returns whether the batch needs a window or time bucket that is not yet recorded in the log.</summary>
-    private bool IsIdMarkDue(PublishOperation next) =>
-        NeedsDeduplication(next) && fold.State.MessageIds.IsMarkDue(UnixMillis.From(time), Topic.DeduplicationWindowMillis);
-
-    private bool NeedsDeduplication(PublishOperation operation) =>
-        operation.Ids is { HasAny: true }
-        && Topic.DeduplicationWindowMillis > 0
-        && MessageIdPart.IsDeduplicated(new RecordBatchHeader(operation.Batch.Span));
+    public bool IsIdMarkDue(PublishOperation next) =>
+        NeedsDeduplication(next)
+        && fold.State.MessageIds.IsMarkDue(UnixMillis.From(environment.Time), loop.Topic.DeduplicationWindowMillis);
 
     /// <summary>
     /// Removes duplicates from a batch and records the remaining ids. Returns false if nothing is to be written; the publish is then
     /// completed or waits for the original to commit. An idempotent producer's batch is written even if empty, to advance its sequence.
     /// </summary>
-    private bool TakeIds(PublishOperation operation, Offset end)
+    public bool TakeIds(PublishOperation operation, Offset end)
     {
         duplicates.Clear();
         if (operation.Ids is { HasAny: true } && new RecordBatchHeader(operation.Batch.Span).IsTransactional)
@@ -67,14 +60,14 @@ internal sealed partial class PartitionLoop
         MessageIdPart ids = fold.State.MessageIds;
         if (ids.WindowMillis == 0)
         {
-            metrics.PublishRejected(ErrorCode.DiskFull);
+            environment.Metrics.PublishRejected(ErrorCode.DiskFull);
             operation.Complete(
-                PublishReceipt.Refused(ErrorCode.DiskFull, $"not enough disk space to store the message ids of partition {Partition}")
+                PublishReceipt.Refused(ErrorCode.DiskFull, $"not enough disk space to store the message ids of partition {loop.Partition}")
             );
             return false;
         }
 
-        int firstLive = ids.FirstLive(UnixMillis.From(time));
+        int firstLive = ids.FirstLive(UnixMillis.From(environment.Time));
         PendingFiles files = fold.Files.Of(MessageIdPart.SectionNumber)!;
         ReadOnlySpan<IdHash> hashes = operation.Ids!.Hashes;
         Span<bool> isPerhapsInFiles = stackalloc bool[FilterBatchSize];
@@ -117,41 +110,11 @@ internal sealed partial class PartitionLoop
         return RemoveDuplicates(operation, hashes.Length);
     }
 
-    /// <summary>The part of <see cref="TakeIds"/> that runs once the duplicates are known.</summary>
-    private bool RemoveDuplicates(PublishOperation operation, int count)
-    {
-        if (duplicates.Count == 0)
-        {
-            return true;
-        }
-
-        metrics.MessagesDeduplicated(duplicates.Count);
-        if (duplicates.Count < count || new RecordBatchHeader(operation.Batch.Span).BaseSequence >= 0)
-        {
-            operation.Replace(WithoutDuplicates(operation.Batch.Span));
-            return true;
-        }
-
-        operation.Receipt = new PublishReceipt(
-            default,
-            duplicates[0].Offset,
-            duplicates.Max(static repeat => repeat.Timestamp),
-            0,
-            Topic.FlushMode == TopicFlushMode.Flush
-        )
-        {
-            Duplicates = [.. duplicates],
-        };
-        operation.WaitsFor = duplicates.Max(static repeat => repeat.Partition is null ? repeat.Offset.Next : Offset.Zero);
-        ordered.Add(operation);
-        return false;
-    }
-
     /// <summary>
     /// Handles a batch whose keys have moved to another partition. If all its messages are duplicates, returns the original result.
     /// Otherwise rejects it and lists the duplicates. A producer with per-partition sequences must always resend to the new partition.
     /// </summary>
-    private void RejectUnlessDuplicate(PublishOperation operation, Error misplaced)
+    public void RejectUnlessDuplicate(PublishOperation operation, Error misplaced)
     {
         RecordBatchHeader header = new(operation.Batch.Span);
         DeduplicatedMessage[]? stored =
@@ -162,13 +125,13 @@ internal sealed partial class PartitionLoop
             return;
         }
 
-        metrics.PublishRejected(misplaced.Code);
+        environment.Metrics.PublishRejected(misplaced.Code);
         operation.Complete(new PublishReceipt(misplaced, Offset.None, UnixMillis.None, 0, Flushed: false) { Duplicates = stored });
     }
 
     /// <summary>Returns the duplicates of the last checked batch, or null if it had none.</summary>
     /// <param name="stored">The batch's base offset. Duplicates within the batch get the batch's timestamp.</param>
-    private DeduplicatedMessage[]? TakeDuplicates(Offset stored, UnixMillis timestamp)
+    public DeduplicatedMessage[]? TakeDuplicates(Offset stored, UnixMillis timestamp)
     {
         for (int i = 0; i < duplicates.Count; i++)
         {
@@ -182,7 +145,7 @@ internal sealed partial class PartitionLoop
     /// <summary>
     /// For a retried idempotent batch, finds the messages that the original omitted because their ids were stored earlier.
     /// </summary>
-    private DeduplicatedMessage[]? DuplicatesOf(PublishOperation operation, Offset stored)
+    public DeduplicatedMessage[]? DuplicatesOf(PublishOperation operation, Offset stored)
     {
         duplicates.Clear();
         List<DeduplicatedMessage> found = NeedsDeduplication(operation) ? FindIds(operation.Ids!.Hashes, operation.Moved) : [];
@@ -195,7 +158,7 @@ internal sealed partial class PartitionLoop
     {
         List<DeduplicatedMessage> found = [];
         MessageIdPart ids = fold.State.MessageIds;
-        int firstLive = ids.FirstLive(UnixMillis.From(time));
+        int firstLive = ids.FirstLive(UnixMillis.From(environment.Time));
         PendingFiles files = fold.Files.Of(MessageIdPart.SectionNumber)!;
         for (int i = 0; i < hashes.Length; i++)
         {
@@ -211,6 +174,47 @@ internal sealed partial class PartitionLoop
         }
 
         return found;
+    }
+
+    /// <summary>Returns whether the batch must start a new group commit, so that the ids of earlier batches are applied first.</summary>
+    public bool MustBeginGroup(PublishOperation next) =>
+        hasTransactionIds && next.Ids is { HasAny: true } && new RecordBatchHeader(next.Batch.Span).IsTransactional;
+
+    public void Dispose() => duplicateRewriter.Dispose();
+
+    private bool NeedsDeduplication(PublishOperation operation) =>
+        operation.Ids is { HasAny: true }
+        && loop.Topic.DeduplicationWindowMillis > 0
+        && MessageIdPart.IsDeduplicated(new RecordBatchHeader(operation.Batch.Span));
+
+    /// <summary>The part of <see cref="TakeIds"/> that runs once the duplicates are known.</summary>
+    private bool RemoveDuplicates(PublishOperation operation, int count)
+    {
+        if (duplicates.Count == 0)
+        {
+            return true;
+        }
+
+        environment.Metrics.MessagesDeduplicated(duplicates.Count);
+        if (duplicates.Count < count || new RecordBatchHeader(operation.Batch.Span).BaseSequence >= 0)
+        {
+            operation.Replace(WithoutDuplicates(operation.Batch.Span));
+            return true;
+        }
+
+        operation.Receipt = new PublishReceipt(
+            default,
+            duplicates[0].Offset,
+            duplicates.Max(static repeat => repeat.Timestamp),
+            0,
+            loop.Topic.FlushMode == TopicFlushMode.Flush
+        )
+        {
+            Duplicates = [.. duplicates],
+        };
+        operation.WaitsFor = duplicates.Max(static repeat => repeat.Partition is null ? repeat.Offset.Next : Offset.Zero);
+        ordered.Add(operation);
+        return false;
     }
 
     /// <summary>Checks the files' filters, which rule out nearly all new ids without a lookup.</summary>
@@ -229,7 +233,7 @@ internal sealed partial class PartitionLoop
         }
         catch (DamagedPendingException damage)
         {
-            PendingIsDamaged(damage);
+            loop.PendingIsDamaged(damage);
             isPerhapsThere.Fill(true); // the intact files may contain some of the ids
         }
     }
@@ -239,7 +243,7 @@ internal sealed partial class PartitionLoop
 
     private KnownMessage? FindInMemory(MessageIdPart ids, IdHash id, int firstLive) =>
         ids.Find(id, firstLive) is { } known
-        && !(options.Replica.Has(DeliberateBugs.ForgetMessageIds) && known.Offset < partitionLog.Epochs.Entries[^1].StartOffset)
+        && !(loop.Options.Replica.Has(DeliberateBugs.ForgetMessageIds) && known.Offset < partitionLog.Epochs.Entries[^1].StartOffset)
             ? known
             : null;
 
@@ -251,7 +255,7 @@ internal sealed partial class PartitionLoop
         }
         catch (DamagedPendingException damage)
         {
-            PendingIsDamaged(damage); // An intact replica will soon take over. Without one, duplicates of this file's ids go undetected.
+            loop.PendingIsDamaged(damage); // An intact replica will soon take over. Without one, duplicates of this file's ids go undetected.
             return null;
         }
     }
@@ -274,5 +278,35 @@ internal sealed partial class PartitionLoop
         }
 
         return duplicateRewriter.Build();
+    }
+
+    private bool TakeTransactionIds(PublishOperation operation, Offset end)
+    {
+        RecordBatchHeader header = new(operation.Batch.Span);
+        IReadOnlyDictionary<IdHash, KnownMessage>? known =
+            fold.State.Transactions.TryGet(header.ProducerId, out OpenTransaction transaction) && transaction.Epoch == header.ProducerEpoch
+                ? transaction.Ids
+                : null;
+        ReadOnlySpan<IdHash> hashes = operation.Ids!.Hashes;
+        idsOfBatch.Clear();
+        for (int i = 0; i < hashes.Length; i++)
+        {
+            if (hashes[i].IsNone)
+            {
+                continue;
+            }
+
+            if (known is not null && known.TryGetValue(hashes[i], out KnownMessage first))
+            {
+                duplicates.Add(new DeduplicatedMessage(i, first.Offset, first.Timestamp));
+            }
+            else if (!idsOfBatch.TryAdd(hashes[i], i))
+            {
+                duplicates.Add(new DeduplicatedMessage(i, end + idsOfBatch[hashes[i]], UnixMillis.None));
+            }
+        }
+
+        hasTransactionIds = true;
+        return RemoveDuplicates(operation, hashes.Length);
     }
 }

@@ -1,0 +1,85 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Topics;
+using GoQueue.Replication;
+using GoQueue.Storage;
+
+namespace GoQueue.Broker.PartitionLoops;
+
+/// <summary>The periodic maintenance pass on the partition loop: retention, expiry of producers and message ids, and snapshots.</summary>
+internal sealed class PartitionHousekeeping(
+    PartitionLoop loop,
+    PartitionLog partitionLog,
+    PartitionFold fold,
+    PartitionBackgroundWork background,
+    GroupCommit commit,
+    LogStartKeeper logStart,
+    BrokerEnvironment environment
+)
+{
+    public void Maintain()
+    {
+        UnixMillis now = UnixMillis.From(environment.Time);
+        partitionLog.CheckLength(); // writes also check loop, but an idle partition has none
+        fold.DropIncoming(loop.Status.HighWatermark);
+        loop.Leased.Trim();
+        logStart.ApplyRetention(now);
+        MarkProducers(now);
+        ForgetIds(now);
+        if (
+            loop.Status is { Role: ReplicaRole.Leader, KnowsStart: true }
+            && fold.State.Transactions.ForgetDue(now, loop.Status.LogStart) is { } forgotten
+        )
+        {
+            commit.CommitInternalBatches(forgotten);
+        }
+
+        if (loop.Options.Topic.CleanupPolicy.Compacts())
+        {
+            partitionLog.SealAged(now);
+        }
+
+        if (
+            loop.Status.Role == ReplicaRole.Leader
+            && loop.Options.Topic.CleanupPolicy.Compacts()
+            && fold.State.SnapshotRecordDue(now, partitionLog.EndOffset, loop.Options.Topic.MaxMessageBytes) is { } snapshot
+        )
+        {
+            commit.CommitInternalBatches(snapshot); // compaction drops the state records before it
+        }
+
+        fold.SaveForNextRound(loop.Status.HighWatermark);
+        background.Schedule();
+    }
+
+    /// <summary>Appends the record that expires idle producers on all replicas.</summary>
+    private void MarkProducers(UnixMillis now)
+    {
+        (int before, (TimeSpan idle, int kept)) = (fold.State.ProducerCount, loop.Options.Producers);
+        if (
+            loop.Status.Role != ReplicaRole.Leader
+            || (before <= kept && !loop.HasGroups)
+            || fold.State.ProducerMarkDue(now, idle) is not { } mark
+        )
+        {
+            return;
+        }
+
+        commit.CommitInternalBatches(mark);
+        if (fold.State.ProducerCount < before)
+        {
+            Log.ProducersExpired(environment.Logger, loop.Partition, before - fold.State.ProducerCount);
+        }
+    }
+
+    /// <summary>Appends a record that expires message ids on all replicas, if the deduplication window has passed or is disabled.</summary>
+    private void ForgetIds(UnixMillis now)
+    {
+        if (
+            loop.Status.Role == ReplicaRole.Leader
+            && fold.State.MessageIds.ExpiryMarkDue(now, loop.Topic.DeduplicationWindowMillis) is { } mark
+        )
+        {
+            commit.CommitInternalBatches(mark);
+        }
+    }
+}
