@@ -17,9 +17,7 @@ internal sealed partial class DotNextCore
     private Task running = Task.CompletedTask;
     private long startedRound;
 
-    /// <summary>
-    /// The end of the leader lease, before which a majority will not elect another leader. A sole voter's lease never expires.
-    /// </summary>
+    /// <summary>Until then only an <see cref="EarlyElection"/> can replace this leader. A sole voter's lease never expires.</summary>
     public TimeSpan LeaseUntil
     {
         get =>
@@ -59,8 +57,9 @@ internal sealed partial class DotNextCore
         }
 
         cluster.LeaderChanged += (_, _) => wake();
+        cluster.LeaderChanged += (_, _) => RequestRound(); // A new leader may act only after its first round.
         ServeFollowers();
-        running = Task.WhenAll(RunAsync(cluster), FollowAsync());
+        running = Task.WhenAll(RunAsync(cluster), FollowAsync(), new EarlyElection(cluster, options, environment).RunAsync(ended.Token));
     }
 
     public void End()

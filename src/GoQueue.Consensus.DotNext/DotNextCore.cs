@@ -185,7 +185,7 @@ internal sealed partial class DotNextCore : IRaftEngine
                 OnSnapshotFailed();
                 break;
             case RaftInput.LinkLost:
-                break; // DotNext relies on timeouts alone.
+                break; // EarlyElection watches the links itself.
             default:
                 throw new InvariantViolationException($"input {input.GetType().Name} has no rule");
         }

@@ -20,6 +20,9 @@ internal static partial class QuorumLog
             + "leader together. Run the same GoQueue version on both"
     )]
     public static partial void OtherProtocol(ILogger logger, NodeId node, byte theirs, byte ours);
+
+    [LoggerMessage(3103, LogLevel.Information, "Metadata quorum leader {Node} refuses connections; starting an early election")]
+    public static partial void EarlyElection(ILogger logger, string node);
 }
 
 /// <summary>Lowers DotNext's log output to debug level. DotNext would log a warning for every request to an unreachable member.</summary>

@@ -39,9 +39,11 @@ internal sealed class MemoryNetwork
         transport.Stop();
         if (isSeen)
         {
-            others.ForEach(other =>
-                other.Post(() => other.Tell(new PeerLinkChange(transport.Self, transport.Incarnation, PeerLinkState.Closed)))
-            );
+            foreach (MemoryTransport other in others)
+            {
+                other.Post(() => other.Tell(new PeerLinkChange(transport.Self, transport.Incarnation, PeerLinkState.Closed)));
+                other.Post(() => other.Tell(new PeerLinkChange(transport.Self, transport.Incarnation, PeerLinkState.Refused)));
+            }
         }
     }
 

@@ -1,0 +1,49 @@
+using System.Reflection;
+using DotNext.Diagnostics;
+using DotNext.Net.Cluster.Consensus.Raft;
+
+namespace GoQueue.Consensus.DotNext;
+
+/// <summary>
+/// Shortens the two waits that precede a DotNext election. DotNext has no API for either, so this class uses private members. They affect
+/// only when an election starts, never which member may win it. <c>EarlyElectionTests</c> fail if a DotNext upgrade changes the members.
+/// </summary>
+internal sealed class ElectionTimer(RaftCluster cluster)
+{
+    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    private readonly FieldInfo lastLeaderContact = Field("lastUpdated");
+    private readonly FieldInfo timeoutMillis = Field("electionTimeout");
+    private readonly FieldInfo state = Field("state");
+
+    /// <summary>True for a follower that is not requesting pre-votes. Only DotNext's follower state has the property.</summary>
+    private bool IsRunning =>
+        state.GetValue(cluster) is { } current && current.GetType().GetProperty("IsExpired", Private)?.GetValue(current) is false;
+
+    /// <summary>Lets this member grant pre-votes and votes immediately, until the next message from a leader.</summary>
+    public void ForgetLeaderContact() => lastLeaderContact.SetValue(cluster, default(Timestamp));
+
+    /// <summary>Makes a follower request pre-votes now. Has no effect on a candidate, a leader or a member in standby.</summary>
+    public async Task ExpireAsync(CancellationToken cancellationToken)
+    {
+        // A follower reads the timeout when it starts its timer, and leaving standby starts a new timer.
+        if (!IsRunning || !await cluster.EnableStandbyModeAsync(cancellationToken))
+        {
+            return;
+        }
+
+        object? normal = timeoutMillis.GetValue(cluster);
+        timeoutMillis.SetValue(cluster, 1);
+        try
+        {
+            await cluster.RevertToNormalModeAsync(cancellationToken);
+        }
+        finally
+        {
+            timeoutMillis.SetValue(cluster, normal);
+        }
+    }
+
+    private static FieldInfo Field(string name) =>
+        typeof(RaftCluster<RaftClusterMember>).GetField(name, Private) ?? throw new MissingFieldException(nameof(RaftCluster), name);
+}
