@@ -91,7 +91,7 @@ internal sealed partial class GroupDelivery
         {
             lock (gate)
             {
-                TraceAcks(leases.SettleBelow(operation.Next));
+                tracer.Acked(leases.SettleBelow(operation.Next));
                 lanes?.PassTo(operation.Next);
             }
         }

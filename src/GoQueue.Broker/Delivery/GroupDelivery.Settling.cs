@@ -67,13 +67,13 @@ internal sealed partial class GroupDelivery
             services.Metrics.Acknowledged(error.Code == ErrorCode.None ? taken.Sum(one => one.Run.Count) : 0);
             if (error.Code == ErrorCode.None)
             {
-                taken.ForEach(one => Trace(TraceStep.Acked, one.Run));
+                taken.ForEach(one => tracer.Add(TraceStep.Acked, one.Run));
             }
         }
 
         if (again.Count > 0)
         {
-            again.ForEach(one => TraceFailure(TraceStep.Nacked, one.Run, operation.Reason, operation.Delay));
+            again.ForEach(one => tracer.Failed(TraceStep.Nacked, one.Run, operation.Reason, operation.Delay));
             // The backoff depends on the number of failures.
             await TaskWaiting.AllAsync(
                 again
@@ -108,7 +108,7 @@ internal sealed partial class GroupDelivery
             Settlement.Expire => TraceStep.Expired,
             _ => TraceStep.Rejected,
         };
-        over.ForEach(one => TraceFailure(step, one.Run, operation.Reason));
+        over.ForEach(one => tracer.Failed(step, one.Run, operation.Reason));
         await TaskWaiting.AllAsync(
             over.Select(async one =>
                 RecordResult(outcomes, [one], await EndAsync(one.Run, operation.GroupName, reason, operation.Settlement))
@@ -154,7 +154,7 @@ internal sealed partial class GroupDelivery
                 {
                     leases.Renew(receipt.Delivery, run, consumer, now + visibility);
                     outcomes[i] = new SettleOutcome(default, new UnixMillis(Wall.Value + (long)visibility.TotalMilliseconds));
-                    Trace(TraceStep.Extended, run, outcomes[i].LeaseExpiresAt);
+                    tracer.Add(TraceStep.Extended, run, outcomes[i].LeaseExpiresAt);
                 }
             }
         }
@@ -234,7 +234,7 @@ internal sealed partial class GroupDelivery
 
         if (!services.SettingsOf(group).DeadLettersIn(partition.Topic) || (end == Settlement.Expire && !partition.Topic.DeadLetterExpired))
         {
-            TraceFailure(TraceStep.Discarded, run, reason);
+            tracer.Failed(TraceStep.Discarded, run, reason);
             return await CommitSettlementAsync([run]);
         }
 
@@ -278,7 +278,7 @@ internal sealed partial class GroupDelivery
             {
                 services.Metrics.DeadLetters(run.Count);
                 activity.DeadLettered(run.Count);
-                TraceFailure(TraceStep.DeadLettered, run, reason);
+                tracer.Failed(TraceStep.DeadLettered, run, reason);
             }
         }
     }
@@ -346,7 +346,7 @@ internal sealed partial class GroupDelivery
         if (failed is not null)
         {
             services.Metrics.Expired(failed.Sum(run => run.Count));
-            failed.ForEach(run => TraceFailure(TraceStep.TimedOut, run));
+            failed.ForEach(run => tracer.Failed(TraceStep.TimedOut, run));
             _ = AfterExpiryAsync(failed);
         }
     }

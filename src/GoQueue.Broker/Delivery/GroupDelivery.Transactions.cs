@@ -192,7 +192,7 @@ internal sealed partial class GroupDelivery
         {
             if (cursor.Start >= position.Next)
             {
-                TraceAcks(leases.SettleBelow(cursor.Start));
+                tracer.Acked(leases.SettleBelow(cursor.Start));
             }
             else
             {
@@ -214,7 +214,7 @@ internal sealed partial class GroupDelivery
                 }
                 else
                 {
-                    Trace(TraceStep.Acked, run, isInTransaction: true);
+                    tracer.Add(TraceStep.Acked, run, isInTransaction: true);
                 }
             }
             else if (cursor.FailureOf(run.First) is { } failure && failure.Failures > run.History.Failures)
@@ -224,7 +224,7 @@ internal sealed partial class GroupDelivery
                 {
                     History = isRejected ? run.History with { Failures = failure.Failures } : run.History.Failed(),
                 };
-                TraceFailure(isRejected ? TraceStep.Rejected : TraceStep.Nacked, run, one.Reason);
+                tracer.Failed(isRejected ? TraceStep.Rejected : TraceStep.Nacked, run, one.Reason);
                 if (isRejected || failed.History.Failures >= services.MaxFailuresOf(partition, group))
                 {
                     over.Add((failed, one.Reason ?? (isRejected ? "rejected" : "returned too often"), isRejected));

@@ -32,6 +32,7 @@ internal sealed partial class GroupDelivery(
     // Compacted offsets that the scan skipped. They are settled so that they do not count as lag. Guarded by gate.
     private readonly List<OffsetRange> holes = [];
     private readonly DeadLetterCircuitBreaker circuitBreaker = new();
+    private readonly DeliveryTracer tracer = new(group, partition, services);
     private StateRecordSettler? stateRecords; // used only by ticks
     private readonly SemaphoreSlim owner = new(1, 1); // serializes an exclusive group's polls
     private long newest; // id of the latest delivery to the owner; guarded by gate
@@ -148,7 +149,7 @@ internal sealed partial class GroupDelivery(
             visibility == LeaseRequest.Forever
                 ? UnixMillis.None
                 : new UnixMillis(Wall.Value + (long)(poll.ExpiresAt(now) - now).TotalMilliseconds);
-        TraceLeases(poll, expiresAt);
+        tracer.Leased(poll, expiresAt);
         services.Metrics.Delivered(
             poll.Leases.Sum(lease => lease.Count),
             poll.Leases.Sum(lease => lease.Attempt > 1 ? lease.Count : 0),

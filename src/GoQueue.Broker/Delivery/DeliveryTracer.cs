@@ -8,9 +8,11 @@ namespace GoQueue.Broker.Delivery;
 /// Records delivery trace events. Messages are always traced after a failure, otherwise according to the topic's sampling. Untraced
 /// messages cost one check per run.
 /// </summary>
-internal sealed partial class GroupDelivery
+internal sealed class DeliveryTracer(GroupId group, ILeaderPartition partition, DeliveryServices services)
 {
-    private void TraceLeases(Poll poll, UnixMillis expiresAt)
+    private UnixMillis Wall => UnixMillis.From(services.Time);
+
+    public void Leased(Poll poll, UnixMillis expiresAt)
     {
         if (services.Traces is not { } traces)
         {
@@ -35,15 +37,15 @@ internal sealed partial class GroupDelivery
         }
     }
 
-    private void TraceAcks(IReadOnlyList<MessageRun> runs)
+    public void Acked(IReadOnlyList<MessageRun> runs)
     {
         for (int i = 0; i < runs.Count; i++)
         {
-            Trace(TraceStep.Acked, runs[i]);
+            Add(TraceStep.Acked, runs[i]);
         }
     }
 
-    private void TraceFailure(TraceStep step, in MessageRun run, string? reason = null, TimeSpan? rest = null) =>
+    public void Failed(TraceStep step, in MessageRun run, string? reason = null, TimeSpan? rest = null) =>
         services.Traces?.Add(
             new PendingTraceEvent(step, partition.Partition, run.First, run.Count, Wall)
             {
@@ -55,7 +57,7 @@ internal sealed partial class GroupDelivery
             }
         );
 
-    private void Trace(TraceStep step, in MessageRun run, UnixMillis? until = null, bool isInTransaction = false)
+    public void Add(TraceStep step, in MessageRun run, UnixMillis? until = null, bool isInTransaction = false)
     {
         if (services.Traces is { } traces && TraceBuffer.Wants(partition.Topic, run.First, run.Count, run.History.Failures))
         {
