@@ -98,41 +98,13 @@ public sealed partial class PartitionLog
                 return Offset.None;
             }
 
-            if (header.MaxTimestamp >= time && header.NextOffset > from && header.RecordCount > 0 && !header.IsControl)
+            Result<Offset> found = BatchTimes.Find(batch, time, from);
+            if (!found.IsOk || !found.Value.IsNone)
             {
-                Result<Offset> found = FindTimeIn(batch, time, from);
-                if (!found.IsOk || !found.Value.IsNone)
-                {
-                    return found.IsOk && found.Value >= limit ? Offset.None : found;
-                }
+                return found.IsOk && found.Value >= limit ? Offset.None : found;
             }
 
             scanner.Advance(batch.Length);
         }
-    }
-
-    private static Result<Offset> FindTimeIn(ReadOnlySpan<byte> batch, UnixMillis time, Offset from)
-    {
-        if (!BatchScanner.HasValidCrc(batch))
-        {
-            return new Error(ErrorCode.CorruptLog, $"the batch at offset {new RecordBatchHeader(batch).BaseOffset} has a wrong checksum");
-        }
-
-        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
-        if (error is Error refused)
-        {
-            // The batch was stored under different limits. Its base offset is the best available lower bound.
-            return refused.Code == ErrorCode.DecompressionTooLarge ? new RecordBatchHeader(batch).BaseOffset : refused;
-        }
-
-        foreach (Record record in reader)
-        {
-            if (record.Timestamp >= time && record.Offset >= from)
-            {
-                return record.Offset;
-            }
-        }
-
-        return Offset.None;
     }
 }
