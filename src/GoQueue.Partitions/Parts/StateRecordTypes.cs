@@ -24,6 +24,7 @@ internal static class StateRecordTypes
 
     public const short Enlisted = 130;
     public const short AbortedForgotten = 131;
+    public const short AbortedRestored = 132;
 
     public const short ScheduleCameBack = 135;
 

@@ -144,7 +144,8 @@ public sealed class TransactionPart : IStatePart
             is ControlRecordKey.AbortMarker
                 or ControlRecordKey.CommitMarker
                 or StateRecordTypes.Enlisted
-                or StateRecordTypes.AbortedForgotten;
+                or StateRecordTypes.AbortedForgotten
+                or StateRecordTypes.AbortedRestored;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
@@ -174,6 +175,11 @@ public sealed class TransactionPart : IStatePart
         if (record.Type == StateRecordTypes.AbortedForgotten)
         {
             return TryForget(record.Value);
+        }
+
+        if (record.Type == StateRecordTypes.AbortedRestored)
+        {
+            return TryRestore(record);
         }
 
         if (record.Producer.IsNone || record.ProducerEpoch < 0)
@@ -312,6 +318,19 @@ public sealed class TransactionPart : IStatePart
         }
 
         return !from.IsBroken;
+    }
+
+    /// <summary>Adds the listed transactions that precede the known ones.</summary>
+    private bool TryRestore(in StateRecord record)
+    {
+        if (!TransactionSection.TryRead(TransactionSection.WithoutMessages, record.Value, out _, out ImmutableList<AbortedTransaction>? listed, []))
+        {
+            return false;
+        }
+
+        Offset known = aborted.IsEmpty ? record.Offset : aborted[0].Marker;
+        aborted = aborted.InsertRange(0, listed.TakeWhile(one => one.Marker < known));
+        return true;
     }
 
     private int CountBelow(Offset offset)

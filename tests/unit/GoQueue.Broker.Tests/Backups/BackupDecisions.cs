@@ -95,6 +95,7 @@ internal static class BackupDecisions
         ("GroupCursor", BackupOmissions.Members, "Epoch Leases"),
         ("ProducerPart", BackupOmissions.Producers, "producers marks"),
         ("ProducerPart", Derived, "maxProducers unmarkedSince AnomalyCount"),
+        ("TierPart", Derived, "manifest LastRecords"),
         ("TransactionPart", Restored, "aborted"),
         ("TransactionPart", BackupOmissions.Producers, "open"),
         ("TransactionPart", Derived, "firsts committed withdrawn stable firstOpen changedAt"),
