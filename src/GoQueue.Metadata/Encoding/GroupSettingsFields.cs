@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Text.Unicode;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Groups.Filters;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Encoding;
@@ -53,6 +55,31 @@ internal static class GroupSettingsFields
         new(static group => group.ExpiresWhenIdle, null, static (ref _, group) => group with { ExpiresWhenIdle = true }),
         new(static group => !group.Properties.IsEmpty, WriteProperties, ReadProperties),
         new(static group => group.ReadUncommitted, null, static (ref _, group) => group with { ReadUncommitted = true }),
+        new(
+            static group => group.Filter is not null,
+            static (to, group) => to.WriteBlob(System.Text.Encoding.UTF8.GetBytes(group.Filter!)),
+            ReadFilter
+        ),
+        new(
+            static group => group.Rate is not null,
+            static (to, group) => WriteRate(to, group.Rate!.Value),
+            static (ref from, group) => group with { Rate = new DeliveryRate(from.ReadInt32(), from.ReadInt32()) }
+        ),
+        new(
+            static group => group.Concurrency is not null,
+            static (to, group) => to.WriteInt32(group.Concurrency!.Value),
+            static (ref from, group) => group with { Concurrency = from.ReadInt32() }
+        ),
+        new(
+            static group => group.KeyRate is not null,
+            static (to, group) => WriteRate(to, group.KeyRate!.Value),
+            static (ref from, group) => group with { KeyRate = new DeliveryRate(from.ReadInt32(), from.ReadInt32()) }
+        ),
+        new(
+            static group => group.KeyConcurrency is not null,
+            static (to, group) => to.WriteInt32(group.KeyConcurrency!.Value),
+            static (ref from, group) => group with { KeyConcurrency = from.ReadInt32() }
+        ),
     ];
 
     public static ReadOnlySpan<byte> Encode(GroupSettings settings)
@@ -97,6 +124,18 @@ internal static class GroupSettingsFields
         }
 
         return settings;
+    }
+
+    private static GroupSettings ReadFilter(ref FieldReader from, GroupSettings settings)
+    {
+        ReadOnlySpan<byte> text = from.ReadBlob(GroupFilter.MaxBytes);
+        return settings with { Filter = Utf8.IsValid(text) ? System.Text.Encoding.UTF8.GetString(text) : null };
+    }
+
+    private static void WriteRate(IBufferWriter<byte> to, DeliveryRate rate)
+    {
+        to.WriteInt32(rate.Messages);
+        to.WriteInt32(rate.PeriodMillis);
     }
 
     private static void WriteRetrySchedule(IBufferWriter<byte> to, GroupSettings settings)

@@ -109,6 +109,15 @@ internal static class GroupRules
             );
         }
 
+        if (
+            before.Type == GroupType.Exclusive
+            && command.Joined.Any(static member => member.Profile is not null)
+            && before.Settings?.CheckKafkaConsumer(before.Name) is { } bypassed
+        )
+        {
+            return bypassed;
+        }
+
         HashSet<int> left = [.. command.Left];
         HashSet<JoinId> joins = [];
         foreach (MemberImage member in command.Joined)

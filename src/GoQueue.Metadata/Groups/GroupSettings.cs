@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Metadata.Encoding;
+using GoQueue.Metadata.Groups.Filters;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata.Groups;
@@ -17,6 +18,7 @@ public sealed record GroupSettings
     public const int MaxProperties = 64;
 
     public const int MaxPropertyLength = 256;
+    public const int MaxConcurrency = 1_000_000;
 
     public static readonly GroupSettings Empty = new();
 
@@ -50,9 +52,38 @@ public sealed record GroupSettings
     /// <summary>Whether the group also receives the messages of open and aborted transactions.</summary>
     public bool ReadUncommitted { get; init; }
 
+    /// <summary>The text of the <see cref="GroupFilter"/> that selects the group's messages.</summary>
+    public string? Filter { get; init; }
+
+    /// <summary>The limit on deliveries, including redeliveries, across all consumers and nodes.</summary>
+    public DeliveryRate? Rate { get; init; }
+
+    /// <summary>The limit on leased messages across all consumers and nodes.</summary>
+    public int? Concurrency { get; init; }
+
+    /// <summary>Like <see cref="Rate"/>, for each message key.</summary>
+    public DeliveryRate? KeyRate { get; init; }
+
+    /// <summary>Like <see cref="Concurrency"/>, for each message key.</summary>
+    public int? KeyConcurrency { get; init; }
+
     /// <summary>ASCII names and values that a protocol listener stores with the group. The broker does not interpret them.</summary>
     public ImmutableSortedDictionary<string, string> Properties { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+
+    public bool HasGroupLimits() => Rate is not null || Concurrency is not null;
+
+    public bool HasKeyLimits() => KeyRate is not null || KeyConcurrency is not null;
+
+    /// <summary>Returns an error if a Kafka consumer would bypass these settings, because its fetch requests name no group.</summary>
+    public Error? CheckKafkaConsumer(string group) =>
+        Filter is null && !HasGroupLimits() && !HasKeyLimits()
+            ? null
+            : new Error(
+                ErrorCode.GroupTypeMismatch,
+                $"group {group} cannot have both Kafka consumers and a filter or limit, because Kafka fetch requests name no group; "
+                    + "use a share consumer or a GoQueue client"
+            );
 
     /// <summary>Returns the attempt limit. Unless it is set, a retry schedule allows one retry for each of its delays.</summary>
     public int MaxAttemptsIn(TopicSettings topic) =>
@@ -63,7 +94,8 @@ public sealed record GroupSettings
 
     /// <summary>Returns null if the settings are valid for a group of this type, or else an error that lists every problem.</summary>
     public Error? Validate(GroupType type) =>
-        string.Join("; ", FindNameProblems().Concat(FindDeliveryProblems(type))) is { Length: > 0 } problems
+        string.Join("; ", FindNameProblems().Concat(FindDeliveryProblems(type)).Concat(FindSelectionProblems(type)))
+            is { Length: > 0 } problems
             ? new Error(ErrorCode.InvalidConfiguration, problems)
             : null;
 
@@ -134,6 +166,29 @@ public sealed record GroupSettings
         if (type == GroupType.Exclusive && (DurableLeases || VisibilityMillis is not null))
         {
             yield return "a visibility timeout and durable leases apply only to shared groups";
+        }
+    }
+
+    private IEnumerable<string> FindSelectionProblems(GroupType type)
+    {
+        if (Filter is not null && GroupFilter.Parse(Filter) is { IsOk: false } invalid)
+        {
+            yield return invalid.Error.Detail;
+        }
+
+        if (Rate is { IsValid: false } || KeyRate is { IsValid: false })
+        {
+            yield return "a rate must allow at least 1 message in a period of 1 ms to 1 day";
+        }
+
+        if (Concurrency is < 1 or > MaxConcurrency || KeyConcurrency is < 1 or > MaxConcurrency)
+        {
+            yield return $"a concurrency limit must be 1 to {MaxConcurrency}; to stop delivery, pause the group";
+        }
+
+        if (type == GroupType.Exclusive && (Concurrency is not null || HasKeyLimits()))
+        {
+            yield return "concurrency and per-key limits apply only to shared groups, because an exclusive group commits by offset";
         }
     }
 }
