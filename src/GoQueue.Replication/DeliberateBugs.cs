@@ -71,4 +71,10 @@ public enum DeliberateBugs
 
     /// <summary>A purge leaves the delayed messages.</summary>
     PurgeKeepsDelayed = 1 << 22,
+
+    /// <summary>A new leader does not apply a group's filter.</summary>
+    ForgetFilter = 1 << 25,
+
+    /// <summary>A new leader leases messages without permits from the group's coordinator.</summary>
+    SkipPermits = 1 << 26,
 }

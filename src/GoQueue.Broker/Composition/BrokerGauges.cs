@@ -26,6 +26,7 @@ internal static class BrokerGauges
             "Messages waiting for an earlier message with the same key, in groups with key ordering.",
             () => deliveries.Held
         );
+        metrics.Observe("goqueue.groups.throttled.messages", null, "Messages waiting for a per-key limit.", () => deliveries.Parked);
         metrics.Groups.ObserveInFlight(deliveries.InFlightIn);
         metrics.Observe("goqueue.groups.in.flight", null, "Messages currently leased from the partitions that this node leads.", () =>
             deliveries.InFlight

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Backups;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
@@ -34,7 +35,8 @@ internal sealed class LeaderServices
         DeadLetters = new DeadLetters(metadata, topics, Coordinator, () => Routes!, environment.Time);
         SplitParents parents = new(metadata, () => CursorRoutes!);
         PoisonIsolation poison = new(metadata, () => Routes!);
-        Deliveries = new DeliveryTable(new DeliveryServices(metadata, environment, DeadLetters, parents, poison, replica));
+        PermitCoordinator permits = new(metadata, environment, () => Routes);
+        Deliveries = new DeliveryTable(new DeliveryServices(metadata, environment, DeadLetters, parents, poison, permits, replica));
         Deliveries.AddOperations(Operations);
 
         Clock = new CorrectedTime(environment.Time, environment.Agreed);
@@ -46,7 +48,7 @@ internal sealed class LeaderServices
         ScheduleTable schedules = new(corrected, Due, schemas, OverQuota, movedIds);
         schedules.AddOperations(Operations);
         new PurgeTable(Deliveries, new DelayedPurges(schedules, corrected, replica), metadata, environment.Time).AddOperations(Operations);
-        new BacklogTable(metadata, environment.Time).AddOperations(Operations);
+        new BacklogTable(metadata, Deliveries, environment.Time).AddOperations(Operations);
 
         TransactionStorageQuota quota = new(OverQuota, Coordinator, environment);
         Transactions = new TransactionTable(Coordinator, environment, Deliveries, schedules, replica, quota);

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Filtering;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
@@ -13,8 +14,8 @@ using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Counts the expired and lost messages of groups in the partitions that this node leads.</summary>
-internal sealed class BacklogTable(IMetadataLog metadata, TimeProvider time)
+/// <summary>Counts the expired, filtered and lost messages of groups in the partitions that this node leads.</summary>
+internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveries, TimeProvider time)
 {
     private const int MaxConcurrentQueries = 64;
 
@@ -52,8 +53,10 @@ internal sealed class BacklogTable(IMetadataLog metadata, TimeProvider time)
                     long age = backlog.OldestAt.IsNone ? 0 : Math.Max(0, UnixMillis.From(time).Value - backlog.OldestAt.Value);
                     completed[i] = position with
                     {
-                        Lag = position.Lag - expired,
-                        LagMillis = expired > 0 ? age : position.LagMillis,
+                        Lag = backlog.Matching is { } matching ? Math.Max(matching, position.InFlight) : position.Lag - expired,
+                        IsLagEstimate = backlog.IsEstimate,
+                        Limit = backlog.Limit,
+                        LagMillis = expired > 0 || backlog.Matching is not null ? age : position.LagMillis,
                         Expired = expired,
                         Lost = backlog.Lost,
                     };
@@ -76,7 +79,8 @@ internal sealed class BacklogTable(IMetadataLog metadata, TimeProvider time)
             return OperationReply.Refused(ErrorCode.NotLeader, $"this node is not the leader of partition {partition.Partition}");
         }
 
-        if (metadata.Image.Offsets.Find(group, partition.Partition) is not null)
+        BacklogScan? scan = deliveries.Scans.Of(partition, group);
+        if (metadata.Image.Offsets.Find(group, partition.Partition) is not null && scan is null)
         {
             return default(Backlog).ToReply(); // the offset was committed by a Kafka consumer, which also receives expired messages
         }
@@ -105,19 +109,50 @@ internal sealed class BacklogTable(IMetadataLog metadata, TimeProvider time)
                 : await indexes
                     .GetOrAdd(key, static (_, _) => new ExpiryIndex(), 0)
                     .FindExpiredAsync(partition, first, UnixMillis.From(time));
-        if (expired.Length == 0)
+        Backlog backlog = new(expired.Sum(position.CountUnsettledOffsets), position.Lost, UnixMillis.None)
         {
-            return new Backlog(0, position.Lost, UnixMillis.None).ToReply();
+            Limit = first < end ? deliveries.LimitOf(partition.Partition, group) : DeliveryLimit.None,
+        };
+        return scan is not null ? await DescribeMatchesAsync(partition, scan, position, new OffsetRange(first, end), expired, backlog)
+            : expired.Length == 0 ? backlog.ToReply()
+            : (backlog with { OldestAt = await OldestLiveAsync(partition, position, new OffsetRange(first, end), expired) }).ToReply();
+    }
+
+    private static async ValueTask<OperationReply> DescribeMatchesAsync(
+        PartitionLoop partition,
+        BacklogScan scan,
+        GroupCursor position,
+        OffsetRange range,
+        OffsetRange[] expired,
+        Backlog backlog
+    )
+    {
+        (long[] matching, Offset first, Offset scanned) = await scan.CountAsync(position, range, expired);
+        Result<long> beyond =
+            scanned < range.End ? await partition.InspectAsync(state => state.Cursors.CountUnsettled(position, scanned, range.End)) : 0L;
+        if (!beyond.TryGet(out long unscanned, out Error error))
+        {
+            return OperationReply.Refused(error);
         }
+
+        UnixMillis oldest = first.IsNone ? UnixMillis.None : await GroupInspection.TimeOfAsync(partition, first, CancellationToken.None);
+        return (backlog with { Matching = matching.Sum() + unscanned, IsEstimate = unscanned > 0, OldestAt = oldest }).ToReply();
+    }
+
+    private static async ValueTask<UnixMillis> OldestLiveAsync(
+        PartitionLoop partition,
+        GroupCursor position,
+        OffsetRange range,
+        OffsetRange[] expired
+    )
+    {
+        (Offset first, Offset end) = range;
 
         Result<Offset> firstLive = await partition.InspectAsync(state =>
             expired.Aggregate(first, (next, run) =>
                 run.First <= next && next < run.End ? state.Cursors.FirstUnsettled(position, run.End, end) : next
             )
         );
-        UnixMillis oldest = firstLive.IsOk
-            ? await GroupInspection.TimeOfAsync(partition, firstLive.Value, CancellationToken.None)
-            : UnixMillis.None;
-        return new Backlog(expired.Sum(position.CountUnsettledOffsets), position.Lost, oldest).ToReply();
+        return firstLive.IsOk ? await GroupInspection.TimeOfAsync(partition, firstLive.Value, CancellationToken.None) : UnixMillis.None;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using GoQueue.Broker.Groups;
 using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery;
@@ -23,6 +24,8 @@ internal sealed class DeliveryMetrics : IDisposable
     private readonly Counter<long> deadLettersRejected;
     private readonly Counter<long> redriven;
     private readonly Counter<long> lost;
+    private readonly Counter<long> filtered;
+    private readonly Counter<long> throttled;
 
     public DeliveryMetrics(IMeterFactory meters)
     {
@@ -65,6 +68,8 @@ internal sealed class DeliveryMetrics : IDisposable
             null,
             "Messages that retention deleted before a group had processed them."
         );
+        filtered = meter.CreateCounter<long>("goqueue.groups.filtered.messages", null, "Messages that a group with a filter has skipped.");
+        throttled = meter.CreateCounter<long>("goqueue.groups.throttled.polls", null, "Polls of a partition that a limit held back.");
         BrokerMetrics.InitializeToZero(delivered, redelivered, acknowledged, failed, expired, deadLetters, deadLettersRejected, redriven);
         meter.CreateObservableGauge(
             "goqueue.groups.lag.messages",
@@ -122,6 +127,11 @@ internal sealed class DeliveryMetrics : IDisposable
 
     public void Lost(string group, string topic, long messages) =>
         lost.Add(messages, new KeyValuePair<string, object?>("group", group), new KeyValuePair<string, object?>("topic", topic));
+
+    public void Filtered(string group, long messages) => filtered.Add(messages, new KeyValuePair<string, object?>("group", group));
+
+    public void Throttled(string group, DeliveryLimit limit) =>
+        throttled.Add(1, new KeyValuePair<string, object?>("group", group), new KeyValuePair<string, object?>("limit", limit.ToName()));
 
     public void Dispose() => meter.Dispose();
 }

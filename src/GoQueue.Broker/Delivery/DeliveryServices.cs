@@ -1,8 +1,10 @@
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
@@ -20,9 +22,13 @@ internal sealed class DeliveryServices(
     IDeadLetters deadLetters,
     SplitParents parents,
     PoisonIsolation poison,
+    PermitCoordinator permits,
     ReplicaOptions options
 )
 {
+    /// <summary>Shorter than the timeout of the lease request that waits for the confirmation.</summary>
+    private static readonly TimeSpan ConfirmTimeout = TimeSpan.FromMilliseconds(400);
+
     public TimeProvider Time => environment.Time;
 
     public OffsetRegistry Offsets => metadata.Image.Offsets;
@@ -41,6 +47,28 @@ internal sealed class DeliveryServices(
 
     public PoisonIsolation Poison => poison;
 
+    public PermitCoordinator Permits => permits;
+
+    public bool IgnoresFilters(LeaderEpoch epoch) => options.Has(DeliberateBugs.ForgetFilter) && epoch.Value > 0;
+
+    public bool IgnoresGroupLimits(LeaderEpoch epoch) => options.Has(DeliberateBugs.SkipPermits) && epoch.Value > 0;
+
+    /// <summary>Waits until the local metadata includes every change that was committed before the call.</summary>
+    public async ValueTask<Error?> ConfirmMetadataAsync()
+    {
+        try
+        {
+            return await environment
+                .CatchUpAsync(CancellationToken.None)
+                .AsTask()
+                .WithinAsync(ConfirmTimeout, Time, CancellationToken.None);
+        }
+        catch (TimeoutException)
+        {
+            return new Error(ErrorCode.MetadataUnavailable, "the partition leader cannot confirm that the group's filter is current");
+        }
+    }
+
     /// <summary>Whether a group that keeps the order of keys may read the partition.</summary>
     public async ValueTask<bool> MayBeginAsync(TopicPartition partition, GroupId group) =>
         options.Has(DeliberateBugs.PassOverParents) || await parents.AreDoneAsync(partition, group);
@@ -54,9 +82,6 @@ internal sealed class DeliveryServices(
     /// </summary>
     public ValueTask<Error?> LearnAsync(GroupId group) =>
         metadata.Image.TryGetGroup(group, out _) ? default : environment.CatchUpAsync(CancellationToken.None);
-
-    public TimeSpan VisibilityOf(TopicSettings topic, GroupId group) =>
-        TimeSpan.FromMilliseconds(SettingsOf(group).VisibilityMillis ?? topic.VisibilityMillis);
 
     /// <summary>Returns the redelivery delay from the group's retry schedule, or else from the topic's backoff.</summary>
     /// <param name="failures">1 or more.</param>

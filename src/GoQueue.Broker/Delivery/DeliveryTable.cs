@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using GoQueue.Broker.Delivery.Filtering;
+using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;
@@ -40,9 +42,20 @@ internal sealed class DeliveryTable(DeliveryServices services)
     /// <summary>Whether expired leases are still being processed.</summary>
     public bool IsExpiring => deliveries.Values.Any(static delivery => delivery.IsExpiring);
 
+    /// <summary>Messages that wait for a per-key limit.</summary>
+    public long Parked => deliveries.Values.Sum(static delivery => delivery.Keys?.Parked ?? 0);
+
+    public BacklogScans Scans { get; } = new(services);
+
     public ActivityRegistry Activity => services.Activity;
 
     public int InFlightOf(TopicPartition partition, GroupId group) => deliveries.GetValueOrDefault((partition, group))?.InFlight ?? 0;
+
+    /// <summary>Returns the limit that holds back some of the group's messages in the partition.</summary>
+    public DeliveryLimit LimitOf(TopicPartition partition, GroupId group) =>
+        services.SettingsOf(group) is var settings && (settings.HasGroupLimits() || settings.HasKeyLimits())
+            ? deliveries.GetValueOrDefault((partition, group))?.Limiter.CurrentLimit() ?? DeliveryLimit.None
+            : DeliveryLimit.None;
 
     public ConsumerReport[] ReportConsumers() => services.Activity.Report(services.Consumers.Counts());
 
@@ -80,12 +93,21 @@ internal sealed class DeliveryTable(DeliveryServices services)
                 ? GroupInspection.DescribeAsync(
                     call.Partition,
                     groupMessagesQuery,
-                    deliveries.GetValueOrDefault((call.Partition.Partition, groupMessagesQuery.Group))
+                    deliveries.GetValueOrDefault((call.Partition.Partition, groupMessagesQuery.Group)),
+                    services
                 )
                 : call.RejectAsync()
         );
         operations.Add(OperationKind.ForgetGroup, call =>
             GroupQuery.Read(call.Body) is { } group ? ForgetAsync(call.Partition, group) : call.RejectAsync()
+        );
+        AddCounts(operations);
+    }
+
+    private void AddCounts(OperationTable operations)
+    {
+        operations.Add(OperationKind.CountPermits, call =>
+            PermitUsageQuery.Read(call.Body) is { } query ? CountPermitsAsync(call.Partition, query) : call.RejectAsync()
         );
         operations.Add(OperationKind.CountLeased, call =>
             LeasedQuery.Read(call.Body) is { } leasedQuery
@@ -98,7 +120,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
                 : call.RejectAsync()
         );
         operations.Add(OperationKind.DescribeLanes, call =>
-            LaneTable.DescribeAsync(call.Partition, services.Offsets, group =>
+            LaneTable.DescribeAsync(call.Partition, services.Offsets, Scans, group =>
                 deliveries.GetValueOrDefault((call.Partition.Partition, group))
             )
         );
@@ -139,7 +161,8 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
     /// <summary>The leases of an exclusive group never expire, but they are void once the group has no members.</summary>
     private bool HasLeases(GroupId group, GroupDelivery delivery) =>
-        (delivery.InFlight > 0 || (delivery.Usage.IsDue && delivery.Unsettled().Any())) && !services.IsVacant(group);
+        (delivery.InFlight > 0 || delivery.Keys is { KeyCount: > 0 } || (delivery.Usage.IsDue && delivery.Unsettled().Any()))
+        && !services.IsVacant(group);
 
     /// <summary>Drops the delivery unless it belongs to a newer epoch, which has already loaded the caller's change from the log.</summary>
     private void DropUpTo((TopicPartition Partition, GroupId Group) key, LeaderEpoch epoch)
@@ -186,14 +209,42 @@ internal sealed class DeliveryTable(DeliveryServices services)
             return await LeaseAsync(partition, request);
         }
 
-        if (request.KeepsOrder && !delivery.MayBegin)
+        if (MustAwaitParents(request, delivery))
         {
             delivery.MayBegin = await services.MayBeginAsync(partition.Partition, request.Group);
         }
 
-        return !request.KeepsOrder || delivery.MayBegin
-            ? await delivery.LeaseAsync(request)
-            : new LeaseReply(UnixMillis.None, []).ToReply([]);
+        return !MustAwaitParents(request, delivery) ? await delivery.LeaseAsync(request) : new LeaseReply(UnixMillis.None, []).ToReply([]);
+    }
+
+    /// <summary>Key ordering and per-key limits both require that a key is delivered from one partition at a time.</summary>
+    private bool MustAwaitParents(LeaseRequest request, GroupDelivery delivery) =>
+        !delivery.MayBegin && (request.KeepsOrder || services.SettingsOf(request.Group).HasKeyLimits());
+
+    /// <summary>Loads the delivery if necessary, so that the count includes the durable leases of earlier leaders.</summary>
+    private async ValueTask<OperationReply> CountPermitsAsync(PartitionLoop partition, PermitUsageQuery query)
+    {
+        if (!await services.Permits.ReachesAsync(query.MetadataVersion))
+        {
+            return OperationReply.Refused(ErrorCode.MetadataUnavailable, "the partition leader's metadata is not current");
+        }
+
+        PermitUsage none = new(partition.LeadingEpoch, services.Permits.NextSequence(), 0);
+        if (!(await OpenAsync(partition, query.Group, null, 0)).TryGet(out GroupDelivery? delivery, out Error error))
+        {
+            return error.Code == ErrorCode.UnknownGroup ? PermitUsageQuery.Reply(none) : OperationReply.Refused(error);
+        }
+
+        if (delivery.Before.Count == 0)
+        {
+            return PermitUsageQuery.Reply(delivery.Limiter.Count());
+        }
+
+        // The leases are not restored until the open transactions have ended.
+        Result<int> stored = await partition.InspectAsync(state =>
+            state.Cursors.TryGet(query.Group, out GroupCursor? cursor) ? cursor.Leases.Count : 0
+        );
+        return stored.IsOk ? PermitUsageQuery.Reply(none with { Held = stored.Value }) : OperationReply.Refused(stored.Error);
     }
 
     /// <summary>
@@ -344,7 +395,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             return OperationReply.Of(default);
         }
 
-        if (delivery.Before.Count > 0 || (request.KeepsOrder && !delivery.MayBegin))
+        if (delivery.Before.Count > 0 || MustAwaitParents(request, delivery))
         {
             await partition.WaitForMessagesAsync(NeverReached, maxWait < RecheckInterval ? maxWait : RecheckInterval, cancellationToken);
             return OperationReply.Of(default);

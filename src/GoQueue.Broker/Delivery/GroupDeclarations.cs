@@ -90,7 +90,8 @@ internal sealed class GroupDeclarations(
         bool isNew = before.Version == 0;
         GroupSettings settings = request.Change(before.Settings ?? GroupSettings.Empty);
         settings = settings with { Topics = [.. settings.Topics.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)] };
-        if ((settings.Validate(before.Type) ?? CheckTopics(image, before, settings)) is { } invalid)
+        Error? bypassed = before is { Protocol: not null, Members.Count: > 0 } ? settings.CheckKafkaConsumer(before.Name) : null;
+        if ((settings.Validate(before.Type) ?? bypassed ?? CheckTopics(image, before, settings)) is { } invalid)
         {
             return invalid;
         }

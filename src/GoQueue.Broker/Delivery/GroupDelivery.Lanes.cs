@@ -95,10 +95,10 @@ internal sealed partial class GroupDelivery
 
     private async ValueTask<Error> LeaseByLaneAsync(Poll poll)
     {
-        Error error = await SortReturnedAsync();
+        Error error = await SortReturnedAsync(poll);
         for (int reads = 0; reads < MaxReads && error.Code == ErrorCode.None; reads++)
         {
-            error = await LookAheadAsync();
+            error = await LookAheadAsync(poll);
             List<FoundRun> chosen;
             lock (gate)
             {
@@ -119,7 +119,7 @@ internal sealed partial class GroupDelivery
     }
 
     /// <summary>Returns messages awaiting redelivery to their lanes (P4).</summary>
-    private async ValueTask<Error> SortReturnedAsync()
+    private async ValueTask<Error> SortReturnedAsync(Poll poll)
     {
         for (int reads = 0; reads < MaxReads; reads++)
         {
@@ -132,7 +132,11 @@ internal sealed partial class GroupDelivery
                 }
             }
 
-            using FetchResult read = await ReadAsync(run.First, BytesFor(run.Count));
+            using FetchResult read = await reader.ReadAsync(
+                poll,
+                run.First,
+                Math.Max(SmallestRead, reader.BytesFor(run.Count, LookAheadBytes))
+            );
             if (!read.IsOk && read.Error.Code != ErrorCode.OffsetOutOfRange)
             {
                 GiveBack(run);
@@ -149,6 +153,7 @@ internal sealed partial class GroupDelivery
                 }
 
                 Offset[] anyLane = [run.First, run.First, run.First, run.First, run.First];
+                List<OffsetRange> holes = [];
                 new LaneSorting(lanes, null, holes).Add(
                     read.Slices,
                     partition.Lanes,
@@ -156,6 +161,8 @@ internal sealed partial class GroupDelivery
                     anyLane,
                     run.History
                 );
+                holes.ForEach(hole => leases.End(hole.First, hole.End));
+                poll.Skipped.AddRange(holes);
                 if (reached < run.End)
                 {
                     leases.GiveBack(run with { First = reached, Count = (int)(run.End - reached) });
@@ -167,7 +174,7 @@ internal sealed partial class GroupDelivery
     }
 
     /// <summary>Reads ahead to refill empty lanes and to discover more fairness keys.</summary>
-    private async ValueTask<Error> LookAheadAsync()
+    private async ValueTask<Error> LookAheadAsync(Poll poll)
     {
         for (int looks = 0; looks < MaxLookAheads; looks++)
         {
@@ -177,6 +184,7 @@ internal sealed partial class GroupDelivery
                 lanes?.PassTo(partition.LogStart); // skip unread messages deleted by retention
                 if (
                     lanes is null
+                    || !leases.MayLookFurther
                     || !lanes.TryLookAhead(partition.Lanes, partition.StableEnd, isForOthers: looks < MaxFairnessLookAheads, out from)
                 )
                 {
@@ -185,7 +193,7 @@ internal sealed partial class GroupDelivery
                 }
             }
 
-            using FetchResult read = await ReadAsync(from, LookAheadBytes);
+            using FetchResult read = await reader.ReadAsync(poll, from, LookAheadBytes);
             if (read.Error.Code == ErrorCode.OffsetOutOfRange)
             {
                 continue; // deleted by retention during the read
@@ -203,7 +211,7 @@ internal sealed partial class GroupDelivery
                     new OffsetRange(from, read.NextOffset),
                     partition.Lanes,
                     default,
-                    new LaneSorting(lanes, leases, holes)
+                    new LaneSorting(lanes, leases, poll.Skipped)
                 );
             }
         }
@@ -219,7 +227,7 @@ internal sealed partial class GroupDelivery
         {
             Offset from = chosen[at].First;
             int bytes = (int)Math.Clamp(chosen[at].Count * chosen[at].Size, SmallestRead, Math.Max(SmallestRead, poll.Request.MaxBytes));
-            using FetchResult read = await ReadAsync(from, bytes);
+            using FetchResult read = await reader.ReadAsync(poll, from, bytes);
             bool isGone = read.Error.Code == ErrorCode.OffsetOutOfRange;
             if (!isGone && (!read.IsOk || read.Slices.Count == 0))
             {
@@ -280,6 +288,4 @@ internal sealed partial class GroupDelivery
             }
         }
     }
-
-    private int BytesFor(int messages) => (int)Math.Clamp(messages * bytesPerMessage, SmallestRead, LookAheadBytes);
 }

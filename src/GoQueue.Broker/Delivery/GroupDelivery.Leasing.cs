@@ -1,12 +1,43 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Delivery;
 
 /// <summary>Finding messages for a poll.</summary>
 internal sealed partial class GroupDelivery
 {
+    private async ValueTask<(Error Error, bool IsByLane)> FillAsync(Poll poll, GroupSettings settings)
+    {
+        if (await reader.PrepareAsync(poll, settings) is { Code: not ErrorCode.None } stale)
+        {
+            return (stale, false);
+        }
+
+        bool isLimited = limiter is not null || leases.Keys is not null || settings.HasGroupLimits() || settings.HasKeyLimits();
+        poll.Permits = isLimited ? await Limiter.AcquireAsync(() => DemandOf(poll)) : null;
+        try
+        {
+            await LeaseSuspectAsync(poll);
+            bool isByLane = IsByLane(poll.Request);
+            Error error = isByLane ? await LeaseByLaneAsync(poll) : await LeaseWaitingAsync(poll);
+            bool scans = !isByLane && error.Code == ErrorCode.None && !MustWait(poll.Request.Visibility);
+            return (scans ? await LeaseFreshAsync(poll) : error, isByLane);
+        }
+        finally
+        {
+            limiter?.Complete(poll);
+            settlements.Skip(poll);
+        }
+    }
+
+    /// <summary>Returns an upper bound on the messages that the poll can lease. The caller holds <c>gate</c>.</summary>
+    private int DemandOf(Poll poll) =>
+        leases.HasWaiting(Now) || leases.HasSuspects(Now) || lanes is { IsEmpty: false }
+            ? CapacityFor(poll)
+            : (int)Math.Min(CapacityFor(poll), leases.MayLookFurther ? partition.StableEnd - leases.Next : 0);
+
     private async ValueTask LeaseSuspectAsync(Poll poll)
     {
         MessageRun? suspect;
@@ -21,8 +52,8 @@ internal sealed partial class GroupDelivery
         }
 
         bool isReserved = await services.Poison.TryReserveAsync(group, poll.Request.Consumer);
-        using FetchResult? read = isReserved ? await ReadAsync(run.First, 1) : null;
-        if (read?.Error.Code is not (ErrorCode.None or ErrorCode.OffsetOutOfRange))
+        using FetchResult? read = isReserved ? await reader.ReadAsync(poll, run.First, 1) : null;
+        if (read?.Error.Code is not (ErrorCode.None or ErrorCode.OffsetOutOfRange) || (read.IsOk && read.NextOffset <= run.First))
         {
             lock (gate)
             {
@@ -58,17 +89,22 @@ internal sealed partial class GroupDelivery
                         return default;
                     }
 
-                    if (poll.Carries(run.First, run.End))
+                    uint? key = run.Count == 1 ? leases.KeyOf(run.First) : null;
+                    if (poll.Carries(run) && (leases.Keys is null || key is not null))
                     {
-                        Lease(poll, run);
-                        leased = run.First;
+                        leased = leases.TryAdmit(key, run, Now) ? run.First : Offset.None;
+                        Lease(poll, leased.IsNone ? default : run);
                         reads--; // no read was needed
                         continue;
                     }
                 }
             }
 
-            using FetchResult read = await ReadAsync(run.First, BytesFor(run.Count, poll));
+            using FetchResult read = await reader.ReadAsync(
+                poll,
+                run.First,
+                leases.IsOrdered ? poll.BytesLeft : reader.BytesFor(run.Count, poll.BytesLeft)
+            );
             if (read.IsOk ? poll.Overflows(read) : read.Error.Code != ErrorCode.OffsetOutOfRange)
             {
                 GiveBack(run);
@@ -97,6 +133,10 @@ internal sealed partial class GroupDelivery
                 leased = LeaseFollowers(poll, read, run.First);
                 poll.Carry(read);
             }
+            else if (leases.Keys is not null)
+            {
+                leased = Offset.None; // its follower is throttled
+            }
         }
 
         return default;
@@ -118,10 +158,12 @@ internal sealed partial class GroupDelivery
                 }
 
                 from = leases.Next;
-                bytes = Math.Max(atLeast, BytesFor(CapacityFor(poll), poll));
+
+                // Key-ordered groups read the limit, because most messages may be blocked.
+                bytes = Math.Max(atLeast, leases.IsOrdered ? poll.BytesLeft : reader.BytesToFind(CapacityFor(poll), poll));
             }
 
-            using FetchResult read = await ReadAsync(from, bytes);
+            using FetchResult read = await reader.ReadAsync(poll, from, bytes, isScan: true);
             if (read.Error.Code == ErrorCode.OffsetOutOfRange)
             {
                 continue; // deleted by retention during the read
@@ -132,7 +174,6 @@ internal sealed partial class GroupDelivery
                 return read.Error;
             }
 
-            bytesPerMessage = read.Slices.Sum(static slice => (long)slice.Length) / (double)(read.NextOffset - from);
             if (LeaseNext(poll, read))
             {
                 poll.Carry(read);
@@ -140,7 +181,8 @@ internal sealed partial class GroupDelivery
             }
             else
             {
-                atLeast = SmallestRead; // state records, perhaps a long run of them
+                // Only state records or throttled keys, perhaps a long run of them.
+                atLeast = Math.Max(SmallestRead, Math.Min(2 * atLeast, Math.Min(poll.BytesLeft, GroupReader.MaxScanBytes)));
             }
         }
 
@@ -196,9 +238,9 @@ internal sealed partial class GroupDelivery
         List<OffsetRange> found = [];
         List<OffsetRange> empty = [];
         MessageOffsets.AddTo(found, slices, from, upTo, empty);
-        if (leases.IsOrdered && known is null)
+        if ((leases.IsOrdered && known is null) || leases.Keys is not null)
         {
-            upTo = LeaseInOrder(poll, slices, from, upTo);
+            upTo = LeaseByKey(poll, slices, from, upTo, known);
             found.Clear();
         }
 
@@ -220,21 +262,12 @@ internal sealed partial class GroupDelivery
 
         foreach (OffsetRange hole in empty.TakeWhile(hole => hole.End <= upTo))
         {
-            holes.Add(hole);
+            poll.Skipped.Add(hole);
             leases.End(hole.First, hole.End);
         }
 
         return upTo;
     }
-
-    /// <summary>
-    /// Estimates the read size from recent message sizes; reading the full response limit would dominate the cost of a poll. Key-ordered
-    /// groups do read the limit, because most messages may be blocked.
-    /// </summary>
-    private int BytesFor(int messages, Poll poll) =>
-        leases.IsOrdered ? poll.BytesLeft : (int)Math.Clamp(messages * bytesPerMessage * 1.1, 1, poll.BytesLeft);
-
-    private ValueTask<FetchResult> ReadAsync(Offset from, int maxBytes) => services.ReadAsync(partition, group, from, maxBytes);
 
     private int CapacityFor(Poll poll) =>
         Math.Min(poll.MessagesLeft, poll.Request.MaxInFlight - services.Consumers.CountOf(group, poll.Request.Consumer));
@@ -250,6 +283,7 @@ internal sealed partial class GroupDelivery
                 if (leases.Take(lease.Delivery, lease.First, lease.Count, TimeSpan.Zero).TryGet(out MessageRun run, out _))
                 {
                     leases.Wait(run, Now);
+                    limiter?.Refund(run);
                 }
             }
 

@@ -10,20 +10,7 @@ internal sealed partial class GroupDelivery
     {
         lock (gate)
         {
-            TimeSpan now = Now;
-            return
-            [
-                .. leases
-                    .Within(from, upTo)
-                    .Take(GroupInspection.MaxRanges)
-                    .Select(lease => new InFlightMessages(
-                        new OffsetRange(lease.First, lease.End),
-                        lease.History.Deliveries,
-                        lease.Consumer,
-                        lease.ExpiresAt == TimeSpan.MaxValue ? -1 : (long)Math.Max(0, (lease.ExpiresAt - now).TotalMilliseconds),
-                        lease.Delivery
-                    )),
-            ];
+            return GroupInspection.InFlightWithin(leases, from, upTo, Now);
         }
     }
 }

@@ -4,15 +4,16 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery;
 
-/// <summary>Selection for key-ordered groups, which must decode the records of each batch.</summary>
+/// <summary>Selection for groups with key ordering or per-key limits, which must decode the records of each batch.</summary>
 internal sealed partial class GroupDelivery
 {
     /// <summary>
-    /// Leases scanned messages that fit and whose key is not in flight in another delivery. Returns the offset reached. The caller holds
+    /// Leases the messages that fit and whose key is neither blocked nor throttled. Returns the offset reached. The caller holds
     /// <c>gate</c>.
     /// </summary>
-    private Offset LeaseInOrder(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo)
+    private Offset LeaseByKey(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, DeliveryAttempts? known)
     {
+        TimeSpan now = Now;
         MessageRun leased = default;
         int room = CapacityFor(poll);
         foreach (BufferSlice slice in slices)
@@ -25,23 +26,25 @@ internal sealed partial class GroupDelivery
                     continue;
                 }
 
-                // it was checked when it was stored
-                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
-                foreach (Record record in reader)
+                using RecordBatchReader records = RecordBatchReader.OpenStored(batch);
+                foreach (Record record in records)
                 {
-                    if (record.Offset < from || record.Offset >= upTo)
+                    if (record.Offset < from)
                     {
                         continue;
                     }
 
-                    if (room <= 0 || !leases.MayLookFurther)
+                    if (room <= 0 || record.Offset >= upTo || (known is null && !leases.MayLookFurther))
                     {
                         Lease(poll, leased);
-                        return record.Offset;
+                        return Offset.Min(record.Offset, upTo);
                     }
 
                     uint? key = record.KeyIsNull ? null : Murmur3.Hash(record.Key);
-                    if (leases.TryBegin(key, record.Offset, poll.Delivery, Now, out DeliveryAttempts attempts))
+                    DeliveryAttempts attempts = known ?? default;
+                    bool isNextOfKey =
+                        known is not null || !IsOrdered || leases.TryBegin(key, record.Offset, poll.Delivery, now, out attempts);
+                    if (isNextOfKey && leases.TryAdmit(key, new MessageRun(record.Offset, 1, attempts), now))
                     {
                         room--;
                         bool isNext = leased.Count > 0 && leased.End == record.Offset && leased.History == attempts;

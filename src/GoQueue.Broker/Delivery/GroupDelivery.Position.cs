@@ -21,6 +21,8 @@ internal sealed partial class GroupDelivery
     {
         if (operation.IsReset)
         {
+            await settlements.CloseAsync();
+
             // Fence the previous owner so that none of its commits follows the reset.
             return await TakeEpochAsync(operation.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved
                 ? unproved

@@ -137,6 +137,11 @@ internal sealed partial class GroupDelivery
                 }
 
                 activity.Settled(consumer, operation.Settlement, run.Count, now);
+                if (operation.Settlement is Settlement.Withdraw or Settlement.Expire)
+                {
+                    limiter?.Refund(run);
+                }
+
                 if (operation.Settlement == Settlement.Withdraw)
                 {
                     GiveBack(run with { History = run.History with { Deliveries = run.History.Deliveries - 1 } });
@@ -159,34 +164,16 @@ internal sealed partial class GroupDelivery
             }
         }
 
+        limiter?.Update();
         return taken;
     }
 
     /// <summary>Appends the settlement and waits for the commit. After that, no leader redelivers the messages.</summary>
     private async ValueTask<Error> CommitSettlementAsync(List<MessageRun> runs)
     {
-        OffsetRange[] gone;
-        lock (gate)
+        Error error = await settlements.AppendAsync(runs);
+        if (error.Code != ErrorCode.None)
         {
-            gone = holes.Count > 0 ? [.. holes] : [];
-            holes.Clear();
-        }
-
-        List<OffsetRange> ranges = [.. runs.Select(run => new OffsetRange(run.First, run.End)), .. gone];
-
-        if (ranges.Count == 0)
-        {
-            return default;
-        }
-
-        PublishReceipt settled = await partition.AppendStateAsync(CursorRecords.Settled(group, ranges, Wall), leadership);
-        if (!settled.IsOk)
-        {
-            lock (gate)
-            {
-                holes.AddRange(gone);
-            }
-
             GiveBack(runs, Now); // The record may still commit, which the next leader will see. This leader can only redeliver.
         }
         else if (IsOrdered)
@@ -198,7 +185,7 @@ internal sealed partial class GroupDelivery
             }
         }
 
-        return settled.Error;
+        return error;
     }
 
     private async ValueTask<Error> ReturnAsync(List<MessageRun> failed, TimeSpan? delay)
@@ -347,6 +334,7 @@ internal sealed partial class GroupDelivery
         {
             services.Metrics.Expired(failed.Sum(run => run.Count));
             failed.ForEach(run => tracer.Failed(TraceStep.TimedOut, run));
+            limiter?.Update();
             _ = AfterExpiryAsync(failed);
         }
     }

@@ -1,9 +1,11 @@
+using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 
@@ -29,14 +31,14 @@ internal sealed partial class GroupDelivery(
     private readonly Lock gate = new();
     private readonly List<TaskCompletionSource> listeners = []; // guarded by gate; one per waiter, so that cancelled waits do not leak
 
-    // Compacted offsets that the scan skipped. They are settled so that they do not count as lag. Guarded by gate.
-    private readonly List<OffsetRange> holes = [];
+    private readonly GroupReader reader = new(group, partition, services);
+    private readonly SettlementWriter settlements = new(group, partition, leadership, services);
     private readonly DeadLetterCircuitBreaker circuitBreaker = new();
     private readonly DeliveryTracer tracer = new(group, partition, services);
     private StateRecordSettler? stateRecords; // used only by ticks
     private readonly SemaphoreSlim owner = new(1, 1); // serializes an exclusive group's polls
     private long newest; // id of the latest delivery to the owner; guarded by gate
-    private double bytesPerMessage = 1024; // estimate from the last read; races are harmless
+    private DeliveryLimiter? limiter; // null until the group has a limit
 
     public LeaderEpoch Leadership => leadership;
 
@@ -70,6 +72,12 @@ internal sealed partial class GroupDelivery(
             }
         }
     }
+
+    /// <summary>The per-key limits, for statistics; null without such limits.</summary>
+    public KeyThrottle? Keys => leases.Keys;
+
+    public DeliveryLimiter Limiter =>
+        limiter ?? LazyInitializer.EnsureInitialized(ref limiter, () => new(group, leases, partition, leadership, services, gate, Wake));
 
     private TimeSpan Now => services.Time.GetElapsedTime(0);
 
@@ -114,20 +122,15 @@ internal sealed partial class GroupDelivery(
         }
 
         TakeBackUnreceived(request);
-        TimeSpan visibility = request.Visibility ?? services.VisibilityOf(partition.Topic, group);
+        GroupSettings settings = services.SettingsOf(group);
+        TimeSpan visibility = request.Visibility
+            ?? TimeSpan.FromMilliseconds(settings.VisibilityMillis ?? partition.Topic.VisibilityMillis);
         Poll poll = new(request, services.Ids.Next(), visibility, partition.Topic.CleanupPolicy.Compacts());
-        await LeaseSuspectAsync(poll);
-        bool isByLane = IsByLane(request);
-        Error error = isByLane ? await LeaseByLaneAsync(poll) : await LeaseWaitingAsync(poll);
-        if (!isByLane && error.Code == ErrorCode.None && !MustWait(visibility))
-        {
-            error = await LeaseFreshAsync(poll);
-        }
+        (Error error, bool isByLane) = await FillAsync(poll, settings);
 
         if (poll.Leases.Count == 0)
         {
             poll.Dispose();
-            _ = CommitSettlementAsync([]).AsTask(); // settles only compaction gaps; not awaited
             return error.Code == ErrorCode.None ? new LeaseReply(UnixMillis.None, []).ToReply([]) : OperationReply.Refused(error);
         }
 
@@ -137,7 +140,7 @@ internal sealed partial class GroupDelivery(
             return OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
         }
 
-        if (services.SettingsOf(group).DurableLeases && await ReplicateAsync(poll.Delivery, null) is { Code: not ErrorCode.None } failed)
+        if (settings.DurableLeases && await ReplicateAsync(poll.Delivery, null) is { Code: not ErrorCode.None } failed)
         {
             GiveBack(poll);
             return OperationReply.Refused(failed);
@@ -173,7 +176,7 @@ internal sealed partial class GroupDelivery(
     }
 
     /// <summary>Returns whether redeliveries must go first. Required for exclusive members, which commit by offset.</summary>
-    private bool MustWait(TimeSpan visibility)
+    private bool MustWait(TimeSpan? visibility)
     {
         lock (gate)
         {
@@ -201,6 +204,8 @@ internal sealed partial class GroupDelivery(
         Expire();
         DeadLetterRejected();
         MeasureSettledAhead();
+        settlements.Flush();
+        limiter?.Update();
         (stateRecords ??= new StateRecordSettler(partition, group, leadership, services.Time)).Tick();
         _ = DecideAsync(); // in case a transaction's end was missed or written by the previous leader
     }
@@ -216,7 +221,7 @@ internal sealed partial class GroupDelivery(
         {
             // until the consumer settles a message in any partition
             bool isFull = services.Consumers.MustWait(group, request.Consumer, request.MaxInFlight, changed);
-            bool hasRoom = !isFull && !MustAwaitDecision();
+            bool hasRoom = !isFull && !MustAwaitDecision() && limiter is not { IsBlocked: true };
             bool hasMore = leases.Next < partition.StableEnd && leases.MayLookFurther;
             TimeSpan untilEvent =
                 lanes is { IsEmpty: false } ? TimeSpan.Zero
@@ -236,6 +241,7 @@ internal sealed partial class GroupDelivery(
             }
         }
 
+        limiter?.WatchPermits(Rank());
         using CancellationTokenSource enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task committed = partition.WaitForMessagesAsync(next, wait, enough.Token).AsTask();
         await TaskWaiting.EitherAsync(committed, changed.Task);
@@ -333,9 +339,11 @@ internal sealed partial class GroupDelivery(
     public void Abandon()
     {
         partition.Leased.RemoveHolder(Unsettled);
+        _ = settlements.CloseAsync();
         lock (gate)
         {
             leases.Abandon();
+            limiter?.Abandon();
         }
     }
 

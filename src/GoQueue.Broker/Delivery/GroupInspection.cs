@@ -3,6 +3,8 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Groups.Filters;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery;
@@ -21,7 +23,8 @@ internal static class GroupInspection
     public static async ValueTask<OperationReply> DescribeAsync(
         ILeaderPartition partition,
         GroupMessagesQuery query,
-        GroupDelivery? delivery
+        GroupDelivery? delivery,
+        DeliveryServices services
     )
     {
         Result<GroupMessages> seen = await partition.InspectAsync(state =>
@@ -29,9 +32,62 @@ internal static class GroupInspection
                 ? Of(cursor, query)
                 : new GroupMessages(Offset.None, query.UpTo, [], [], [])
         );
-        return seen.TryGet(out GroupMessages? messages, out Error failed)
-            ? GroupMessagesQuery.Reply(messages with { InWork = delivery?.InFlightWithin(query.From, messages.Known) ?? Nothing })
-            : OperationReply.Refused(failed);
+        if (!seen.TryGet(out GroupMessages? messages, out Error failed))
+        {
+            return OperationReply.Refused(failed);
+        }
+
+        messages = messages with { InWork = delivery?.InFlightWithin(query.From, messages.Known) ?? Nothing };
+        GroupSettings settings = services.SettingsOf(query.Group);
+        bool isLimited = (settings.HasGroupLimits() || settings.HasKeyLimits()) && !messages.IsDone(query.From);
+        if (query.UpTo == query.From.Next && messages.InWork.Count == 0 && (isLimited || settings.Filter is not null))
+        {
+            using FetchResult read = await services.ReadAsync(partition, query.Group, query.From, 1);
+            (bool? matches, uint? key) = Evaluate(read, query.From, settings.Filter);
+            isLimited &= matches is true && delivery is not null;
+            messages = messages with
+            {
+                IsFiltered = matches is false,
+                Limit = isLimited ? await delivery!.Limiter.ExplainAsync(query.From, key) : DeliveryLimit.None,
+            };
+        }
+
+        return GroupMessagesQuery.Reply(messages);
+    }
+
+    public static InFlightMessages[] InFlightWithin(GroupLeases leases, Offset from, Offset upTo, TimeSpan now) =>
+        [
+            .. leases
+                .Within(from, upTo)
+                .Take(MaxRanges)
+                .Select(lease => new InFlightMessages(
+                    new OffsetRange(lease.First, lease.End),
+                    lease.History.Deliveries,
+                    lease.Consumer,
+                    lease.ExpiresAt == TimeSpan.MaxValue ? -1 : (long)Math.Max(0, (lease.ExpiresAt - now).TotalMilliseconds),
+                    lease.Delivery
+                )),
+        ];
+
+    /// <summary>Returns whether the message matches the filter, and its key hash. Both are null if the offset has no message.</summary>
+    private static (bool? Matches, uint? Key) Evaluate(FetchResult read, Offset message, string? filter)
+    {
+        foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(read.Slices.Count > 0 ? read.Slices[0].Span : default))
+        {
+            using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
+            foreach (Record record in reader)
+            {
+                if (record.Offset == message && !reader.Header.IsControl)
+                {
+                    return (
+                        filter is null || GroupFilter.Parse(filter).Value.Matches(record, reader.Header.Lane),
+                        record.KeyIsNull ? null : Murmur3.Hash(record.Key)
+                    );
+                }
+            }
+        }
+
+        return default;
     }
 
     private static GroupMessages Of(GroupCursor cursor, GroupMessagesQuery query)

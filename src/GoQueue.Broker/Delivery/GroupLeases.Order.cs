@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
+using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Delivery;
 
@@ -22,13 +24,47 @@ internal sealed partial class GroupLeases
     /// <summary>Messages that wait for an earlier one of their key.</summary>
     public int Held { get; private set; }
 
-    public bool MayLookFurther => Held < MaxHeld;
+    /// <summary>Null unless the group has per-key limits.</summary>
+    public KeyThrottle? Keys { get; private set; }
 
-    public uint? KeyOf(Offset message) => keyOf.TryGetValue(message, out uint key) ? key : null;
+    public bool MayLookFurther => Held < MaxHeld && Keys is not { IsFull: true };
+
+    public uint? KeyOf(Offset message) => keyOf.TryGetValue(message, out uint key) ? key : Keys?.KeyOf(message);
+
+    /// <inheritdoc cref="KeyThrottle.Advance"/>
+    public bool AdvanceKeys(GroupSettings settings, Offset start, TimeSpan now)
+    {
+        Keys = settings.HasKeyLimits() || Keys is { Parked: > 0 } ? Keys ?? NewThrottle() : null;
+        return Keys?.Advance(settings, Offset.Max(start, committed), now) ?? false;
+    }
+
+    /// <summary>Returns true if the per-key limits allow one message to be leased now. Otherwise queues it until they do.</summary>
+    public bool TryAdmit(uint? key, in MessageRun message, TimeSpan now)
+    {
+        if (Keys is null || key is not { } hash || Keys.TryAdmit(hash, message, now))
+        {
+            return true;
+        }
+
+        if (keyStates.TryGetValue(hash, out KeyOrderState? state) && state.ActiveCount > 1)
+        {
+            Return(message, TimeSpan.Zero); // it must also wait for the earlier messages of its key
+            return false;
+        }
+
+        state?.Delivery = null;
+        Keys.Park(hash, message);
+        return false;
+    }
 
     /// <summary>Marks the key of a restored lease as in flight, so that its later messages wait.</summary>
     public void RestoreKey(Offset message, uint? key)
     {
+        if (key is not null)
+        {
+            (Keys ??= NewThrottle()).Restore(key.Value, message);
+        }
+
         if (IsOrdered && key is { } hash)
         {
             (CollectionsMarshal.GetValueRefOrAddDefault(keyStates, hash, out _) ??= new KeyOrderState()).ActiveCount++;
@@ -100,6 +136,7 @@ internal sealed partial class GroupLeases
     /// <summary>Marks messages as settled or deleted, which unblocks later messages with the same keys.</summary>
     public void End(Offset first, Offset end)
     {
+        Keys?.Forget(first, end);
         if (end - first <= keyOf.Count)
         {
             for (Offset message = first; message < end; message = message.Next)
@@ -130,6 +167,8 @@ internal sealed partial class GroupLeases
 
         End(Offset.Zero, position);
     }
+
+    private KeyThrottle NewThrottle() => new(message => Enqueue(message, TimeSpan.Zero));
 
     private void End(Offset message)
     {

@@ -66,12 +66,12 @@ internal sealed partial class GroupLeases
     /// <summary>The earliest scheduled lease expiry, or null. That lease may already have ended.</summary>
     public TimeSpan? NextExpiry => expiries.TryPeek(out _, out TimeSpan at) ? at : null;
 
-    /// <summary>The time of the next lease expiry or redelivery, or null.</summary>
+    /// <summary>The time of the next lease expiry, redelivery or release of a throttled key, or null.</summary>
     public TimeSpan? NextEvent
     {
         get
         {
-            TimeSpan? expiry = NextExpiry;
+            TimeSpan? expiry = Keys?.NextEvent is { } token && !(token >= NextExpiry) ? token : NextExpiry;
             return ready.Count > 0 ? TimeSpan.Zero
                 : waiting.TryPeek(out _, out TimeSpan due) && !(due >= expiry) ? due
                 : expiry;
@@ -275,8 +275,11 @@ internal sealed partial class GroupLeases
     }
 
     /// <summary>Leases messages again under the same receipt without counting a new delivery.</summary>
-    public void Renew(long delivery, in MessageRun run, string consumer, TimeSpan expiresAt) =>
+    public void Renew(long delivery, in MessageRun run, string consumer, TimeSpan expiresAt)
+    {
+        Keys?.Renewed(run);
         Add(delivery, run with { History = run.History with { Deliveries = run.History.Deliveries - 1 } }, consumer, expiresAt);
+    }
 
     /// <summary>Settles everything below the position, for all consumers. Returns the runs that were leased.</summary>
     public IReadOnlyList<MessageRun> SettleBelow(Offset position)
@@ -374,6 +377,7 @@ internal sealed partial class GroupLeases
     private void TakeBack(Lease lease)
     {
         int count = lease.Count;
+        Keys?.Ended(lease.First, count);
         List<Lease> parts = deliveries[lease.Delivery];
         parts.Remove(lease);
         Count(lease, -count);
@@ -383,6 +387,7 @@ internal sealed partial class GroupLeases
     private void Cut(List<Lease> parts, Lease lease, Offset first, int count)
     {
         int behind = (int)(lease.End - (first + count));
+        Keys?.Ended(first, count);
         Count(lease, -count);
         if (first == lease.First)
         {

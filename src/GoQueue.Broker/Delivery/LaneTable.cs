@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Filtering;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
@@ -35,6 +36,7 @@ internal static class LaneTable
     public static async ValueTask<OperationReply> DescribeAsync(
         ILeaderPartition partition,
         OffsetRegistry offsets,
+        BacklogScans scans,
         Func<GroupId, GroupDelivery?> deliveryOf
     )
     {
@@ -71,6 +73,7 @@ internal static class LaneTable
                 }
             }
 
+            await ApplyFilterAsync(scans.Of(partition, group), cursor, new OffsetRange(Offset.Max(start, cursor.Start), end), unsettled);
             GroupDelivery? delivery = deliveryOf(group);
             stats.Add(
                 (
@@ -94,6 +97,19 @@ internal static class LaneTable
         }
 
         return new LanesReply(stats).ToReply();
+    }
+
+    /// <summary>Reduces the counts to the matching messages. Messages beyond the scan count as matching.</summary>
+    private static async ValueTask ApplyFilterAsync(BacklogScan? scan, GroupCursor cursor, OffsetRange backlog, long[] unsettled)
+    {
+        if (scan is not null)
+        {
+            (long[] matching, _, Offset scanned) = await scan.CountAsync(cursor, backlog, []);
+            for (int lane = 0; lane < unsettled.Length; lane++)
+            {
+                unsettled[lane] = Math.Min(unsettled[lane], matching[lane] + Math.Max(0, backlog.End - scanned));
+            }
+        }
     }
 
     /// <summary>Counts the messages in the range, indexed by lane.</summary>

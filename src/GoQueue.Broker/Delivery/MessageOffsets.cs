@@ -43,12 +43,16 @@ internal static class MessageOffsets
             return;
         }
 
-        // it was checked when it was stored
-        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+        using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
         Offset passed = Offset.Max(header.BaseOffset, from);
         foreach (Record record in reader)
         {
-            if (record.Offset >= from && record.Offset < upTo)
+            if (record.Offset >= upTo)
+            {
+                break;
+            }
+
+            if (record.Offset >= from)
             {
                 Add(ranges, record.Offset, record.Offset.Next);
                 Add(holes, passed, record.Offset);

@@ -4,6 +4,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups.Filters;
 
 namespace GoQueue.Broker.Delivery;
 
@@ -13,6 +14,7 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
 {
     private readonly List<BufferSlice> slices = [];
     private readonly List<OffsetRange> carried = [];
+    private readonly List<OffsetRange> matching = []; // the carried messages, if there is a filter
     private int messages;
     private long bytes;
     private bool isIsolated;
@@ -24,8 +26,22 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
 
     public List<LeasedRange> Leases { get; } = [];
 
+    /// <summary>The group's filter. It is fixed for the poll, so that rereading a batch returns the same records.</summary>
+    public GroupFilter? Filter { get; set; }
+
+    /// <summary>The filter is known to be current for the messages below this offset.</summary>
+    public Offset FilterEnd { get; set; }
+
+    /// <summary>The number of messages that the group-wide limits allow; null without such limits.</summary>
+    public int? Permits { get; set; }
+
+    /// <summary>The offsets that the poll passed because their messages were filtered or no longer exist.</summary>
+    public List<OffsetRange> Skipped { get; } = [];
+
+    public int Messages => messages;
+
     /// <summary>Messages that still fit.</summary>
-    public int MessagesLeft => bytes >= request.MaxBytes || isIsolated ? 0 : request.MaxMessages - messages;
+    public int MessagesLeft => bytes >= request.MaxBytes || isIsolated ? 0 : (Permits ?? request.MaxMessages) - messages;
 
     /// <summary>Bytes that may still be read; the first message always fits.</summary>
     public int BytesLeft => (int)Math.Max(1, request.MaxBytes - bytes);
@@ -54,8 +70,8 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         return overflows;
     }
 
-    /// <summary>Returns whether the response already contains the batches of the range.</summary>
-    public bool Carries(Offset first, Offset end) => !isCompacted && carried.Exists(range => range.First <= first && end <= range.End);
+    /// <summary>Returns whether the response already contains all messages of the run.</summary>
+    public bool Carries(in MessageRun run) => Carries(run.First, run.End) && (Filter is null || Covers(matching, run.First, run.End));
 
     /// <summary>Adds a read's batches to the response, skipping those already added and those after the newest lease.</summary>
     public void Carry(FetchResult read)
@@ -84,6 +100,10 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         }
 
         carried.Add(new OffsetRange(FirstOf(read.Slices[0]), carriedTo));
+        if (Filter is not null)
+        {
+            MessageOffsets.AddTo(matching, read.Slices, carried[^1].First, carriedTo, []);
+        }
     }
 
     /// <summary>Adds only the batches that overlap the leases from the given index on. These leases may be far apart.</summary>
@@ -134,6 +154,21 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
             slice.Buffer.Release();
         }
     }
+
+    private static bool Covers(List<OffsetRange> ranges, Offset first, Offset end)
+    {
+        foreach (OffsetRange range in ranges)
+        {
+            if (range.First <= first && end <= range.End)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool Carries(Offset first, Offset end) => !isCompacted && Covers(carried, first, end);
 
     private void SortByLane()
     {

@@ -137,6 +137,11 @@ public sealed partial class GroupMembership
             return error;
         }
 
+        if (profile is not null && group.Type == GroupType.Exclusive && group.Settings?.CheckKafkaConsumer(group.Name) is { } bypassed)
+        {
+            return bypassed;
+        }
+
         return request.Updates is { } id
             ? await UpdateAsync(group, id, member, cancellationToken)
             : await AddAsync(group, member, cancellationToken);

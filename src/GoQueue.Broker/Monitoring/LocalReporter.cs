@@ -7,6 +7,7 @@ using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
@@ -133,6 +134,11 @@ internal sealed class LocalReporter(
 
                 position.ExpiryRound = before.ExpiryRound;
                 position.Expired = position.Committed == before.Committed && previous.Version.Start == start ? before.Expired : 0;
+                if (metadata.Image.TryGetGroup(group, out GroupImage? image) && image.Settings?.Filter is not null)
+                {
+                    position.Expired = Math.Max(0, position.Unsettled - before.Lag); // most new messages may not match
+                }
+
                 if (position.Committed > before.Committed)
                 {
                     deliveries.Activity.CountersOf(group, loop.Partition.Topic).Committed(Math.Max(0, position.Passed - before.Passed));
@@ -168,7 +174,7 @@ internal sealed class LocalReporter(
     /// <param name="Passed">The number of messages below the committed offset.</param>
     private sealed record Position(Offset Committed, long Passed, long Unsettled)
     {
-        /// <summary>The last known number of unsettled messages whose TTL has expired.</summary>
+        /// <summary>The last known number of unsettled messages that have expired or do not match the filter.</summary>
         public long Expired { get; set; }
 
         public long ExpiryRound { get; set; }

@@ -39,6 +39,9 @@ public enum OperationKind
     /// <summary>Returns the numbers of a group's expired and lost messages.</summary>
     DescribeBacklog = 12,
 
+    /// <summary>Counts a group's leases for the coordinator of its concurrency limit.</summary>
+    CountPermits = 13,
+
     /// <summary>Returns a group's delivery state for individual messages.</summary>
     DescribeMessages = 85,
 

@@ -36,6 +36,7 @@ public enum PeerMessageKind : ushort
     ForwardedFetch = 301,
     ForwardedHttp = 302,
     GroupCall = 310,
+    GroupPermits = 311,
     TraceQuestion = 320,
     QuotaUse = 330,
     NodeFigures = 340,

@@ -6,7 +6,7 @@ namespace GoQueue.Broker.Delivery.Lanes;
 
 /// <summary>
 /// Sorts the messages of stored batches into lanes and merges adjacent ones into runs. Decodes records only for batches that contain
-/// fairness keys.
+/// fairness keys, or while keys are throttled.
 /// </summary>
 /// <param name="settled">Supplies the settled ranges to skip; null if none of the messages is settled.</param>
 /// <param name="holes">Receives the offsets whose records no longer exist.</param>
@@ -54,9 +54,9 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
         attempts = attempts with { Lane = lane };
         long size = (header.TotalSize - RecordBatchLayout.HeaderSize) / Math.Max(1, header.RecordCount);
         LaneBacklog backlog = lanes.Of(lane);
-        if (header.HasFairnessKeys)
+        if (header.HasFairnessKeys || settled?.Keys is { Parked: > 0 })
         {
-            backlog.IsShared = true;
+            backlog.IsShared |= header.HasFairnessKeys;
             AddRecords(backlog, batch, new OffsetRange(from, upTo), size, attempts);
             return;
         }
@@ -86,13 +86,24 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
             if (record.Offset >= passed && record.Offset < end)
             {
                 AddHole(passed, record.Offset);
-                AddUnsettled(backlog, FairnessKey.Of(record), new OffsetRange(record.Offset, record.Offset.Next), size, attempts);
+                if (!TryPark(record, attempts))
+                {
+                    AddUnsettled(backlog, FairnessKey.Of(record), new OffsetRange(record.Offset, record.Offset.Next), size, attempts);
+                }
+
                 passed = record.Offset.Next;
             }
         }
 
         AddHole(passed, end);
     }
+
+    /// <summary>Keeps the backlog of a throttled key out of the lanes, where polls would have to reject it message by message.</summary>
+    private bool TryPark(in Record record, DeliveryAttempts attempts) =>
+        settled?.Keys is { } keys
+        && !record.KeyIsNull
+        && !(settled.SettledFrom(record.Offset)?.First <= record.Offset)
+        && keys.TryPark(Murmur3.Hash(record.Key), new MessageRun(record.Offset, 1, attempts));
 
     private void AddHole(Offset first, Offset end)
     {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
@@ -12,6 +13,14 @@ namespace GoQueue.Broker.Delivery.Operations;
 /// <param name="OldestAt">If some messages have expired, the timestamp of the first unsettled message that has not; otherwise None.</param>
 internal readonly record struct Backlog(long Expired, long Lost, UnixMillis OldestAt)
 {
+    /// <summary>The lag of a group with a filter; otherwise null. <see cref="OldestAt"/> then refers to the first match.</summary>
+    public long? Matching { get; init; }
+
+    /// <summary>Whether <see cref="Matching"/> includes messages that have not been evaluated yet.</summary>
+    public bool IsEstimate { get; init; }
+
+    public DeliveryLimit Limit { get; init; }
+
     /// <summary>Queries the partition leader. Returns zeros if the leader is unavailable or runs an older release.</summary>
     /// <param name="from">Earlier messages are not counted as expired.</param>
     public static async Task<Backlog> QueryAsync(
@@ -26,17 +35,31 @@ internal readonly record struct Backlog(long Expired, long Lost, UnixMillis Olde
         using OperationReply reply = await routes.OperateAsync(partition, query, cancellationToken);
         FieldReader fields = new(reply.Body.Span);
         Backlog backlog = new(fields.ReadNumber(), fields.ReadNumber(), new UnixMillis(fields.ReadInt64()));
+        if (!fields.IsAtEnd)
+        {
+            backlog = backlog with
+            {
+                Matching = fields.ReadInt64() is >= 0 and long matching ? matching : null,
+                IsEstimate = fields.ReadBoolean(),
+                Limit = (DeliveryLimit)fields.ReadByte(),
+            };
+        }
+
         return fields.IsAtEnd ? backlog : default;
     }
 
-    /// <summary>Converts a number of unsettled messages to consumer lag.</summary>
+    /// <summary>Converts a number of unsettled messages to consumer lag, which excludes expired and filtered messages.</summary>
     public static async ValueTask<long> WithoutExpiredAsync(
         IPartitionRoutes routes,
         TopicPartition partition,
         GroupId group,
         long unsettled,
         CancellationToken cancellationToken
-    ) => unsettled == 0 ? 0 : Math.Max(0, unsettled - (await QueryAsync(routes, partition, group, Offset.Zero, cancellationToken)).Expired);
+    )
+    {
+        Backlog backlog = unsettled == 0 ? default : await QueryAsync(routes, partition, group, Offset.Zero, cancellationToken);
+        return backlog.Matching ?? Math.Max(0, unsettled - backlog.Expired);
+    }
 
     public OperationReply ToReply()
     {
@@ -44,6 +67,13 @@ internal readonly record struct Backlog(long Expired, long Lost, UnixMillis Olde
         to.WriteInt64(Expired);
         to.WriteInt64(Lost);
         to.WriteInt64(OldestAt.Value);
+        if (Matching is not null || Limit != DeliveryLimit.None) // possible only at format level 2
+        {
+            to.WriteInt64(Matching ?? -1);
+            to.WriteBoolean(IsEstimate);
+            to.WriteByte((byte)Limit);
+        }
+
         return OperationReply.Of(to.WrittenMemory);
     }
 }

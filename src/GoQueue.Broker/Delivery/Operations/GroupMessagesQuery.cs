@@ -58,6 +58,12 @@ internal sealed record GroupMessagesQuery(GroupId Group, Offset From, Offset UpT
             to.WriteInt64(one.RetryAt.Value);
         }
 
+        if (messages.IsFiltered || messages.Limit != DeliveryLimit.None) // possible only at format level 2
+        {
+            to.WriteBoolean(messages.IsFiltered);
+            to.WriteByte((byte)messages.Limit);
+        }
+
         return OperationReply.Of(to.WrittenMemory);
     }
 
@@ -96,7 +102,8 @@ internal sealed record GroupMessagesQuery(GroupId Group, Offset From, Offset UpT
             toRetry[i] = new MessagesToRetry(ReadRange(ref from), from.ReadInt32(), new UnixMillis(from.ReadInt64()));
         }
 
-        return from.IsAtEnd ? new GroupMessages(start, known, settled, inWork, toRetry) : null;
+        (bool isFiltered, DeliveryLimit limit) = from.IsAtEnd ? default : (from.ReadBoolean(), (DeliveryLimit)from.ReadByte());
+        return from.IsAtEnd ? new GroupMessages(start, known, settled, inWork, toRetry) { IsFiltered = isFiltered, Limit = limit } : null;
     }
 
     private static void Write(ArrayBufferWriter<byte> to, OffsetRange range)

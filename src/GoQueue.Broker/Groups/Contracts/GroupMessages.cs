@@ -16,6 +16,12 @@ public sealed record GroupMessages(
     IReadOnlyList<MessagesToRetry> ToRetry
 )
 {
+    /// <summary>For a query of one message, whether the group's current filter rejects it.</summary>
+    public bool IsFiltered { get; init; }
+
+    /// <summary>For a query of one message, the limit that holds it back.</summary>
+    public DeliveryLimit Limit { get; init; }
+
     public bool IsDone(Offset message) => message < Start || Settled.Any(range => message >= range.First && message < range.End);
 }
 

@@ -39,4 +39,10 @@ public sealed record GroupPartition(
 
     /// <summary>The number of messages that retention deleted before the group settled them.</summary>
     public long Lost { get; init; }
+
+    /// <summary>Whether the lag is an upper bound, because the group's filter has not been evaluated for the whole backlog.</summary>
+    public bool IsLagEstimate { get; init; }
+
+    /// <summary>The limit that currently holds back messages.</summary>
+    public DeliveryLimit Limit { get; init; }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using GoQueue.Broker.Composition;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;
@@ -152,6 +153,7 @@ internal sealed class TestBroker : IAsyncDisposable
             null!,
             new SplitParents(metadata, () => node.Api.Routes),
             new PoisonIsolation(metadata, () => node.Api.Routes),
+            new PermitCoordinator(metadata, BrokerSide(), () => node.Api.Routes),
             new ReplicaOptions()
         );
 

@@ -1,0 +1,277 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+
+namespace GoQueue.Broker.Delivery.Limits;
+
+/// <summary>
+/// Applies a group's limits to one <see cref="GroupDelivery"/>. It gets permits from the coordinator before each poll, reports ended leases
+/// and drives the <see cref="KeyThrottle"/>. Callers do not hold the gate, unless a member says so.
+/// </summary>
+/// <param name="gate">The delivery's lock, which also guards the state of this class.</param>
+/// <param name="wake">Wakes the waiting polls; called under the gate.</param>
+internal sealed class DeliveryLimiter(
+    GroupId group,
+    GroupLeases leases,
+    ILeaderPartition partition,
+    LeaderEpoch leadership,
+    DeliveryServices services,
+    Lock gate,
+    Action wake
+)
+{
+    private const int Unknown = -1;
+
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>A limit is reported for this long after it denied permits, because a rate frees permits continuously.</summary>
+    private static readonly TimeSpan ReportedFor = 2 * PermitLedger.MaxWait;
+
+    private readonly SemaphoreSlim calls = new(1, 1); // one exchange at a time, so that each report includes all earlier grants
+    private long sequence = services.Permits.NextSequence();
+    private int reserved; // permits that running polls have requested or received
+    private int unused; // rate tokens to return
+    private int reported; // the lease count that the coordinator has
+    private (DeliveryLimit Limit, TimeSpan At) denial;
+    private bool isReporting;
+    private bool isWaiting;
+    private bool isAbandoned;
+
+    /// <summary>Whether polls must wait for permits. The caller holds the gate.</summary>
+    public bool IsBlocked { get; private set; }
+
+    private TimeSpan Now => services.Time.GetElapsedTime(0);
+
+    private int Held => leases.InFlight + reserved;
+
+    private bool IsBackingOff => denial.Limit == DeliveryLimit.Coordinator && Now < denial.At + Backoff;
+
+    /// <summary>Returns how many messages a poll may lease, or null without group-wide limits. Call <see cref="Complete"/> next.</summary>
+    /// <param name="wanted">Returns the most messages that the poll could lease; called under the gate.</param>
+    public async ValueTask<int?> AcquireAsync(Func<int> wanted)
+    {
+        int count;
+        lock (gate)
+        {
+            if (!AdvanceKeys().HasGroupLimits() || services.IgnoresGroupLimits(leadership))
+            {
+                IsBlocked = false;
+                return null;
+            }
+
+            count = Math.Min(wanted(), GroupSettings.MaxConcurrency);
+        }
+
+        return count > 0 ? (await ExchangeAsync(count)).Messages : 0;
+    }
+
+    /// <summary>Returns the permits that a poll did not use.</summary>
+    public void Complete(Poll poll)
+    {
+        DeliveryLimit limit;
+        lock (gate)
+        {
+            reserved -= poll.Permits ?? 0;
+            unused += poll.Permits - poll.Messages ?? 0;
+            limit =
+                poll.Messages == poll.Request.MaxMessages ? DeliveryLimit.None
+                : IsBlocked ? denial.Limit
+                : KeyLimit();
+        }
+
+        if (limit != DeliveryLimit.None)
+        {
+            services.Metrics.Throttled(services.NameOf(group), limit);
+        }
+
+        Update();
+    }
+
+    /// <summary>Returns the rate tokens of leases that have just ended without reaching a consumer. The caller holds the gate.</summary>
+    public void Refund(in MessageRun run)
+    {
+        unused += run.Count;
+        leases.Keys?.Refund(run);
+    }
+
+    /// <summary>Passes on the capacity of ended leases.</summary>
+    public void Update()
+    {
+        lock (gate)
+        {
+            GroupSettings settings = AdvanceKeys();
+            unused = settings.Rate is null ? 0 : unused;
+            if (isReporting || isAbandoned || IsBackingOff || (unused == 0 && (settings.Concurrency is null || Held == reported)))
+            {
+                return;
+            }
+
+            isReporting = true;
+        }
+
+        _ = ReportAsync();
+    }
+
+    /// <summary>If permits were denied, waits for the coordinator in the background and then wakes the polls.</summary>
+    public void WatchPermits(int rank)
+    {
+        lock (gate)
+        {
+            if (!IsBlocked || isWaiting)
+            {
+                return;
+            }
+
+            isWaiting = true;
+        }
+
+        _ = WaitAsync(rank);
+    }
+
+    /// <summary>Returns the usage for a coordinator's recount.</summary>
+    public PermitUsage Count()
+    {
+        lock (gate)
+        {
+            reported = Unknown; // the response may overwrite a lower count
+            return new PermitUsage(leadership, sequence, Held);
+        }
+    }
+
+    /// <summary>Returns the limit that holds back some of the partition's messages.</summary>
+    public DeliveryLimit CurrentLimit()
+    {
+        lock (gate)
+        {
+            return RecentDenial() is var limit and not DeliveryLimit.None ? limit : KeyLimit();
+        }
+    }
+
+    /// <summary>Returns the limit that holds back an undelivered message.</summary>
+    public async ValueTask<DeliveryLimit> ExplainAsync(Offset message, uint? key)
+    {
+        lock (gate)
+        {
+            GroupSettings settings = AdvanceKeys();
+            DeliveryLimit limit = key is { } hash && leases.Keys is { } keys ? keys.LimitOf(hash, message) : DeliveryLimit.None;
+            limit =
+                limit != DeliveryLimit.None ? limit
+                : !leases.MayLookFurther && message >= leases.Next ? DeliveryLimit.KeyBacklog
+                : RecentDenial();
+            if (limit != DeliveryLimit.None || !settings.HasGroupLimits())
+            {
+                return limit;
+            }
+        }
+
+        return (await ExchangeAsync(0)).Limit;
+    }
+
+    /// <summary>Stops all exchanges, which would overwrite the counts of the delivery's successor. The caller holds the gate.</summary>
+    public void Abandon() => isAbandoned = true;
+
+    private DeliveryLimit RecentDenial() =>
+        Now < denial.At + ReportedFor && services.SettingsOf(group).HasGroupLimits() ? denial.Limit : DeliveryLimit.None;
+
+    private DeliveryLimit KeyLimit() =>
+        !leases.MayLookFurther ? DeliveryLimit.KeyBacklog
+        : leases.Keys is { Parked: > 0 } keys ? keys.LastLimit
+        : DeliveryLimit.None;
+
+    private GroupSettings AdvanceKeys()
+    {
+        GroupSettings settings = services.SettingsOf(group);
+        if (leases.AdvanceKeys(settings, partition.LogStart, Now))
+        {
+            wake();
+        }
+
+        return settings;
+    }
+
+    private PermitRequest NewRequest(PermitUsage usage) => new(group, partition.Partition, services.Permits.MetadataVersion, usage);
+
+    private async ValueTask<PermitGrant> ExchangeAsync(int wanted)
+    {
+        await calls.WaitAsync();
+        try
+        {
+            PermitRequest request;
+            lock (gate)
+            {
+                if (isAbandoned || IsBackingOff)
+                {
+                    IsBlocked |= wanted > 0;
+                    return PermitGrant.Unavailable;
+                }
+
+                sequence = services.Permits.NextSequence();
+                request = NewRequest(new PermitUsage(leadership, sequence, Held)) with { Wanted = wanted, Unused = unused };
+                (reported, unused) = (Held, 0);
+                reserved += wanted;
+            }
+
+            PermitGrant grant = await services.Permits.SendAsync(request);
+            Apply(grant, wanted);
+            return grant;
+        }
+        finally
+        {
+            calls.Release();
+        }
+    }
+
+    private void Apply(PermitGrant grant, int wanted)
+    {
+        lock (gate)
+        {
+            bool hasFailed = grant == PermitGrant.Unavailable;
+            reserved -= wanted - grant.Messages;
+            reported = hasFailed || reported == Unknown ? Unknown : reported + grant.Messages;
+            if (hasFailed || (wanted > 0 && grant.Messages == 0))
+            {
+                denial = (grant.Limit, Now);
+                IsBlocked |= wanted > 0;
+            }
+            else if (IsBlocked && grant.Messages > 0 && grant.Limit == DeliveryLimit.None)
+            {
+                IsBlocked = false;
+                wake();
+            }
+        }
+    }
+
+    private async Task ReportAsync()
+    {
+        await ExchangeAsync(0);
+        lock (gate)
+        {
+            isReporting = false;
+        }
+
+        Update();
+    }
+
+    private async Task WaitAsync(int rank)
+    {
+        bool mustBackOff;
+        lock (gate)
+        {
+            mustBackOff = IsBackingOff;
+        }
+
+        if (
+            mustBackOff
+            || await services.Permits.SendAsync(NewRequest(default) with { IsWait = true, Rank = rank }) == PermitGrant.Unavailable
+        )
+        {
+            await Task.Delay(Backoff, services.Time, CancellationToken.None);
+        }
+
+        lock (gate)
+        {
+            (isWaiting, IsBlocked) = (false, false);
+            wake();
+        }
+    }
+}

@@ -1,0 +1,269 @@
+using System.Runtime.InteropServices;
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+
+namespace GoQueue.Broker.Delivery.Limits;
+
+/// <summary>
+/// Enforces a group's per-key limits in one partition. Keys with the same 32-bit hash share their limits. The caller provides time and
+/// locking, and calls <see cref="Advance"/> before each poll and after leases have ended.
+/// </summary>
+/// <remarks>
+/// <code>
+/// scanned  --TryAdmit-->  leased  --Ended-->  gone, or scanned again for a redelivery
+/// scanned  --Park------>  parked  --key has capacity-->  released  --> scanned again
+/// </code>
+/// Only <see cref="TryAdmit"/> spends capacity, so the limits hold however long a released message waits for a consumer.
+/// </remarks>
+/// <param name="release">Makes a parked message available to polls.</param>
+internal sealed class KeyThrottle(Action<MessageRun> release)
+{
+    /// <summary>The scan pauses at this many keys, or at this many runs of parked messages.</summary>
+    public const int MaxEntries = 500_000;
+
+    private const int MaxReleasedPerKey = 1000;
+
+    private readonly Dictionary<uint, ThrottledKey> keys = [];
+    private readonly Dictionary<Offset, ThrottledKey> leased = [];
+    private readonly Dictionary<Offset, ThrottledKey> released = [];
+    private readonly Dictionary<Offset, DeliveryAttempts> attempts = []; // of parked redeliveries
+    private readonly List<OffsetRange> ended = []; // applied later, because a renewal ends a lease and starts it again
+    private readonly PriorityQueue<ThrottledKey, TimeSpan> timers = new();
+    private readonly PriorityQueue<ThrottledKey, TimeSpan> idle = new();
+    private DeliveryRate? rate;
+    private int concurrency = int.MaxValue;
+    private Offset floor;
+    private TimeSpan now;
+    private int runs;
+    private bool hasNews;
+
+    /// <summary>The number of messages that wait for their key's limit.</summary>
+    public long Parked { get; private set; }
+
+    public int KeyCount => keys.Count;
+
+    public bool IsFull => runs >= MaxEntries || keys.Count >= MaxEntries;
+
+    public TimeSpan? NextEvent => timers.TryPeek(out _, out TimeSpan at) ? at : null;
+
+    /// <summary>The limit that parked a message most recently.</summary>
+    public DeliveryLimit LastLimit { get; private set; }
+
+    /// <summary>Releases the messages whose keys have capacity again. Returns whether waiting polls must be woken.</summary>
+    /// <param name="start">Messages below this offset are settled or deleted.</param>
+    public bool Advance(GroupSettings settings, Offset start, TimeSpan time)
+    {
+        (now, bool wasFull) = (time, IsFull);
+        if (start > floor)
+        {
+            floor = start;
+            Forget(Offset.Zero, start);
+        }
+
+        ApplyEnded();
+        if (rate != settings.KeyRate || concurrency != (settings.KeyConcurrency ?? int.MaxValue))
+        {
+            (rate, concurrency) = (settings.KeyRate, settings.KeyConcurrency ?? int.MaxValue);
+            idle.Clear();
+            foreach (ThrottledKey key in keys.Values)
+            {
+                (key.Bucket, key.IsQueuedForRemoval) = (key.Bucket.Adjust(rate, now), false);
+                Review(key);
+            }
+        }
+
+        while (timers.TryPeek(out ThrottledKey? key, out TimeSpan at) && at <= now)
+        {
+            timers.Dequeue();
+            key.TimerAt = key.TimerAt == at ? TimeSpan.MaxValue : key.TimerAt;
+            if (key.Runs > 0)
+            {
+                Review(key);
+            }
+        }
+
+        while (idle.TryPeek(out ThrottledKey? key, out TimeSpan at) && at <= now)
+        {
+            idle.Dequeue().IsQueuedForRemoval = false;
+            Review(key);
+        }
+
+        (bool mustWake, hasNews) = (hasNews || (wasFull && !IsFull), false);
+        return mustWake;
+    }
+
+    /// <summary>Counts one message as leased if its key has capacity. Otherwise the caller must park or requeue the message.</summary>
+    public bool TryAdmit(uint hash, in MessageRun message, TimeSpan time)
+    {
+        now = time;
+        ApplyEnded();
+        ThrottledKey key = StateOf(hash);
+        bool wasReleased = released.Remove(message.First);
+        key.Released -= wasReleased ? 1 : 0;
+        if (CapacityOf(key) <= 0 || (!wasReleased && key.HasParkedBefore(message.First, message.History.Lane)))
+        {
+            return false;
+        }
+
+        key.Bucket = key.Bucket.Take(rate, 1, now);
+        key.InFlight += leased.TryAdd(message.First, key) ? 1 : 0;
+        Review(key);
+        return true;
+    }
+
+    public void Park(uint hash, in MessageRun message)
+    {
+        ThrottledKey key = StateOf(hash);
+        runs -= key.Runs;
+        key.Park(message.First, message.History.Lane);
+        runs += key.Runs;
+        Parked++;
+        if (message.History != new DeliveryAttempts { Lane = message.History.Lane })
+        {
+            attempts[message.First] = message.History;
+        }
+
+        LastLimit = LimitOf(key);
+        Review(key);
+    }
+
+    /// <summary>Parks a message if its key already has parked messages that go first.</summary>
+    public bool TryPark(uint hash, in MessageRun message)
+    {
+        bool mustWait = keys.TryGetValue(hash, out ThrottledKey? key) && key.HasParkedBefore(message.First, message.History.Lane);
+        if (mustWait)
+        {
+            Park(hash, message);
+        }
+
+        return mustWait;
+    }
+
+    /// <summary>Counts a durable lease of an earlier leader.</summary>
+    public void Restore(uint hash, Offset message) => (leased[message] = StateOf(hash)).InFlight++;
+
+    public void Ended(Offset first, int count) => ended.Add(new OffsetRange(first, first + count));
+
+    /// <summary>Undoes the directly preceding <see cref="Ended"/>.</summary>
+    public void Renewed(in MessageRun run)
+    {
+        if (ended is [.., var last] && last == new OffsetRange(run.First, run.End))
+        {
+            ended.RemoveAt(ended.Count - 1);
+        }
+    }
+
+    /// <summary>Returns the tokens of leases that have just ended without reaching a consumer.</summary>
+    public void Refund(in MessageRun run)
+    {
+        for (Offset message = run.First; message < run.End; message = message.Next)
+        {
+            if (leased.TryGetValue(message, out ThrottledKey? key))
+            {
+                key.Bucket = key.Bucket.Refund(rate, 1, now);
+            }
+        }
+    }
+
+    /// <summary>Drops released messages that will never be leased, so that the next messages of their keys are released.</summary>
+    public void Forget(Offset first, Offset end)
+    {
+        if (end - first > released.Count)
+        {
+            released.Keys.Where(message => message >= first && message < end).ToList().ForEach(Forget);
+            return;
+        }
+
+        for (Offset message = first; message < end; message = message.Next)
+        {
+            Forget(message);
+        }
+    }
+
+    /// <summary>Returns the key hash of a leased or released message.</summary>
+    public uint? KeyOf(Offset message) => (leased.GetValueOrDefault(message) ?? released.GetValueOrDefault(message))?.Hash;
+
+    /// <summary>Returns the limit that prevents the delivery of a message now.</summary>
+    public DeliveryLimit LimitOf(uint hash, Offset message) =>
+        keys.TryGetValue(hash, out ThrottledKey? key) && CapacityOf(key) <= (released.ContainsKey(message) ? 0 : key.Released)
+            ? LimitOf(key)
+            : DeliveryLimit.None;
+
+    private DeliveryLimit LimitOf(ThrottledKey key) =>
+        rate is null || key.InFlight + key.Released >= concurrency ? DeliveryLimit.KeyConcurrency : DeliveryLimit.KeyRate;
+
+    private ThrottledKey StateOf(uint hash) => CollectionsMarshal.GetValueRefOrAddDefault(keys, hash, out _) ??= new ThrottledKey(hash);
+
+    private int CapacityOf(ThrottledKey key) => Math.Min(key.Bucket.Available(rate, now), concurrency - key.InFlight);
+
+    private void Forget(Offset message)
+    {
+        if (released.Remove(message, out ThrottledKey? key))
+        {
+            key.Released--;
+            Review(key);
+        }
+    }
+
+    private void ApplyEnded()
+    {
+        foreach (OffsetRange range in ended)
+        {
+            for (Offset message = range.First; message < range.End; message = message.Next)
+            {
+                if (leased.Remove(message, out ThrottledKey? key))
+                {
+                    key.InFlight--;
+                    Review(key);
+                }
+            }
+        }
+
+        ended.Clear();
+    }
+
+    /// <summary>Releases as many messages as the key has capacity for, and schedules its next review or its removal.</summary>
+    private void Review(ThrottledKey key)
+    {
+        while (key.Runs > 0 && key.Released < Math.Min(CapacityOf(key), MaxReleasedPerKey))
+        {
+            ReleaseNext(key);
+        }
+
+        if (key.Runs > 0 && key.Bucket.NextTokenAt is var at && at > now && at < key.TimerAt)
+        {
+            hasNews |= !(NextEvent <= at);
+            timers.Enqueue(key, key.TimerAt = at);
+        }
+        else if (key is { Runs: 0, Released: 0, InFlight: 0, IsQueuedForRemoval: false })
+        {
+            key.IsQueuedForRemoval = key.Bucket.FullAt > now;
+            if (key.IsQueuedForRemoval)
+            {
+                idle.Enqueue(key, key.Bucket.FullAt);
+            }
+            else
+            {
+                keys.Remove(key.Hash);
+            }
+        }
+    }
+
+    private void ReleaseNext(ThrottledKey key)
+    {
+        runs -= key.Runs;
+        MessageRun run = key.Take(floor);
+        runs += key.Runs;
+        Parked -= run.Count;
+        for (Offset message = run.First; attempts.Count > 0 && message < run.End; message = message.Next)
+        {
+            run = attempts.Remove(message, out DeliveryAttempts known) ? run with { History = known } : run;
+        }
+
+        // Deleted messages are released too, without using capacity: key ordering must see that they are gone.
+        key.Released += run.First >= floor && released.TryAdd(run.First, key) ? 1 : 0;
+        release(run);
+        hasNews = true;
+    }
+}

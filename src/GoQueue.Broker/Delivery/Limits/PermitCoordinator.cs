@@ -1,0 +1,110 @@
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Maintenance;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+
+namespace GoQueue.Broker.Delivery.Limits;
+
+/// <summary>
+/// Enforces the group-wide limits (ADR 0066). Sends the permit requests of this node's partition leaders to each group's coordinator, and
+/// handles the requests for the groups that this node coordinates. Thread-safe.
+/// </summary>
+internal sealed class PermitCoordinator
+{
+    /// <summary>Shorter than the timeout of the lease request that waits for the permits.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(400);
+
+    private readonly IMetadataLog metadata;
+    private readonly BrokerEnvironment environment;
+    private readonly Func<IPartitionRoutes?> routes;
+    private readonly Coordinators? coordinators; // null on a standalone node
+    private readonly PrunedMap<GroupId, (PermitLedger Ledger, LeaseRecount Recount)> groups;
+    private long sequence;
+
+    /// <param name="routes">Returns null while the node is starting.</param>
+    public PermitCoordinator(IMetadataLog metadata, BrokerEnvironment environment, Func<IPartitionRoutes?> routes)
+    {
+        (this.metadata, this.environment, this.routes) = (metadata, environment, routes);
+        groups = new((group, state) => !metadata.Image.TryGetGroup(group, out _));
+        coordinators = environment.Peers is { } peers ? new Coordinators(peers.Self) : null;
+        environment.Peers?.OnCall(PeerMessageKind.GroupPermits, HandleAsync);
+    }
+
+    public long MetadataVersion => metadata.Image.Version;
+
+    /// <summary>The numbers are unique per node, because a delivery can be replaced within one leader epoch.</summary>
+    public long NextSequence() => Interlocked.Increment(ref sequence);
+
+    public async ValueTask<bool> ReachesAsync(long version) =>
+        (await metadata.ReachAsync(version, Timeout, environment.Time, CancellationToken.None)).Version >= version;
+
+    /// <summary>Returns <see cref="PermitGrant.Unavailable"/> on any failure. The caller must not hold a delivery's lock.</summary>
+    public async ValueTask<PermitGrant> SendAsync(PermitRequest request)
+    {
+        MetadataImage image = metadata.Image;
+        if (!image.TryGetGroup(request.Group, out GroupImage? group) || RemoteCoordinatorOf(image, group) is not { } node)
+        {
+            return await DecideAsync(request);
+        }
+
+        Result<SharedBuffer> reply = await environment.Peers!.CallAsync(
+            node,
+            PeerMessageKind.GroupPermits,
+            PeerChannel.Request,
+            request.Encode(),
+            request.IsWait ? Timeout + PermitLedger.MaxWait : Timeout,
+            CancellationToken.None
+        );
+        using SharedBuffer? body = reply.IsOk ? reply.Value : null;
+        return body is null ? PermitGrant.Unavailable : PermitGrant.Read(body.Span);
+    }
+
+    private NodeId? RemoteCoordinatorOf(MetadataImage image, GroupImage group) =>
+        coordinators?.Of(image, group.Name) is { } node && node != environment.Peers!.Self ? node : null;
+
+    private async ValueTask<Result<PeerReply>> HandleAsync(PeerMessage message, CancellationToken cancellationToken) =>
+        PermitRequest.Read(message.Payload.Span) is { } request
+            ? new PeerReply((await DecideAsync(request)).Encode())
+            : new Error(ErrorCode.InvalidArgument, "the permit request is malformed");
+
+    private async ValueTask<PermitGrant> DecideAsync(PermitRequest request)
+    {
+        bool isCurrent = await ReachesAsync(request.MetadataVersion);
+        MetadataImage image = metadata.Image;
+        if (
+            !isCurrent
+            || !image.TryGetGroup(request.Group, out GroupImage? group)
+            || group.Settings is not { } settings
+            || RemoteCoordinatorOf(image, group) is not null
+            || routes() is null
+        )
+        {
+            return PermitGrant.Unavailable;
+        }
+
+        (PermitLedger ledger, LeaseRecount recount) = groups.GetOrAdd(group.Id, static (_, self) => self.NewLedger(), this);
+        if (request.IsWait)
+        {
+            await ledger.WaitAsync(request, settings);
+            return default;
+        }
+
+        if (settings.Concurrency is null || await recount.IsCompleteAsync(image, group))
+        {
+            return ledger.Exchange(request, settings);
+        }
+
+        ledger.Exchange(request with { Wanted = 0 }, settings);
+        return PermitGrant.Unavailable;
+    }
+
+    private (PermitLedger, LeaseRecount) NewLedger()
+    {
+        PermitLedger ledger = new(environment.Time);
+        return (ledger, new LeaseRecount(ledger, routes()!, environment.Time));
+    }
+}

@@ -1,0 +1,173 @@
+using System.Runtime.InteropServices;
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata.Groups;
+
+namespace GoQueue.Broker.Delivery.Limits;
+
+/// <summary>A coordinator's record of one group's rate tokens and of the leases in each partition. Thread-safe.</summary>
+internal sealed class PermitLedger(TimeProvider time)
+{
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
+
+    /// <summary>A more urgent partition goes first until another partition has waited for this many grants per rank.</summary>
+    private const int GrantsPerRank = 8;
+
+    /// <summary>How long a partition defers to those that have waited longer. They may have no consumer, so nothing is reserved.</summary>
+    private static readonly TimeSpan Deferral = TimeSpan.FromMilliseconds(20);
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<TopicPartition, Entry> entries = [];
+    private readonly List<TaskCompletionSource> waiters = [];
+    private readonly Dictionary<TopicPartition, (long Turn, TimeSpan Until)> turns = []; // of partitions that waited and were not served
+    private RateBucket bucket = RateBucket.Full;
+    private long held;
+    private long grants;
+    private bool wasFull;
+
+    private TimeSpan Now => time.GetElapsedTime(0);
+
+    public TopicPartition[] Holders()
+    {
+        lock (gate)
+        {
+            return [.. entries.Where(static entry => entry.Value.Usage.Held > 0).Select(static entry => entry.Key)];
+        }
+    }
+
+    /// <summary>Records the partition's usage and grants as many of the wanted permits as the limits allow.</summary>
+    public PermitGrant Exchange(PermitRequest request, GroupSettings settings)
+    {
+        lock (gate)
+        {
+            TimeSpan now = Now;
+            if (!TryRecord(request.Partition, request.Usage))
+            {
+                return PermitGrant.Unavailable;
+            }
+
+            bucket = bucket.Adjust(settings.Rate, now).Refund(settings.Rate, request.Unused, now);
+            int granted = Math.Min(request.Wanted, Available(settings, now));
+            if (granted > 0)
+            {
+                bucket = bucket.Take(settings.Rate, granted, now);
+                entries[request.Partition] = new Entry(
+                    request.Usage with
+                    {
+                        Held = request.Usage.Held + granted,
+                    },
+                    ++grants,
+                    request.MetadataVersion
+                );
+                held += granted;
+                turns.Remove(request.Partition);
+            }
+
+            WakeIfAvailable(settings, now);
+            return new PermitGrant(
+                granted,
+                FreeSlots(settings) == 0 ? DeliveryLimit.Concurrency
+                    : Available(settings, now) == 0 ? DeliveryLimit.Rate
+                    : DeliveryLimit.None
+            );
+        }
+    }
+
+    /// <summary>Records the result of a recount.</summary>
+    public void Correct(TopicPartition partition, PermitUsage usage, GroupSettings settings)
+    {
+        lock (gate)
+        {
+            if ((usage.Held > 0 || entries.ContainsKey(partition)) && TryRecord(partition, usage))
+            {
+                WakeIfAvailable(settings, Now);
+            }
+        }
+    }
+
+    /// <summary>Drops a partition that had no leader at a metadata version, unless a later leader has received permits.</summary>
+    public void Clear(TopicPartition partition, long metadataVersion, GroupSettings settings)
+    {
+        lock (gate)
+        {
+            if (entries.TryGetValue(partition, out Entry entry) && entry.MetadataVersion <= metadataVersion)
+            {
+                held -= entry.Usage.Held;
+                entries.Remove(partition);
+                turns.Remove(partition);
+                WakeIfAvailable(settings, Now);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Waits until permits may be available. The least recently served partitions return first; otherwise the partitions on the
+    /// coordinator's own node would win every permit.
+    /// </summary>
+    public async Task WaitAsync(PermitRequest request, GroupSettings settings)
+    {
+        TimeSpan deadline = Now + MaxWait;
+        while (true)
+        {
+            TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            TimeSpan until;
+            TimeSpan now = Now;
+            lock (gate)
+            {
+                waiters.RemoveAll(static waiter => waiter.Task.IsCompleted);
+                long turn = entries.GetValueOrDefault(request.Partition).LastGrant + (request.Rank * GrantsPerRank);
+                int available = Available(settings, now);
+                turns[request.Partition] = (turn, (available > 0 ? now : deadline) + Deferral);
+                if (now >= deadline || (available > 0 && turns.Values.Count(other => other.Turn < turn && other.Until > now) < available))
+                {
+                    return;
+                }
+
+                if (available > 0)
+                {
+                    break;
+                }
+
+                until = FreeSlots(settings) == 0 || bucket.NextTokenAt > deadline ? deadline : bucket.NextTokenAt;
+                waiters.Add(changed);
+            }
+
+            await changed.CompletedAsync(until - now, time, CancellationToken.None);
+        }
+
+        await Task.Delay(Deferral, time, CancellationToken.None);
+    }
+
+    /// <summary>A freed slot also wakes the waiters without a token, so that they start waiting for the token.</summary>
+    private void WakeIfAvailable(GroupSettings settings, TimeSpan now)
+    {
+        bool isFull = FreeSlots(settings) == 0;
+        if (Available(settings, now) > 0 || (wasFull && !isFull))
+        {
+            waiters.ForEach(static waiter => waiter.TrySetResult());
+            waiters.Clear();
+        }
+
+        wasFull = isFull;
+    }
+
+    private int FreeSlots(GroupSettings settings) => settings.Concurrency is { } limit ? (int)Math.Max(0, limit - held) : int.MaxValue;
+
+    private int Available(GroupSettings settings, TimeSpan now) => Math.Min(FreeSlots(settings), bucket.Available(settings.Rate, now));
+
+    private bool TryRecord(TopicPartition partition, PermitUsage usage)
+    {
+        ref Entry entry = ref CollectionsMarshal.GetValueRefOrAddDefault(entries, partition, out _);
+        if (usage.IsOlderThan(entry.Usage))
+        {
+            return false;
+        }
+
+        held += usage.Held - entry.Usage.Held;
+        entry = entry with { Usage = usage };
+        return true;
+    }
+
+    private readonly record struct Entry(PermitUsage Usage, long LastGrant, long MetadataVersion);
+}

@@ -1,0 +1,38 @@
+using GoQueue.Metadata.Groups;
+
+namespace GoQueue.Broker.Delivery.Limits;
+
+/// <summary>
+/// A token bucket stored as one timestamp (the generic cell rate algorithm). In any time t it allows at most
+/// 1 + rate * (t + <see cref="Burst"/>) deliveries. A null rate is unlimited.
+/// </summary>
+/// <param name="FullAt">The monotonic time at which the bucket is full again.</param>
+internal readonly record struct RateBucket(TimeSpan FullAt)
+{
+    /// <summary>A consumer can be this late without lowering the delivered rate.</summary>
+    public static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(100);
+
+    public static readonly RateBucket Full = new(TimeSpan.FromTicks(long.MinValue / 2));
+
+    public TimeSpan NextTokenAt => FullAt - Burst;
+
+    public int Available(DeliveryRate? rate, TimeSpan now) =>
+        rate is not { } limit ? int.MaxValue
+        : now < NextTokenAt ? 0
+        : int.CreateSaturating(1 + (Math.Min(Burst.Ticks, (now - NextTokenAt).Ticks) * limit.Messages / TicksOf(limit)));
+
+    public RateBucket Take(DeliveryRate? rate, int count, TimeSpan now) => new((FullAt > now ? FullAt : now) + CostOf(rate, count));
+
+    public RateBucket Refund(DeliveryRate? rate, int count, TimeSpan now) => FullAt > now ? new(FullAt - CostOf(rate, count)) : this;
+
+    /// <summary>Limits the wait to one interval of a changed rate.</summary>
+    public RateBucket Adjust(DeliveryRate? rate, TimeSpan now) =>
+        now + Burst + CostOf(rate, 1) is var latest && latest < FullAt ? new(latest) : this;
+
+    private static long TicksOf(DeliveryRate rate) => rate.PeriodMillis * TimeSpan.TicksPerMillisecond;
+
+    private static TimeSpan CostOf(DeliveryRate? rate, int count) =>
+        rate is { } limit
+            ? TimeSpan.FromTicks((long)Math.Min(Math.Ceiling((double)count * TicksOf(limit) / limit.Messages), 2 * TimeSpan.TicksPerDay))
+            : TimeSpan.Zero;
+}
