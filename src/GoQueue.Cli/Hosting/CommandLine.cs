@@ -12,8 +12,14 @@ internal static class CommandLine
 
     public static async Task<int> RunAsync(IReadOnlyList<string> arguments, CliEnvironment environment, Interruption interruption)
     {
-        CommandTree tree = new(environment, interruption);
-        ParseResult parse = tree.Root.Parse(arguments, Parser);
+        CommandTree tree = new(environment, interruption, arguments);
+        ParseResult parse = Parse(tree, arguments);
+        if (NeedsAllCommands(parse))
+        {
+            tree = new CommandTree(environment, interruption);
+            parse = Parse(tree, arguments);
+        }
+
         bool verbose = parse.GetResult(tree.Globals.Verbose) is { Implicit: false };
         try
         {
@@ -45,8 +51,12 @@ internal static class CommandLine
         }
     }
 
-    /// <summary>Parses without running, for completion.</summary>
+    /// <summary>Parses without running.</summary>
     public static ParseResult Parse(CommandTree tree, IReadOnlyList<string> arguments) => tree.Root.Parse(arguments, Parser);
+
+    /// <summary>Usage errors, help, completion and the reference list commands that the arguments do not name.</summary>
+    private static bool NeedsAllCommands(ParseResult parse) =>
+        parse.Errors.Count > 0 || parse.Action is HelpWithExamples || parse.CommandResult.Command.Name is "__complete" or "__reference";
 
     private static int Report(CommandFailure failure, bool verbose, CommandStreams streams)
     {

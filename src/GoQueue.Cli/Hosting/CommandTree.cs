@@ -32,13 +32,45 @@ namespace GoQueue.Cli.Hosting;
 /// <summary>All commands of goqueue.</summary>
 internal sealed class CommandTree
 {
+    private static readonly TopLevelCommand[] TopLevel =
+    [
+        new("dev", DevCommand.AddTo),
+        new("topic", TopicCommands.AddTo),
+        new("produce", ProduceCommand.AddTo),
+        new("consume", ConsumeCommand.AddTo),
+        new("offsets", OffsetsCommand.AddTo),
+        new("group", GroupCommands.AddTo),
+        new("txn", TransactionCommands.AddTo),
+        new("dlq", DeadLetterCommands.AddTo),
+        new("delayed", DelayedCommands.AddTo),
+        new("schedule", ScheduleCommands.AddTo),
+        new("schema", SchemaCommands.AddTo),
+        new("message", MessageCommands.AddTo),
+        new("trace", TraceCommands.AddTo),
+        new("snapshot", SnapshotCommands.AddTo),
+        new("import", ImportCommands.AddTo),
+        new("cluster", ClusterCommands.AddTo),
+        new("config", ConfigCommands.AddTo),
+        new("key", KeyCommands.AddTo),
+        new("acl", AclCommands.AddTo),
+        new("tenant", TenantCommands.AddTo),
+        new("debug", BundleCommand.AddTo),
+        new("bench", BenchCommands.AddTo),
+        new("verify", VerifyCommand.AddTo),
+        new("cert", CertificateCommands.AddTo),
+        new("context", ContextCommands.AddTo),
+    ];
+
+    private readonly IReadOnlyList<string>? arguments;
     private readonly CliEnvironment environment;
     private readonly Interruption interruption;
     private readonly Dictionary<Command, CommandText> texts = [];
     private readonly HashSet<Symbol> topicNames = [];
 
-    public CommandTree(CliEnvironment environment, Interruption interruption)
+    /// <summary>Builds all commands or, if <paramref name="arguments"/> is given, at least those that the arguments name.</summary>
+    public CommandTree(CliEnvironment environment, Interruption interruption, IReadOnlyList<string>? arguments = null)
     {
+        this.arguments = arguments;
         this.environment = environment;
         this.interruption = interruption;
         Root = new RootCommand(
@@ -54,31 +86,14 @@ internal sealed class CommandTree
             new Option<bool>("--version") { Description = "Print the version (see goqueue version).", Action = new PrintVersion() }
         );
 
-        DevCommand.AddTo(this);
-        TopicCommands.AddTo(this);
-        ProduceCommand.AddTo(this);
-        ConsumeCommand.AddTo(this);
-        OffsetsCommand.AddTo(this);
-        GroupCommands.AddTo(this);
-        TransactionCommands.AddTo(this);
-        DeadLetterCommands.AddTo(this);
-        DelayedCommands.AddTo(this);
-        ScheduleCommands.AddTo(this);
-        SchemaCommands.AddTo(this);
-        MessageCommands.AddTo(this);
-        TraceCommands.AddTo(this);
-        SnapshotCommands.AddTo(this);
-        ImportCommands.AddTo(this);
-        ClusterCommands.AddTo(this);
-        ConfigCommands.AddTo(this);
-        KeyCommands.AddTo(this);
-        AclCommands.AddTo(this);
-        TenantCommands.AddTo(this);
-        BundleCommand.AddTo(this);
-        BenchCommands.AddTo(this);
-        VerifyCommand.AddTo(this);
-        CertificateCommands.AddTo(this);
-        ContextCommands.AddTo(this);
+        foreach (TopLevelCommand command in TopLevel)
+        {
+            if (Includes(command.Name))
+            {
+                command.AddTo(this);
+            }
+        }
+
         CompletionCommand.AddTo(this);
         HelpCommand.AddTo(this);
         VersionCommand.AddTo(this);
@@ -91,6 +106,13 @@ internal sealed class CommandTree
     public GlobalOptions Globals { get; } = new();
 
     public CliEnvironment Environment => environment;
+
+    /// <summary>Returns the first argument that is the name of a top-level command, without parsing the arguments.</summary>
+    public static string? GuessCommand(string[] arguments) =>
+        Array.Find(arguments, static argument => Array.Exists(TopLevel, command => command.Name == argument));
+
+    /// <summary>Whether a command with this name must be built. Building every command takes a third of a short invocation.</summary>
+    public bool Includes(string name) => arguments is null || arguments.Contains(name, StringComparer.Ordinal);
 
     /// <summary>Adds a command under <paramref name="parent"/> (null: the root) that runs <paramref name="run"/>.</summary>
     public Command Add(Command? parent, Command command, CommandText text, Func<Session, Task<ExitCode>> run)
@@ -120,4 +142,6 @@ internal sealed class CommandTree
 
     /// <summary>Returns the notes and examples for a command's help and reference.</summary>
     public CommandText TextOf(Command command) => texts.GetValueOrDefault(command, CommandText.None);
+
+    private sealed record TopLevelCommand(string Name, Action<CommandTree> AddTo);
 }

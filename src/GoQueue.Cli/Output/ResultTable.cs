@@ -50,6 +50,7 @@ internal sealed class ResultTable(params string[] columns)
             }
         );
         console.Profile.Width = UnboundedWidth;
+        console.Profile.Height = int.MaxValue; // Otherwise Spectre.Console initializes the terminal to query its height.
         Table table = new Table { ShowHeaders = HasHeading }.NoBorder();
         for (int i = 0; i < columns.Length; i++)
         {

@@ -23,11 +23,19 @@ internal static class TopicCommands
             new Command("topic", "Create, list, describe, alter, delete and restore topics."),
             CommandText.None
         );
-        AddCreate(tree, group);
+        if (tree.Includes("create"))
+        {
+            AddCreate(tree, group);
+        }
+
         AddList(tree, group);
         TopicStatsCommand.AddTo(tree, group);
         AddDescribe(tree, group);
-        AddAlter(tree, group);
+        if (tree.Includes("alter"))
+        {
+            AddAlter(tree, group);
+        }
+
         AddPartitions(tree, group);
         DeleteMessagesCommand.AddTo(tree, group);
         PurgeCommand.AddForTopic(tree, group);
