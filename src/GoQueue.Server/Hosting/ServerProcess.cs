@@ -2,6 +2,7 @@ using GoQueue.Server.Configuration;
 using GoQueue.Server.Hosting.DataDirectory;
 using GoQueue.Server.Observability;
 using GoQueue.Server.Runtime;
+using GoQueue.Startup;
 using Microsoft.AspNetCore.Connections;
 
 namespace GoQueue.Server.Hosting;
@@ -57,6 +58,8 @@ internal static class ServerProcess
             return await RunOfflineAsync(() => ClusterRecovery.Run(options.DataDirectory, clusterId, isDryRun).ToJsonString());
         }
 
+        StartupProfile? profile = StartupProfile.Start("server");
+        StartupPreload.Start();
         using RecordingLoggerFactory logging = ServerLogging.Create(options.Logging);
         ILogger log = logging.CreateLogger("GoQueue.Server");
         foreach (string warning in configuration.Warnings)
@@ -72,7 +75,7 @@ internal static class ServerProcess
 
         try
         {
-            return await ServeAsync(change is null ? options : change(options), wrap, logging, log);
+            return await ServeAsync(change is null ? options : change(options), wrap, profile, logging, log);
         }
         catch (StartupException rejection)
         {
@@ -103,6 +106,7 @@ internal static class ServerProcess
     private static async Task<int> ServeAsync(
         ServerOptions options,
         Func<RunningBroker, RunningBroker>? wrap,
+        StartupProfile? profile,
         ILoggerFactory logging,
         ILogger log
     )
@@ -127,6 +131,7 @@ internal static class ServerProcess
             await Console.Out.WriteLineAsync(host.Addresses.ToReadyLine());
             await Console.Out.FlushAsync();
             Log.Ready(log, options.NodeId.Value, claim.Directory.Path);
+            profile?.Save();
             await signals.Stopped;
         }
         catch (OperationCanceledException) when (signals.Stopping.IsCancellationRequested)

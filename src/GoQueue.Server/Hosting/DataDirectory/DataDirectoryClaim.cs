@@ -128,9 +128,13 @@ internal sealed class DataDirectoryClaim : IDisposable
     /// <summary>Creates the identity at first start. Rejects a directory that has data but no identity.</summary>
     private static DataDirectoryIdentity Make(ILogDirectory directory, NodeId node, UnixMillis now)
     {
+        // A service account's home may be the data directory, and StartupProfile writes to ~/.cache.
         string[] strangers =
         [
-            .. directory.List().Select(entry => entry.Name).Where(static name => name is not (LockName or TemporaryName or "lost+found")),
+            .. directory
+                .List()
+                .Select(entry => entry.Name)
+                .Where(static name => name is not (LockName or TemporaryName or "lost+found" or ".cache")),
         ];
         if (strangers.Length > 0)
         {
