@@ -27,6 +27,7 @@ public static class FuzzTargets
         new SegmentIndexTarget(),
         new SegmentHeaderTarget(),
         new PendingFileTarget(),
+        new TieredRangeTarget(),
         new BackupTarget(),
         new LogRecoveryTarget(),
         new RaftMessageTarget(),
