@@ -16,7 +16,7 @@ repeated() { # A measurement that fails is reported, and does not stop the other
 headline() {
   local step seconds=${BENCH_SECONDS:-6} warm_up=${BENCH_WARM_UP:-10}
   fact seconds "$seconds" && fact warm-up "$warm_up"
-  for step in rounds workloads one_node three_nodes failover; do
+  for step in rounds workloads one_node three_nodes failover startup; do
     note "$step, after $SECONDS s"
     "headline_$step" || failed+=("headline ($step)")
   done
@@ -44,10 +44,11 @@ three_nodes_transactions() {
     sample_of latency.commit.p50 .commitMs.p50 && sample_of latency.commit.p99 .commitMs.p99
 }
 
-headline_failover() { repeated failover leader && repeated failover controller; }
+headline_failover() { repeated each_build kill_node leader && repeated each_build kill_node controller; }
+headline_startup() { startup; }
 
 # The load is open loop, so the highest latency is the time for which the killed node's partition accepted no writes.
-failover() { # leader (a node that is not the controller) or controller
+kill_node() { # leader (a node that is not the controller) or controller; name of the build
   local victim process publisher published=0
   fresh_cluster && topic '{"name":"failover","partitions":3}' || return 1
   "$bin/goqueue" --server "$GOQUEUE_GRPC" -o json cluster info >"$scratch/cluster.json" || return 1
@@ -61,5 +62,5 @@ failover() { # leader (a node that is not the controller) or controller
   kill -KILL "$process"
   wait $publisher || return 1
   ((published < 3000)) || { note "  the node was killed too late: $published of 3500 messages were already published"; return 1; }
-  fact engine "$(jq -r .quorum.engine "$scratch/cluster.json")" && sample_of "failover.$1" .latencyMs.max
+  fact engine "$(jq -r .quorum.engine "$scratch/cluster.json")" && sample_of "failover.$1.$2" .latencyMs.max
 }

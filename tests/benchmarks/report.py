@@ -28,6 +28,13 @@ FAILOVER = [
     ("failover.leader", "Partition leader"),
     ("failover.controller", "Partition leader that is also the controller"),
 ]
+STARTUP = [
+    ("startup.ready.filled", "Start to ready, in ms"),
+    ("startup.ready.empty", "Start to ready with an empty startup cache, in ms"),
+    ("startup.list.filled", "`goqueue topic list`, in ms"),
+    ("startup.list.empty", "`goqueue topic list` with an empty startup cache, in ms"),
+    ("startup.memory", "Resident memory of an idle broker, in MiB"),
+]
 PEERS = [
     ("publish.nats", "NATS JetStream", "nats", "no fsync before ack"),
     ("publish.redis.always", "Redis Streams", "redis", "fsync before ack"),
@@ -108,21 +115,21 @@ class Report:
             if self.has(name)
         ]
 
-    def workloads(self) -> str:
-        systems = [system for system in SYSTEMS if any(self.has(f"{name}.{system}") for name, _ in WORKLOADS)]
+    def by_system(self, title: str, heading: str, figures: list[tuple[str, str]], image: str = "") -> str:
+        systems = [system for system in SYSTEMS if any(self.has(f"{name}.{system}") for name, _ in figures)]
         titles = [f"{SYSTEMS[system]} {self.facts.get(f'version.{system}', '')}".strip() for system in systems]
         rows = [
             [label, *(self.cell(f"{name}.{system}") if self.has(f"{name}.{system}") else "" for system in systems)]
-            for name, label in WORKLOADS
+            for name, label in figures
         ]
-        return section("Light load, many partitions and queues", ["Workload on 1 node", *titles], [row for row in rows if any(row[1:])])
+        return section(title, [heading, *titles], [row for row in rows if any(row[1:])], image)
 
     def charts(self) -> dict[str, tuple[str, list[Bar]]]:
         """The title and the bars of each chart, by file name."""
         publish = [self.bar("publish.one", "GoQueue.Raft, fsync before ack")] if self.has("publish.one") else []
         publish += [self.bar(name, f"{title}, {durability}", is_peer=True) for name, title, durability in self.peers()]
         latency = [self.bar(f"{name}.p99", label) for name, label in LATENCY if self.has(f"{name}.p99")]
-        failover = [self.bar(name, label) for name, label in FAILOVER if self.has(name)]
+        failover = [self.bar(f"{name}.goqueue", label) for name, label in FAILOVER if self.has(f"{name}.goqueue")]
         charts = {
             "bench-publish.svg": ("Publish throughput on one node, in 1 KiB messages per second", publish),
             "bench-latency.svg": ("Latency until acknowledged, p99 in milliseconds", latency),
@@ -144,7 +151,6 @@ class Report:
             setup.append(["Failed or incomplete", self.facts["failed"]])
         throughput = [[label, f"{self.cell(name)} {unit}"] for name, label, unit in THROUGHPUT if self.has(name)]
         latency = [[label, self.cell(f"{name}.p50"), self.cell(f"{name}.p99")] for name, label in LATENCY if self.has(f"{name}.p99")]
-        failover = [[label, self.cell(name)] for name, label in FAILOVER if self.has(name)]
         peers = [
             [title, durability, self.cell(name), ratio(self.values["publish.one"], self.values[name]) or "inconclusive"]
             for name, title, durability in self.peers()
@@ -153,8 +159,9 @@ class Report:
             section("Setup", ["Item", "Value"], setup),
             section("Throughput", ["Workload", "Rate"], throughput),
             section("Latency", ["Workload", "p50 (ms)", "p99 (ms)"], latency, images.get("bench-latency.svg", "")),
-            self.workloads(),
-            section("Failover", ["Killed node", "Write interruption (ms)"], failover, images.get("bench-failover.svg", "")),
+            self.by_system("Light load, many partitions and queues", "Workload on 1 node", WORKLOADS),
+            self.by_system("Failover", "Write interruption in ms, by killed node", FAILOVER, images.get("bench-failover.svg", "")),
+            self.by_system("Startup and idle memory", "Measurement", STARTUP),
             section(
                 "Comparison with other brokers",
                 ["Broker", "Durability", "Publish (msg/s)", "GoQueue.Raft on 1 node, relative"],
@@ -178,10 +185,10 @@ class Report:
                 f"- In {self.facts['repeats']} interleaved rounds, one node reached {versus_nats} the rate of "
                 f"NATS JetStream {self.facts['version.nats']}, which does not fsync before it acknowledges."
             )
-        if self.has("failover.leader", "failover.controller"):
+        if self.has("failover.leader.goqueue", "failover.controller.goqueue"):
             lines.append(
-                f"- Killing a partition leader interrupts writes for {self.median('failover.leader')} ms, "
-                f"or for {self.median('failover.controller')} ms if that node is also the controller."
+                f"- Killing a partition leader interrupts writes for {self.median('failover.leader.goqueue')} ms, "
+                f"or for {self.median('failover.controller.goqueue')} ms if that node is also the controller."
             )
         return "".join(f"{line}\n" for line in lines) + "\n"
 
