@@ -86,6 +86,8 @@ internal static class Advice
             ErrorCode.LeaseExpired => "The message will be redelivered; use a lease longer than the processing time, or renew the lease.",
             ErrorCode.OutcomeUnknown => "Before resending without idempotence, read the partition to check whether the message was stored.",
             ErrorCode.StorageFailure => "Check the broker's log and disk, then restart the node.",
+            ErrorCode.ObjectStoreUnavailable => "Retry with backoff. If the error persists, run 'goqueue tiering check'.",
+            ErrorCode.ObjectNotFound => "Check the store's URL and lifecycle rules, and run 'goqueue tiering verify'.",
             ErrorCode.CorruptLog => "Restore the partition from a replica or a backup; to continue reading, seek past the corrupt range.",
             ErrorCode.Internal => "Check the broker's log and report the bug.",
             _ => "Look up the code in the documentation for the server's version.",

@@ -93,6 +93,7 @@ public enum ErrorCode
     StaleBrokerEpoch = 211,
     NotController = 212,
     ConcurrentTransactions = 213,
+    ObjectStoreUnavailable = 214,
 
     // The outcome of a write is unknown; safe to retry with an idempotent producer: 300-319.
     OutcomeUnknown = 300,
@@ -101,5 +102,6 @@ public enum ErrorCode
     // Server-side failures: 400-499.
     StorageFailure = 400,
     CorruptLog = 401,
+    ObjectNotFound = 402,
     Internal = 499,
 }

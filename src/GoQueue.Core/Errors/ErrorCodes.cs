@@ -274,6 +274,8 @@ public static class ErrorCodes
                     + "an idempotent producer.",
                 true
             ),
+            ErrorCode.ObjectStoreUnavailable => ("OBJECT_STORE_UNAVAILABLE", "The object store is unavailable; retry with backoff.", true),
+            ErrorCode.ObjectNotFound => ("OBJECT_NOT_FOUND", "An object is missing from the object store.", false),
             ErrorCode.StorageFailure => ("STORAGE_FAILURE", "The partition stopped after a disk failure; restart the node.", false),
             ErrorCode.CorruptLog => ("CORRUPT_LOG", "The stored data in this range is corrupt and cannot be served.", false),
             ErrorCode.Internal => ("INTERNAL", "An internal server error occurred; see the server log.", false),

@@ -118,6 +118,7 @@ internal static class KafkaErrors
             ErrorCode.TransactionEnded => KafkaError.InvalidTxnState,
             ErrorCode.ConcurrentTransactions => KafkaError.ConcurrentTransactions,
             ErrorCode.DiskFull or ErrorCode.StorageFailure or ErrorCode.CorruptLog => KafkaError.KafkaStorageError,
+            ErrorCode.ObjectStoreUnavailable or ErrorCode.ObjectNotFound => KafkaError.KafkaStorageError,
             ErrorCode.FencedLeaderEpoch => KafkaError.FencedLeaderEpoch,
             ErrorCode.UnknownLeaderEpoch => KafkaError.UnknownLeaderEpoch,
             ErrorCode.OffsetNotAvailable => KafkaError.OffsetNotAvailable,

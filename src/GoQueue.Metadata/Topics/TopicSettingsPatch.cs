@@ -81,6 +81,12 @@ public sealed record TopicSettingsPatch
 
     public long? DeleteSettledAfterMillis { get; init; }
 
+    public bool? Tiered { get; init; }
+
+    public long? LocalRetentionMillis { get; init; }
+
+    public long? LocalRetentionBytes { get; init; }
+
     /// <summary>Replaces all hints.</summary>
     public KafkaHints? KafkaHints { get; init; }
 
@@ -139,6 +145,9 @@ public sealed record TopicSettingsPatch
             MinCleanableDirtyRatio = MinCleanableDirtyRatio ?? settings.MinCleanableDirtyRatio,
             KeepUnsettled = KeepUnsettled ?? settings.KeepUnsettled,
             DeleteSettledAfterMillis = DeleteSettledAfterMillis ?? settings.DeleteSettledAfterMillis,
+            Tiered = Tiered ?? settings.Tiered,
+            LocalRetentionMillis = LocalRetentionMillis ?? settings.LocalRetentionMillis,
+            LocalRetentionBytes = LocalRetentionBytes ?? settings.LocalRetentionBytes,
             KafkaHints = HintChanges.Aggregate(KafkaHints ?? settings.KafkaHints, static (hints, change) =>
                 hints.With(change.Hint, change.Value)
             ),

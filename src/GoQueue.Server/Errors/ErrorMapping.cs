@@ -98,6 +98,8 @@ public static class ErrorMapping
             ErrorCode.StaleBrokerEpoch => (409, Unavailable),
             ErrorCode.NotController => (503, Unavailable),
             ErrorCode.ConcurrentTransactions => (503, Unavailable),
+            ErrorCode.ObjectStoreUnavailable => (503, Unavailable),
+            ErrorCode.ObjectNotFound => (500, InternalError),
             ErrorCode.OutcomeUnknown => (503, Aborted),
             ErrorCode.NotEnoughReplicasAfterAppend => (503, Aborted),
             ErrorCode.StorageFailure => (500, InternalError),
