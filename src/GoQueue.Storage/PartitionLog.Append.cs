@@ -16,10 +16,22 @@ public sealed partial class PartitionLog
 
     private readonly List<ReadOnlyMemory<byte>> writeVector = [];
     private readonly List<BufferSlice> appending = [];
+    private readonly ChunkedWriter chunks = new();
+    private int pieceBytes = int.MaxValue;
     private bool hasCleanMarker;
     private long bytesSinceIndexEntry;
     private long unflushedBytes;
     private long flushedSinceCheckpoint;
+
+    /// <summary>
+    /// The chunk size for direct writes and for zero-filling recycled segments; a multiple of 512. A flush of another file waits for all
+    /// in-flight writes, so flushing each chunk limits that wait to one chunk. Unlimited by default. Set by the writer.
+    /// </summary>
+    public int PieceBytes
+    {
+        get => Volatile.Read(ref pieceBytes);
+        set => Volatile.Write(ref pieceBytes, value);
+    }
 
     /// <summary>
     /// Appends whole stamped batches, consecutive from <see cref="EndOffset"/>, with one vectored write (several only when they do not fit
@@ -257,7 +269,7 @@ public sealed partial class PartitionLog
         {
             if (options.WriteThrough)
             {
-                WriteInPieces(active, bytes);
+                chunks.Write(active, writeVector, bytes, PieceBytes);
             }
             else
             {

@@ -1,30 +1,16 @@
-using GoQueue.Storage.Segments;
+namespace GoQueue.Storage.Segments;
 
-namespace GoQueue.Storage;
-
-/// <content>Splits large writes into chunks, so that flushes of other files need not wait for the whole write.</content>
-public sealed partial class PartitionLog
+/// <summary>Splits large writes into chunks, so that flushes of other files need not wait for the whole write.</summary>
+internal sealed class ChunkedWriter
 {
     private readonly List<ReadOnlyMemory<byte>> piece = [];
-    private int pieceBytes = int.MaxValue;
-
-    /// <summary>
-    /// The chunk size for direct writes and for zero-filling recycled segments; a multiple of 512. A flush of another file waits for all
-    /// in-flight writes, so flushing each chunk limits that wait to one chunk. Unlimited by default. Set by the writer.
-    /// </summary>
-    public int PieceBytes
-    {
-        get => Volatile.Read(ref pieceBytes);
-        set => Volatile.Write(ref pieceBytes, value);
-    }
 
     /// <summary>
     /// Writes the vector in chunks; the caller flushes the last one. Chunks end at multiples of the chunk size in the file, so no sector
     /// spans two chunks. A sector lost in a crash then reads as zeros, which lets recovery distinguish a torn tail from corruption.
     /// </summary>
-    private void WriteInPieces(Segment active, long bytes)
+    public void Write(Segment active, List<ReadOnlyMemory<byte>> writeVector, long bytes, int most)
     {
-        int most = PieceBytes;
         if (bytes <= most)
         {
             active.File.WriteThrough(active.Size, writeVector);
