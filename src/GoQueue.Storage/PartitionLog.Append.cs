@@ -265,6 +265,17 @@ public sealed partial class PartitionLog
 
         RequireNotTruncated(active); // Writing past the end of a truncated file would leave an undetected hole of zeros.
         Reserve(active, active.Size + bytes);
+        if (Journal?.TryBuffer(active, batches, bytes) != true)
+        {
+            WriteToFile(active, bytes);
+        }
+
+        Publish(active, batches, bytes, now);
+    }
+
+    private void WriteToFile(Segment active, long bytes)
+    {
+        active.File.Drain();
         try
         {
             if (options.WriteThrough)
@@ -283,8 +294,6 @@ public sealed partial class PartitionLog
             active.ReservedSize = active.Size;
             throw;
         }
-
-        Publish(active, batches, bytes, now);
     }
 
     private void Publish(Segment active, ReadOnlySpan<BufferSlice> batches, long bytes, UnixMillis now)
@@ -342,12 +351,19 @@ public sealed partial class PartitionLog
     private void FlushActive()
     {
         Segment active = Active;
+        if (active.File.HasBufferedTail)
+        {
+            RequireNotTruncated(active);
+            active.File.Drain();
+        }
+
         active.File.Flush();
         RequireNotTruncated(active); // before anything counts as durable
         active.FlushedSize = active.Size;
         flushedSinceCheckpoint += unflushedBytes;
         unflushedBytes = 0;
         Volatile.Write(ref flushedOffset, endOffset);
+        Journal?.SegmentFlushed();
     }
 
     /// <summary>
@@ -415,9 +431,11 @@ public sealed partial class PartitionLog
             RequireRollFinished();
             Segment active = Active;
             RequireNotTruncated(active); // SetLength would pad an externally truncated file with zeros.
+            active.File.Drain(); // first, because a direct write pads the file
             active.File.SetLength(active.Size);
             active.ReservedSize = active.Size;
             FlushActive();
+            Journal?.Detach();
             WriteCheckpoint();
             CleanMarker.Write(directory, new CheckpointEntry(EndOffset, active.BaseOffset, active.Size, options.UnflushedWindowBytes));
         }

@@ -181,6 +181,7 @@ public sealed partial class PartitionLog
         try
         {
             RemoveCleanMarker();
+            Journal?.Detach(); // Otherwise a replay could restore the truncated records.
             Segment target = segments[FindSegment(segments, end)];
             RequireNotTruncated(target); // SetLength would pad an externally truncated file with zeros.
             (long position, Offset cut) = Truncation.FindCut(target.File, target.FloorPosition(end), target.Size, target.BaseOffset, end);

@@ -1,3 +1,4 @@
+using GoQueue.Storage.Journal;
 using GoQueue.Core;
 using GoQueue.Storage.Cache;
 using GoQueue.Storage.Directories;
@@ -59,7 +60,11 @@ public sealed partial class PartitionLog : IDisposable
         logStart = LogStartFile.Load(directory);
         Epochs = recovered.Epochs;
         Recovery = recovered.Report;
+        Journal = options.Journal is { } shared ? new JournalLink(shared, directory) : null;
     }
+
+    /// <summary>The log's access to the node's journal; null if it was opened without one.</summary>
+    public JournalLink? Journal { get; }
 
     /// <summary>The result of recovery when the log was opened.</summary>
     public LogRecovery Recovery { get; }
@@ -73,8 +78,8 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>The offset of the next record.</summary>
     public Offset EndOffset => new(Volatile.Read(ref endOffset));
 
-    /// <summary>All records below this offset have been fsynced.</summary>
-    public Offset FlushedOffset => new(Volatile.Read(ref flushedOffset));
+    /// <summary>All records below this offset have been fsynced, in their segment or in the journal.</summary>
+    public Offset FlushedOffset => new(Math.Max(Journal?.DurableEnd ?? 0, Volatile.Read(ref flushedOffset)));
 
     /// <summary>True after a failed flush or write: nothing is appended until the log is opened again.</summary>
     public bool IsFailed => Volatile.Read(ref failure) is not null;
@@ -171,7 +176,7 @@ public sealed partial class PartitionLog : IDisposable
         options.Check();
         LogFolder folder = new(directory, identity);
         folder.BeginOpening();
-        PartitionLog opened = new(folder, options, LogOpener.Open(folder, options, now));
+        PartitionLog opened = new(folder, options, SharedJournal.Recover(folder, options, now));
         if (!hasMoreToRead)
         {
             opened.Opened();
@@ -220,6 +225,7 @@ public sealed partial class PartitionLog : IDisposable
             isClosed = true; // No FinishRoll is running, and none will start.
         }
 
+        Journal?.Abandon();
         spare.Stop();
         cache.Resize(0);
         foreach (Segment segment in segments)

@@ -1,3 +1,4 @@
+using GoQueue.Storage.Journal;
 using GoQueue.Core;
 using GoQueue.Storage.Directories;
 
@@ -27,6 +28,9 @@ public sealed record PartitionLogOptions
 
     /// <summary>The node's disk. Preallocation and segment recycling stop when it is nearly full.</summary>
     public DiskSpace Disk { get; init; } = DiskSpace.Unlimited;
+
+    /// <summary>The node's journal. A log that has used it needs it to recover. Read only when the log is opened.</summary>
+    public SharedJournal? Journal { get; init; }
 
     /// <summary>
     /// Flushed bytes after which the checkpoint is written; recovery verifies about this much per partition after a crash. Default 16 MiB.

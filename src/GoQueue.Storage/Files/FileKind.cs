@@ -17,4 +17,5 @@ internal enum FileKind : byte
     Segment = 12,
     LogStart = 13,
     Pending = 14,
+    JournalManifest = 15,
 }

@@ -1,3 +1,4 @@
+using GoQueue.Storage.Journal;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Storage.Cleaning;
@@ -32,10 +33,10 @@ internal sealed partial class LogOpener
         this.now = now;
     }
 
-    public static RecoveredLog Open(LogFolder directory, PartitionLogOptions options, UnixMillis now) =>
-        new LogOpener(directory, options, now).Run();
+    public static RecoveredLog Open(LogFolder directory, PartitionLogOptions options, JournaledEnd journaled, UnixMillis now) =>
+        new LogOpener(directory, options, now).Run(journaled);
 
-    private RecoveredLog Run()
+    private RecoveredLog Run(JournaledEnd journaled)
     {
         ThrowIfOlderFormat();
         CleanerSwap.FinishInterrupted(directory);
@@ -53,7 +54,7 @@ internal sealed partial class LogOpener
             return Result(checkpoint, options.FirstOffset, wasClean: true, hasMarker: false);
         }
 
-        if (checkpoint.Newest is null && epochs.Latest == LeaderEpoch.None && IsUntouched)
+        if (checkpoint.Newest is null && epochs.Latest == LeaderEpoch.None && IsUntouched && journaled == default)
         {
             AppendPreparation.Run(segments[0], 0, options, now);
             return Result(checkpoint, segments[0].BaseOffset, wasClean: true, hasMarker: false);
@@ -66,7 +67,7 @@ internal sealed partial class LogOpener
             return Result(checkpoint, end.End, wasClean: true, hasMarker: true);
         }
 
-        Offset recovered = Recover(checkpoint, hasLostEpochs);
+        Offset recovered = Recover(checkpoint, hasLostEpochs, journaled);
         return Result(checkpoint, recovered, wasClean: false, hasMarker: false);
     }
 
@@ -130,12 +131,18 @@ internal sealed partial class LogOpener
         && segments[^1].Size == end.Position
         && !foreign.Contains(segments[^1]);
 
-    private Offset Recover(FlushCheckpoint checkpoint, bool hasLostEpochs)
+    private Offset Recover(FlushCheckpoint checkpoint, bool hasLostEpochs, JournaledEnd journaled)
     {
         directory.Delete(CleanMarker.FileName); // The marker is stale. The sync below makes its deletion durable before the log changes.
         CheckpointEntry from = StartOfScan(checkpoint.Newest);
         Offset end = Scan(from);
-        Offset known = checkpoint.Newest?.End ?? Offset.Zero;
+        Offset known = Offset.Max(checkpoint.Newest?.End ?? Offset.Zero, journaled.End);
+        if (journaled.IsUncertain)
+        {
+            // The true end is unknown. At least one offset counts as lost, so that the corruption is reported and the replica is replaced.
+            known = Offset.Max(Offset.Max(known, end.Next), CommittedEndFile.Load(directory));
+        }
+
         if (segments.Count > 0 && foreign.Contains(segments[^1]))
         {
             end = SkipForeign(Offset.Max(known, CommittedEndFile.Load(directory)));

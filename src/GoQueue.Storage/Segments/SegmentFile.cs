@@ -13,6 +13,7 @@ internal sealed class SegmentFile : ILogFile
 {
     private readonly ILogFile file;
     private readonly byte[] head;
+    private volatile BufferedTail? tail;
 
     private SegmentFile(ILogFile file, ReadOnlySpan<byte> header)
     {
@@ -21,6 +22,9 @@ internal sealed class SegmentFile : ILogFile
     }
 
     public long Length => Math.Max(0, file.Length - SegmentHeader.Size);
+
+    /// <summary>Whether <see cref="Drain"/> has anything to write. Writer only.</summary>
+    public bool HasBufferedTail => tail is { Length: > 0 };
 
     /// <summary>Returns true if the file holds the header plus at least the given number of bytes.</summary>
     public bool Reaches(long length) => file.Length >= length + SegmentHeader.Size;
@@ -63,15 +67,29 @@ internal sealed class SegmentFile : ILogFile
     /// <summary>Reads data. Returns 0 if the file does not belong to this log.</summary>
     public int Read(long position, Span<byte> destination)
     {
-        int read = file.Read(position + SegmentHeader.Size, destination);
-        return IsOwn() ? read : 0;
+        (int inFile, int buffered) = tail?.Read(position, destination) ?? (destination.Length, 0);
+        int read = file.Read(position + SegmentHeader.Size, destination[..inFile]);
+        return IsOwn() ? read + (read == inFile ? buffered : 0) : 0;
     }
 
     public (int Start, int Length) ReadThrough(long position, int length, Span<byte> room)
     {
+        if (tail?.StartsBefore(position + length) == true)
+        {
+            return (0, Read(position, room[..length]));
+        }
+
         (int Start, int Length) read = file.ReadThrough(position + SegmentHeader.Size, length, room);
         return IsOwn() ? read : default;
     }
+
+    /// <summary>
+    /// Appends in memory and takes ownership of one reference. Reads see the bytes. Call <see cref="Drain"/> before a write or a flush.
+    /// </summary>
+    public void Buffer(long position, SharedBuffer bytes) => (tail ??= new BufferedTail()).Add(position, bytes);
+
+    /// <summary>Writes the buffered bytes to the file.</summary>
+    public void Drain() => tail?.DrainTo(file);
 
     public void Write(long position, ReadOnlySpan<byte> data) => file.Write(position + SegmentHeader.Size, data);
 
@@ -86,9 +104,17 @@ internal sealed class SegmentFile : ILogFile
 
     public void Prefetch(long position, long length) => file.Prefetch(position + SegmentHeader.Size, length);
 
-    public void Flush() => file.Flush();
+    public void Flush()
+    {
+        Invariant.Check(!HasBufferedTail, "a segment is drained before it is flushed");
+        file.Flush();
+    }
 
     public void SetLength(long length) => file.SetLength(length + SegmentHeader.Size);
 
-    public void Dispose() => file.Dispose();
+    public void Dispose()
+    {
+        tail?.Clear();
+        file.Dispose();
+    }
 }
