@@ -1,3 +1,4 @@
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Registration;
 using GoQueue.Broker.Replication;
@@ -77,6 +78,9 @@ public sealed record BrokerEnvironment
     /// only logged.
     /// </summary>
     public Action<PartitionChange>? UncleanElections { get; init; }
+
+    /// <summary>The shared journal. The broker sets it before it opens a partition.</summary>
+    internal JournalLoop? Journal { get; init; }
 
     /// <summary>Receives message trace events. Null disables tracing.</summary>
     internal TraceBuffer? Traces { get; init; }

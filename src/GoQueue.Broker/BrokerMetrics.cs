@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Schemas;
@@ -71,6 +72,8 @@ public sealed class BrokerMetrics : IDisposable
     /// <summary>Metrics for requests forwarded to or from other nodes.</summary>
     internal ForwardingMetrics Forwarding { get; }
 
+    internal JournalMetrics Journal { get; }
+
     internal DeliveryMetrics Groups { get; }
 
     internal DelayedMetrics Delayed { get; }
@@ -87,6 +90,7 @@ public sealed class BrokerMetrics : IDisposable
     {
         meter = meters.Create(MeterName);
         Forwarding = new ForwardingMetrics(meters);
+        Journal = new JournalMetrics(meter);
         Groups = new DeliveryMetrics(meters);
         Delayed = new DelayedMetrics(meters);
         Transactions = new TransactionMetrics(meters);

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Backups;
 using GoQueue.Broker.Composition;
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Redriving;
@@ -20,6 +21,7 @@ namespace GoQueue.Broker;
 public sealed class BrokerNode : IAsyncDisposable
 {
     private readonly PartitionTable partitions;
+    private readonly JournalLoop journal;
     private readonly RestoreStaging staging;
     private readonly BrokerReplication replication;
     private readonly CancellationTokenSource stopping = new();
@@ -41,6 +43,7 @@ public sealed class BrokerNode : IAsyncDisposable
         this.partitions = partitions;
         this.replication = replication;
         this.traces = traces;
+        journal = environment.Journal!;
         staging = new RestoreStaging(directory, environment, metadata);
         Services = new BrokerServices(options, environment, metadata, partitions, staging, traces);
         background = new BackgroundWork(environment.Time, environment.Logger, stopping.Token);
@@ -98,10 +101,12 @@ public sealed class BrokerNode : IAsyncDisposable
             environment = environment with { Traces = new TraceBuffer(options.Tracing, environment.Time) };
         }
 
+        environment = environment with { Journal = new JournalLoop(options, environment, metadata, data, directory) };
         BrokerReplication replication = new(options, environment, metadata);
         PartitionTable partitions = new(options, environment, directory, metadata, replication);
         replication.Start(partitions);
         await partitions.OpenAsync();
+        environment.Journal.FinishRecovery(partitions);
         TraceWriter? traces = environment.Traces is { } buffer
             ? new TraceWriter(options.Node, options.Tracing, buffer, data.Subdirectory("traces"), partitions, metadata, environment)
             : null;
@@ -141,6 +146,7 @@ public sealed class BrokerNode : IAsyncDisposable
         background.Add("replication", replication.StopAsync());
         hasWorkEnded &= await background.EndAsync(hurry);
         await partitions.CloseAsync(hurry);
+        journal.Dispose();
         staging.Close();
         if (hasWorkEnded)
         {

@@ -1,9 +1,11 @@
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Tracing;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
+using GoQueue.Storage.Journal;
 
 namespace GoQueue.Broker;
 
@@ -90,6 +92,11 @@ public sealed record BrokerOptions
     /// Default 1 minute, which allows inspection. The replica serves no reads.
     /// </summary>
     public TimeSpan StrayReplicaDelay { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>When small writes share an fsync. Off unless the host sets it; the server's default is Auto.</summary>
+    public JournalMode JournalMode { get; init; }
+
+    public JournalOptions Journal { get; init; } = new();
 
     public ReplicationOptions Replication { get; init; } = new();
 

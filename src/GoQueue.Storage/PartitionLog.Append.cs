@@ -232,6 +232,9 @@ public sealed partial class PartitionLog
         return taken;
     }
 
+    /// <summary>Returns whether an append of this size would start a new segment. Writer only.</summary>
+    public bool WouldRoll(long bytes, UnixMillis now) => Active.Size + bytes > options.SegmentBytes || IsAged(Active, now);
+
     private bool IsAged(Segment active, UnixMillis now) =>
         !active.CreatedAt.IsNone && now.Value - active.CreatedAt.Value >= options.SegmentMillis;
 

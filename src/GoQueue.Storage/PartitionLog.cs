@@ -1,8 +1,8 @@
-using GoQueue.Storage.Journal;
 using GoQueue.Core;
 using GoQueue.Storage.Cache;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Files;
+using GoQueue.Storage.Journal;
 using GoQueue.Storage.Recovery;
 using GoQueue.Storage.Segments;
 

@@ -1,6 +1,6 @@
-using GoQueue.Storage.Journal;
 using GoQueue.Core;
 using GoQueue.Storage.Directories;
+using GoQueue.Storage.Journal;
 
 namespace GoQueue.Storage;
 

@@ -61,8 +61,13 @@ internal sealed class FollowerWriter(
         bool hasNews = hasFetched;
         if (hasFetched)
         {
-            hasFetched = false;
             flusher.BecomeDurable();
+            if (flusher.IsDeferred)
+            {
+                return; // called again when the turn resumes
+            }
+
+            hasFetched = false;
             fold.TakeIncoming(loop.Status.HighWatermark);
             background.Schedule();
         }
@@ -166,6 +171,7 @@ internal sealed class FollowerWriter(
         {
             partitionLog.PieceBytes = environment.Writing?.RecordWrite(loop.Options.Tenant) ?? int.MaxValue;
             disk.AdmitReplicated(run.Slice.Length);
+            flusher.BeforeAppend(run.Slice.Length, now);
             partitionLog.AppendReplicated(run.Slice, now);
             disk.Written();
         }

@@ -88,7 +88,7 @@ internal sealed class GroupCommit(
             }
         }
 
-        if (group.Count > 0 && TryAppend(mark))
+        if (group.Count > 0 && TryAppend(mark, group.Sum(static batch => (long)batch.Length)))
         {
             FinishGroup();
         }
@@ -192,7 +192,7 @@ internal sealed class GroupCommit(
 
         if (group.Count > 0)
         {
-            if (!TryAppend(mark))
+            if (!TryAppend(mark, bytes))
             {
                 return;
             }
@@ -340,12 +340,14 @@ internal sealed class GroupCommit(
     /// Writes the group. If the disk is full, rolls back and rejects the unwritten batches; those before a segment roll may have been
     /// written. Returns false if nothing remains to flush and acknowledge.
     /// </summary>
-    private bool TryAppend(StateMark mark)
+    private bool TryAppend(StateMark mark, long bytes)
     {
         try
         {
             partitionLog.PieceBytes = environment.Writing?.RecordWrite(loop.Options.Tenant) ?? int.MaxValue;
-            partitionLog.Append(CollectionsMarshal.AsSpan(group), UnixMillis.From(environment.Time));
+            UnixMillis now = UnixMillis.From(environment.Time);
+            flusher.BeforeAppend(bytes, now);
+            partitionLog.Append(CollectionsMarshal.AsSpan(group), now);
             disk.Written();
 
             return true;

@@ -1,7 +1,9 @@
+using GoQueue.Broker.Journaling;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Replication;
 using GoQueue.Storage;
+using GoQueue.Storage.Journal;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -15,7 +17,77 @@ internal sealed class LogFlusher(
     BrokerEnvironment environment
 )
 {
+    private readonly JournalLoop journal = environment.Journal!;
+    private readonly JournalLink link = partitionLog.Journal!;
     private ITimer? flushTimer;
+    private bool isWritingDirectly;
+
+    /// <summary>Whether <see cref="BecomeDurable"/> may leave the flush to the journal. Commands need its result immediately.</summary>
+    public bool MayDefer { get; set; }
+
+    /// <summary>Whether the turn must <see cref="Park"/> and call <see cref="BecomeDurable"/> again when it resumes.</summary>
+    public bool IsDeferred { get; private set; }
+
+    /// <summary>Chooses between the journal and the segment for the next append.</summary>
+    public void BeforeAppend(long bytes, UnixMillis now)
+    {
+        bool isSmall = IsSmall(bytes);
+        link.IsEnabled = isSmall && journal.Accepts() && !partitionLog.WouldRoll(bytes, now);
+        inbox.PublishScheduler = link.IsEnabled ? journal : null;
+        if (isSmall && !link.IsEnabled && !isWritingDirectly)
+        {
+            isWritingDirectly = true;
+            journal.Policy.BeginDirectWrite();
+        }
+    }
+
+    /// <summary>Predicts whether the scheduled turn will only append to the journal. Call instead of or before that turn.</summary>
+    public bool IsNextTurnJournaled() =>
+        !inbox.HasCommands
+        && IsSmall(inbox.QueuedBytes)
+        && journal.Accepts()
+        && !partitionLog.WouldRoll(inbox.QueuedBytes, UnixMillis.From(environment.Time));
+
+    /// <summary>Arranges for the turn to resume after the flush. It may resume on another thread before this method returns.</summary>
+    public void Park()
+    {
+        link.Owner = loop;
+        if (link.TrySubmit())
+        {
+            journal.Wake();
+        }
+        else
+        {
+            environment.Committers.Schedule(loop); // flushes the segment, which must not block the journal's turn
+        }
+    }
+
+    public void EndTurn()
+    {
+        IsDeferred = false;
+        if (isWritingDirectly)
+        {
+            isWritingDirectly = false;
+            journal.Policy.EndDirectWrite();
+        }
+    }
+
+    /// <summary>Queues a flush of the segment, which releases the partition's journal entries. Thread-safe.</summary>
+    public void RequestSegmentFlush() =>
+        inbox.Post(() =>
+        {
+            try
+            {
+                if (!loop.HasEnded)
+                {
+                    partitionLog.Flush();
+                }
+            }
+            finally
+            {
+                journal.SegmentFlushEnded();
+            }
+        });
 
     /// <summary>
     /// Flushes according to the topic's flush mode, advances the high watermark, wakes readers and acknowledges publishes.
@@ -25,6 +97,12 @@ internal sealed class LogFlusher(
         if (loop.Options.Replica.Has(DeliberateBugs.AckBeforeFlush))
         {
             loop.ApplyEffects(loop.Synchronized.BecameDurable(partitionLog.EndOffset, loop.Now));
+        }
+
+        IsDeferred = MayDefer && link.PendingBytes > 0;
+        if (IsDeferred)
+        {
+            return;
         }
 
         if (loop.Topic.FlushMode == TopicFlushMode.Flush && partitionLog.FlushedOffset < partitionLog.EndOffset)
@@ -51,6 +129,8 @@ internal sealed class LogFlusher(
             : partitionLog.EndOffset;
 
     public void Stop() => flushTimer?.Dispose();
+
+    private bool IsSmall(long bytes) => bytes < journal.Journal.Options.DirectBytes && loop.Topic.FlushMode == TopicFlushMode.Flush;
 
     /// <summary>One timer per partition, armed while there is something to flush (flush mode interval).</summary>
     private void FlushLater()

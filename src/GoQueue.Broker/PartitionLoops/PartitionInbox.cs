@@ -29,6 +29,12 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
     /// <summary>The partition has failed, closes or is closed.</summary>
     public bool IsClosed => CloseError.Code != ErrorCode.None;
 
+    /// <summary>Runs the turns that publishes request. Null uses the partition's scheduler. Set during a turn.</summary>
+    public ITurnScheduler? PublishScheduler { get; set; }
+
+    /// <summary>Whether commands are queued. May be slightly stale.</summary>
+    public bool HasCommands => commands.Count > 0;
+
     /// <summary>Queues a publish or returns an error. On error, the caller keeps ownership.</summary>
     /// <param name="mayLinger">Whether the publish may wait for the next turn or the linger time instead of scheduling a turn.</param>
     public Error Enter(PublishOperation operation, PartitionLoopOptions options, bool mayLinger = false)
@@ -67,7 +73,7 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
             isTurnScheduled = true;
         }
 
-        scheduler.Schedule(turn);
+        (PublishScheduler ?? scheduler).Schedule(turn);
         return default;
     }
 
@@ -157,7 +163,7 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
             }
         }
 
-        scheduler.Schedule(turn);
+        (HasCommands ? scheduler : PublishScheduler ?? scheduler).Schedule(turn);
     }
 
     /// <summary>Schedules a turn after the linger time. Never throws.</summary>

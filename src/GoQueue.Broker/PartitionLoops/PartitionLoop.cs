@@ -143,6 +143,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
 
     public PartitionListeners Listeners { get; } = new();
 
+    public LogFlusher Flusher => flusher;
+
     public Reader Reader { get; }
 
     public LogMaintenance Maintenance { get; }
@@ -263,7 +265,10 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         PartitionLog partitionLog = PartitionLog.Open(
             directory,
             LogIdentity.Of(partition),
-            options.ToLogOptions(),
+            options.ToLogOptions() with
+            {
+                Journal = environment.Journal!.Journal,
+            },
             now,
             hasMoreToRead: true
         );
@@ -295,23 +300,45 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         }
     }
 
+    /// <summary>
+    /// Starts a turn, or resumes one that was parked until a journal frame. No command runs in between, so a parked partition neither
+    /// changes its role nor truncates its log.
+    /// </summary>
     public void RunTurn()
     {
-        commit.BeginTurn(ref takenCommands);
         try
         {
-            RunCommands();
-            follower.FlushFetched();
-            commit.RunPublishes();
+            if (flusher.IsDeferred)
+            {
+                flusher.BecomeDurable();
+                follower.FlushFetched();
+                background.Schedule();
+            }
+            else
+            {
+                commit.BeginTurn(ref takenCommands);
+                RunCommands();
+                flusher.MayDefer = true;
+                follower.FlushFetched();
+                commit.RunPublishes();
+            }
         }
         catch (Exception failure)
         {
             Fail(failure);
         }
 
+        flusher.MayDefer = false;
         commit.EndTurn();
         takenCommands.Clear();
         disk.EndTurn();
+        if (flusher.IsDeferred && !HasEnded)
+        {
+            flusher.Park();
+            return;
+        }
+
+        flusher.EndTurn();
         inbox.EndTurn();
     }
 
@@ -618,7 +645,14 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     {
         foreach (Action command in takenCommands)
         {
-            command();
+            try
+            {
+                command();
+            }
+            catch (Exception failure)
+            {
+                Fail(failure); // The remaining commands still run, because their callers wait for them.
+            }
         }
     }
 
@@ -629,8 +663,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             failure is InvariantViolationException ? ErrorCode.Internal
             : failure is OutOfMemoryException ? ErrorCode.Overloaded
             : ErrorCode.StorageFailure;
-        mustReopen =
-            failure is DamagedLogException or OutOfMemoryException or OutOfHandlesException or { InnerException: OutOfHandlesException };
+        mustReopen = failure is DamagedLogException or OutOfMemoryException or DiskFullException or { InnerException: DiskFullException };
         if (failure is DamagedLogException)
         {
             Log.CutShort(log, failure, Partition);

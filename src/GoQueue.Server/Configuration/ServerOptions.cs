@@ -123,6 +123,12 @@ internal sealed record ServerOptions
                 MaxPendingBatchesPerPartition = values.Get(OptionCatalog.StoragePendingBatches),
                 MaxGroupBytes = values.Get(OptionCatalog.StorageGroupBytes),
                 TailCacheBytesPerPartition = values.Get(OptionCatalog.StorageTailCache),
+                JournalMode = values.Get(JournalOptionCatalog.Mode),
+                Journal = new()
+                {
+                    MaxBytes = values.Get(JournalOptionCatalog.MaxBytes),
+                    BufferBytes = values.Get(JournalOptionCatalog.Buffer),
+                },
                 ProducerIdle = values.Get(OptionCatalog.ProducersIdle),
                 KeptProducers = values.Get(OptionCatalog.KafkaPort) >= 0 ? BrokerOptions.KeptProducersForKafka : 0,
                 MaintenanceInterval = values.Get(OptionCatalog.MaintenanceInterval),

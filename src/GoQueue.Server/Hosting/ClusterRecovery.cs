@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Consensus;
 using GoQueue.Consensus.Formation;
@@ -27,13 +28,14 @@ internal sealed class ClusterRecovery
     private readonly FormationFile formation;
     private readonly FormationRecord record;
     private readonly ILogDirectory partitions;
+    private readonly ILogDirectory data;
     private readonly StoppedMember member;
     private readonly BrokerImage survivor;
     private readonly SurvivorMetadata metadata;
 
     private ClusterRecovery(DataDirectoryClaim claim)
     {
-        (ILogDirectory data, DataDirectoryIdentity identity) = (claim.Directory, claim.Identity);
+        (data, DataDirectoryIdentity identity) = (claim.Directory, claim.Identity);
         formation = new FormationFile(data);
         record =
             formation.Load() is { IsDecided: true } decided && data.Exists("metadata") && data.Exists("partitions")
@@ -95,6 +97,7 @@ internal sealed class ClusterRecovery
             QuorumMember voter = new(survivor.Node, survivor.Incarnation, survivor.Endpoints.Peer.Host, survivor.Endpoints.Peer.Port);
             Genesis genesis = new(clusterId, [voter], []) { Engine = record.Genesis.Engine };
             FormationProposal proposal = new(voter.Node, voter.Incarnation, record.OwnAttempts + 1, Guid.NewGuid());
+            JournalRecovery.Run(data, partitions, now);
             MetadataImage image = metadata.Recover(clusterId, member.LastIndex + SurvivorMetadata.VersionGap, ReadLogs());
             member.Replace(image, genesis, () =>
                 formation.Save(new FormationRecord(FormationStage.Formed, proposal, genesis, proposal.Attempt))

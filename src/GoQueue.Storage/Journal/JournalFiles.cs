@@ -42,7 +42,8 @@ internal sealed class JournalFiles : IDisposable
     public long SizeBytes => (long)allocated.Count * options.FileBytes;
 
     /// <summary>Frames below this sequence occupy files that will soon be needed again.</summary>
-    public long ReclaimBelow => manifest.Files is var files && files.Length > options.MaxFiles * 3 / 4 ? files[^(options.MaxFiles * 3 / 4)].First : 0;
+    public long ReclaimBelow =>
+        manifest.Files is var files && files.Length > options.MaxFiles * 3 / 4 ? files[^(options.MaxFiles * 3 / 4)].First : 0;
 
     /// <summary>Writes and flushes one frame. Returns false, having written none of it, if there is no space.</summary>
     /// <param name="oldestNeeded">The sequence of the first frame with entries that a segment may lack.</param>

@@ -25,7 +25,13 @@ internal sealed record JournalFrame(long Sequence, JournalEntry[] Entries, Journ
     public static int Padded(int length) => (length + BlockBytes - 1) / BlockBytes * BlockBytes;
 
     /// <param name="head">A buffer of exactly <see cref="HeadBytes"/>.</param>
-    public static void WriteHead(Span<byte> head, Guid journal, long sequence, ReadOnlySpan<JournalEntry> entries, ReadOnlySpan<JournalEntry> previous)
+    public static void WriteHead(
+        Span<byte> head,
+        Guid journal,
+        long sequence,
+        ReadOnlySpan<JournalEntry> entries,
+        ReadOnlySpan<JournalEntry> previous
+    )
     {
         _ = journal.TryWriteBytes(head[IdAt..], bigEndian: true, out _);
         BinaryPrimitives.WriteInt64BigEndian(head[SequenceAt..], sequence);
@@ -63,7 +69,12 @@ internal sealed record JournalFrame(long Sequence, JournalEntry[] Entries, Journ
         }
 
         return length <= bytes.Length && Array.TrueForAll(table, static entry => entry.IsValid)
-            ? new JournalFrame(BinaryPrimitives.ReadInt64BigEndian(bytes[SequenceAt..]), table[..(int)count], table[(int)count..], (int)length)
+            ? new JournalFrame(
+                BinaryPrimitives.ReadInt64BigEndian(bytes[SequenceAt..]),
+                table[..(int)count],
+                table[(int)count..],
+                (int)length
+            )
             : null;
     }
 }

@@ -105,7 +105,10 @@ public sealed class JournalLink
             vector.Add(buffer.Memory);
         }
 
-        return entry with { Checksum = checksum };
+        return entry with
+        {
+            Checksum = checksum,
+        };
     }
 
     internal void FrameEnded(bool isDurable)

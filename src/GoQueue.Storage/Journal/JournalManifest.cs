@@ -36,7 +36,9 @@ internal sealed record JournalManifest(Guid Id, int FileBytes, (int Number, long
         }
 
         int fileBytes = BinaryPrimitives.ReadInt32BigEndian(payload[16..]);
-        return fileBytes is > 0 and <= MaxFileBytes ? new JournalManifest(new Guid(payload[..16], bigEndian: true), fileBytes, files) : null;
+        return fileBytes is > 0 and <= MaxFileBytes
+            ? new JournalManifest(new Guid(payload[..16], bigEndian: true), fileBytes, files)
+            : null;
     }
 
     public byte[] Encode()

@@ -74,7 +74,10 @@ internal sealed class JournalReplay
         if (own.Count > 0 && !last.IsNone && SegmentHeader.IsOwn(log, last))
         {
             using SegmentFile segment = SegmentFile.Open(log, last);
-            foreach (IGrouping<int, Located> ofFile in own.Where(found => found.Entry.SegmentBase == last && found.File != Unreadable).GroupBy(static found => found.File))
+            foreach (
+                IGrouping<int, Located> ofFile in own.Where(found => found.Entry.SegmentBase == last && found.File != Unreadable)
+                    .GroupBy(static found => found.File)
+            )
             {
                 Copy(ofFile, segment);
             }

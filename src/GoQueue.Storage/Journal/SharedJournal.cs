@@ -17,7 +17,8 @@ namespace GoQueue.Storage.Journal;
 /// <param name="data">The parent of the journal's directory.</param>
 /// <param name="logs">The parent of the logs' directories, which are named after their identities.</param>
 /// <param name="newId">Returns a random id.</param>
-public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, JournalOptions options, DiskSpace disk, Func<Guid> newId) : IDisposable
+public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, JournalOptions options, DiskSpace disk, Func<Guid> newId)
+    : IDisposable
 {
     public const string DirectoryName = "journal";
 
@@ -170,7 +171,8 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
         JournaledEnd end = default;
         foreach (JournalMarker marker in markers)
         {
-            JournaledEnd found = options.Journal?.Replay(log, marker) ?? throw new IOException($"{log.Path} was not closed cleanly and cannot be opened without the journal of its node");
+            JournaledEnd found = options.Journal?.Replay(log, marker)
+                ?? throw new IOException($"{log.Path} was not closed cleanly and cannot be opened without the journal of its node");
             end = new JournaledEnd(Offset.Max(end.End, found.End), end.IsUncertain || found.IsUncertain);
         }
 

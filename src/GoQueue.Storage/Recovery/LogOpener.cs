@@ -1,9 +1,9 @@
-using GoQueue.Storage.Journal;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Storage.Cleaning;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Files;
+using GoQueue.Storage.Journal;
 using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage.Recovery;
