@@ -2,8 +2,10 @@ using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Registration;
 using GoQueue.Broker.Replication;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
+using GoQueue.Core.ObjectStores;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Commands;
@@ -81,6 +83,12 @@ public sealed record BrokerEnvironment
 
     /// <summary>The shared journal. The broker sets it before it opens a partition.</summary>
     internal JournalLoop? Journal { get; init; }
+
+    /// <summary>The store for tiered topics. Null disables uploads. It belongs to the host and outlives the broker.</summary>
+    public IObjectStore? ObjectStore { get; init; }
+
+    /// <summary>Set by the broker if <see cref="ObjectStore"/> is.</summary>
+    internal TieredStorage? Tiering { get; init; }
 
     /// <summary>Receives message trace events. Null disables tracing.</summary>
     internal TraceBuffer? Traces { get; init; }

@@ -5,6 +5,7 @@ using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Replication;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -102,6 +103,11 @@ public sealed class BrokerNode : IAsyncDisposable
         }
 
         environment = environment with { Journal = new JournalLoop(options, environment, metadata, data, directory) };
+        if (environment.ObjectStore is { } store)
+        {
+            environment = environment with { Tiering = new TieredStorage(store, options, environment) };
+        }
+
         BrokerReplication replication = new(options, environment, metadata);
         PartitionTable partitions = new(options, environment, directory, metadata, replication);
         replication.Start(partitions);
@@ -140,6 +146,7 @@ public sealed class BrokerNode : IAsyncDisposable
 
         traces?.BeginStop(hurry);
         stopping.Cancel();
+        Services.Tiering?.Stop();
         background.Add("coordinating groups", Services.Membership.CloseAsync());
         background.Add("coordinating transactions", Services.Leader.Coordinator.CloseAsync());
         hasWorkEnded = await background.EndAsync(hurry);

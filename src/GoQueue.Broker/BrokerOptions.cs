@@ -2,6 +2,7 @@ using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Replication;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Tracing;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
@@ -62,6 +63,8 @@ public sealed record BrokerOptions
 
     /// <summary>Disk space that new messages may not use. Default 256 MiB; the host limits it to 5% of the disk.</summary>
     public long DiskReserveBytes { get; set; } = 256L << 20;
+
+    public TieringOptions Tiering { get; init; } = new();
 
     /// <summary>Interval between retention and compaction passes. Default 30 s.</summary>
     public TimeSpan MaintenanceInterval { get; init; } = TimeSpan.FromSeconds(30);

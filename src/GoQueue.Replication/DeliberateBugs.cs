@@ -72,6 +72,12 @@ public enum DeliberateBugs
     /// <summary>A purge leaves the delayed messages.</summary>
     PurgeKeepsDelayed = 1 << 22,
 
+    /// <summary>A leader evicts segments as soon as their upload has started.</summary>
+    EvictBeforeCommit = 1 << 23,
+
+    /// <summary>Reads from the object store ignore the aborted transactions in the range's footer.</summary>
+    IgnoreAbortedRanges = 1 << 24,
+
     /// <summary>A new leader does not apply a group's filter.</summary>
     ForgetFilter = 1 << 25,
 

@@ -9,15 +9,21 @@ namespace GoQueue.Storage;
 /// <content>Retention, truncation and deletion, performed by the writer.</content>
 public sealed partial class PartitionLog
 {
-    /// <summary>
-    /// This replica's stored promised start, clamped between <see cref="StartOffset"/> and <see cref="EndOffset"/>. Writer only.
-    /// </summary>
-    public Offset PromisedStart => Offset.Max(StartOffset, Offset.Min(logStart.Promised, EndOffset));
+    /// <summary>The offset from which an object store has the records before <see cref="StartOffset"/>, if any. Writer only.</summary>
+    public Offset TieredStart { get; set; } = new(long.MaxValue);
+
+    /// <summary>The first offset on disk or in the object store. Writer only.</summary>
+    public Offset FirstRetained => Offset.Min(StartOffset, TieredStart);
 
     /// <summary>
-    /// The partition's last stored log start offset, clamped between <see cref="StartOffset"/> and <see cref="EndOffset"/>. Writer only.
+    /// This replica's stored promised start, clamped between <see cref="FirstRetained"/> and <see cref="EndOffset"/>. Writer only.
     /// </summary>
-    public Offset ReportedStart => Offset.Max(StartOffset, Offset.Min(logStart.Reported, EndOffset));
+    public Offset PromisedStart => Offset.Max(FirstRetained, Offset.Min(logStart.Promised, EndOffset));
+
+    /// <summary>
+    /// The partition's last stored log start offset, clamped between <see cref="FirstRetained"/> and <see cref="EndOffset"/>. Writer only.
+    /// </summary>
+    public Offset ReportedStart => Offset.Max(FirstRetained, Offset.Min(logStart.Reported, EndOffset));
 
     /// <summary>Persists the promised start and the log start offset if either has increased. Writer only.</summary>
     /// <exception cref="DiskFullException">The disk is full. The previous values remain.</exception>

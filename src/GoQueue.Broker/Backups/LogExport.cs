@@ -1,6 +1,8 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Records;
@@ -67,6 +69,11 @@ internal sealed class LogExport(PartitionLoop partition, BrokerEnvironment envir
             return error;
         }
 
+        if (!(await IncludeTieredAsync(snapshot, offsets.LogStart)).TryGet(out snapshot, out error))
+        {
+            return error;
+        }
+
         ExportHead head = new(
             partition.Partition,
             snapshot.LogStart,
@@ -82,6 +89,39 @@ internal sealed class LogExport(PartitionLoop partition, BrokerEnvironment envir
             DelayedMessages = Math.Max(0, partition.ScheduledCount - schedules),
             Schedules = schedules,
         };
+    }
+
+    /// <summary>A new replica of a tiered partition starts at the tiered end, but an export needs every retained batch.</summary>
+    private async ValueTask<Result<LeaderSnapshot>> IncludeTieredAsync(LeaderSnapshot snapshot, Offset logStart)
+    {
+        if (snapshot.LogStart <= logStart)
+        {
+            return snapshot;
+        }
+
+        if (!(await partition.Reader.Tiered.ReadAsync(logStart, logStart, 1)).TryGet(out TieredRead? read, out Error error))
+        {
+            return error;
+        }
+
+        using (read)
+        {
+            Offset first = Offset.Min(logStart, new RecordBatchHeader(read.Batches.Span).BaseOffset);
+            return snapshot with { LogStart = first, Before = read.EpochBefore(first) };
+        }
+    }
+
+    private async ValueTask<(LogRead Read, ImmutableList<AbortedTransaction> Aborted)> ReadBatchesAsync(Offset from, Offset end)
+    {
+        LogRead local = await environment.Readers.RunAsync(() => partition.ReadStored(from, end));
+        if (local.Error?.Code != ErrorCode.OffsetOutOfRange || from >= partition.Tier.Manifest.End)
+        {
+            return (local, partition.State.Transactions.Aborted);
+        }
+
+        return (await partition.Reader.Tiered.ReadAsync(from, end, int.MaxValue)).TryGet(out TieredRead? read, out Error error)
+            ? (new LogRead(null, [read.Batches], read.NextOffset), read.ListAborted())
+            : (from < partition.LogStart ? local : local with { Error = error }, []);
     }
 
     private Result<PendingFileDescription[]> ListFiles(LeaderSnapshot snapshot)
@@ -148,7 +188,7 @@ internal sealed class LogExport(PartitionLoop partition, BrokerEnvironment envir
         long messages = 0;
         while (next < end && data.WrittenCount < ExportChunk.TargetBytes)
         {
-            LogRead read = await environment.Readers.RunAsync(() => partition.ReadStored(next, end));
+            (LogRead read, ImmutableList<AbortedTransaction> known) = await ReadBatchesAsync(next, end);
             if (read.Error is { } error)
             {
                 return error.Code == ErrorCode.OffsetOutOfRange ? Outdated("retention deleted its oldest messages") : error;
@@ -159,7 +199,7 @@ internal sealed class LogExport(PartitionLoop partition, BrokerEnvironment envir
                 return Outdated("its log was truncated");
             }
 
-            AbortedTransaction[] aborted = AbortedBatches.Between(partition.State.Transactions.Aborted, next, read.NextOffset);
+            AbortedTransaction[] aborted = AbortedBatches.Between(known, next, read.NextOffset);
             foreach (BufferSlice slice in read.Slices)
             {
                 messages += CountMessages(slice.Span, position.LogStart, aborted);

@@ -35,6 +35,8 @@ internal sealed class PartitionImport(
     private readonly ArrayBufferWriter<byte> frame = new();
     private readonly ArrayBufferWriter<byte> state = new();
     private readonly SortedDictionary<GroupId, byte[]> cursors = [];
+    private readonly ArrayBufferWriter<byte> copied = new();
+    private TierDetachment detachment = new(isTiered: false);
     private ExportHead? head;
     private IncomingPendingFile? file;
     private PendingFileDescription described;
@@ -149,9 +151,10 @@ internal sealed class PartitionImport(
         if (!source.StateAt.IsNone)
         {
             Require(
-                PartitionState.ReadSnapshot(state.WrittenSpan, source.StateAt).IsOk,
+                PartitionState.ReadSnapshot(state.WrittenSpan, source.StateAt).TryGet(out PartitionState? saved, out _),
                 "the state snapshot is corrupt or was written by a newer release"
             );
+            detachment = new TierDetachment(isTiered: saved.Tier.Manifest.Last is not null);
             PartitionLog.KeepIncomingState(directory, Identity, source.StateAt, state.WrittenSpan);
         }
 
@@ -178,6 +181,7 @@ internal sealed class PartitionImport(
     private void Append(PartitionLog target, ReadOnlySpan<byte> batches)
     {
         Offset next = target.EndOffset;
+        copied.ResetWrittenCount();
         for (ReadOnlySpan<byte> rest = batches; !rest.IsEmpty; )
         {
             Require(rest.Length >= RecordBatchLayout.HeaderSize, "a batch is truncated");
@@ -186,11 +190,12 @@ internal sealed class PartitionImport(
             Require(RecordBatchValidator.ValidateStored(rest[..(int)header.TotalSize]) is null, "a batch is corrupt");
             Require(header.BaseOffset >= next && header.BaseOffset - next < int.MaxValue, "the batches are out of order");
             AdvanceEpoch(header.LeaderEpoch);
+            detachment.Copy(rest[..(int)header.TotalSize], copied);
             next = header.NextOffset;
             rest = rest[(int)header.TotalSize..];
         }
 
-        using SharedBuffer copy = SharedBuffer.CopyOf(batches);
+        using SharedBuffer copy = SharedBuffer.CopyOf(copied.WrittenSpan);
         target.AppendReplicated(new BufferSlice(copy, 0, copy.Length), UnixMillis.From(time));
     }
 
@@ -225,6 +230,7 @@ internal sealed class PartitionImport(
                     source.Time
                 )
             );
+            AppendRecords(target, detachment.FinalRecords(source.Time));
             fold.Adopted(end);
             target.Flush();
             fold.Save(target.EndOffset);

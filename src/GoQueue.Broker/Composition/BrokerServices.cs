@@ -16,6 +16,7 @@ using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Schemas;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
@@ -97,6 +98,8 @@ internal sealed class BrokerServices
 
     public ClusterMonitor Monitor { get; }
 
+    public TieredStorage? Tiering => environment.Tiering;
+
     private TimeProvider SessionTime => environment.Sessions ?? environment.Time;
 
     /// <summary>Starts the loops. Changing their order changes the run of every simulator seed.</summary>
@@ -116,6 +119,11 @@ internal sealed class BrokerServices
         background.Start("delivering delayed messages", Leader.Due.RunAsync);
         background.Start("measuring consumer lag", new GroupLag(environment, partitions, metadata, Leader.CursorRoutes).RunAsync);
         background.Start("removing orphaned cursors", new OrphanedCursors(environment, partitions, metadata).RunAsync);
+        if (Tiering is { } tiering)
+        {
+            background.Start("uploading ranges", new UploadLoop(tiering, options, environment, partitions).RunAsync);
+            background.Start("deleting ranges", new RangeCollector(tiering, options, environment, partitions, metadata).RunAsync);
+        }
     }
 
     private (GroupMembership Membership, GroupRequests Requests) StartGroups()

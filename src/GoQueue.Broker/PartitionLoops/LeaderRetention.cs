@@ -1,3 +1,4 @@
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
@@ -53,10 +54,11 @@ internal sealed class LeaderRetention(
             }
         }
 
-        if (log.FindExpired(topic.RetentionMillis, topic.RetentionBytes, limit, now) > start)
+        start = Offset.Max(start, Offset.Min(limit, FindExpiredRanges(topic.RetentionMillis, topic, status, now)));
+        if (UnlessFirstLocal(log.FindExpired(topic.RetentionMillis, topic.RetentionBytes, limit, now)) > start)
         {
             limit = Offset.Min(limit, fold.PrepareDeletableEnd(status.HighWatermark));
-            start = Offset.Max(start, log.SealExpired(topic.RetentionMillis, topic.RetentionBytes, limit, now));
+            start = Offset.Max(start, UnlessFirstLocal(log.SealExpired(topic.RetentionMillis, topic.RetentionBytes, limit, now)));
         }
 
         return start;
@@ -102,7 +104,10 @@ internal sealed class LeaderRetention(
             return null;
         }
 
-        Offset excess = log.FindExpired(-1, topic.RetentionBytes, status.HighWatermark, UnixMillis.None);
+        Offset excess = Offset.Max(
+            UnlessFirstLocal(log.FindExpired(-1, topic.RetentionBytes, status.HighWatermark, UnixMillis.None)),
+            FindExpiredRanges(-1, topic, status, UnixMillis.None)
+        );
         if (excess <= Offset.Max(firstUnsettled, status.PromisedStart))
         {
             return null;
@@ -118,6 +123,12 @@ internal sealed class LeaderRetention(
                     + $"that {cause}: process or purge the backlog, or raise retentionBytes"
             );
     }
+
+    private Offset FindExpiredRanges(long retentionMillis, TopicSettings topic, in ReplicaStatus status, UnixMillis now) =>
+        new TieredRetention(fold.Tier, fold.Manifest, retentionMillis, topic.RetentionBytes, now).FindExpired(status.Epoch);
+
+    /// <summary>The log returns its first local offset if no segment has expired. Earlier offsets may be retained in the store.</summary>
+    private Offset UnlessFirstLocal(Offset expiredEnd) => expiredEnd > log.StartOffset ? expiredEnd : log.FirstRetained;
 
     /// <summary>
     /// Finds the first unsettled message; without a group, every message is unsettled. Returns whether a group is declared.

@@ -9,7 +9,7 @@ namespace GoQueue.Broker.PartitionLoops;
 /// Keeps leased messages available for dead-lettering. Before retention or compaction removes data, the leader copies the leased batches to
 /// memory, so a slow consumer delays neither. Like the leases, the copies do not survive a leader change. Thread-safe.
 /// </summary>
-internal sealed class LeasedBatches(PartitionLog log, ITurnScheduler readers)
+internal sealed class LeasedBatches(PartitionLog log, ITurnScheduler readers, Func<Offset, ValueTask<Result<byte[]?>>> readEvicted)
 {
     /// <summary>No more batches are copied once the partition's copies reach this size.</summary>
     private const long MaxBytes = 64 << 20;
@@ -88,7 +88,7 @@ internal sealed class LeasedBatches(PartitionLog log, ITurnScheduler readers)
 
     /// <summary>
     /// Returns the batch that holds a committed message, even below the log start offset. If the message no longer exists, returns a batch
-    /// without it or null. Errors: CorruptLog.
+    /// without it or null. Errors: CorruptLog, and those of the object store.
     /// </summary>
     /// <param name="end">The last stable offset.</param>
     public async ValueTask<Result<byte[]?>> ReadAsync(Offset message, Offset end)
@@ -98,6 +98,11 @@ internal sealed class LeasedBatches(PartitionLog log, ITurnScheduler readers)
         if (Find(message) is { } copy)
         {
             return copy.Batch;
+        }
+
+        if (stored is { IsOk: true, Value: null } && message < log.StartOffset)
+        {
+            return await readEvicted(message);
         }
 
         return stored.IsOk ? stored.Value?.Batch : stored.Error;

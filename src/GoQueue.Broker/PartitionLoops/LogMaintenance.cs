@@ -1,3 +1,4 @@
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Topics;
@@ -27,7 +28,10 @@ internal sealed partial class LogMaintenance(
     private readonly SemaphoreSlim compacting = new(1, 1);
     private readonly CancellationTokenSource stopping = new();
 
-    public LeasedBatches Leased { get; } = new(log, environment.Readers);
+    public LeasedBatches Leased { get; } =
+        new(log, environment.Readers, message =>
+            new TieredFetches(partition, fold.Tier, environment).ReadBatchAsync(message, replica.Status.LogStart)
+        );
 
     /// <summary>
     /// Compacts the log of a compacted topic if it is worth it, no faster than <paramref name="bytesPerSecond"/>. Ends early when cancelled

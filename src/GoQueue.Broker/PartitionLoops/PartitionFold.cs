@@ -1,6 +1,8 @@
 using System.Buffers;
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Core.Tiering;
 using GoQueue.Partitions;
 using GoQueue.Partitions.MessageIds;
 using GoQueue.Partitions.Snapshots;
@@ -54,9 +56,14 @@ internal sealed class PartitionFold
         this.partitionLog = partitionLog;
         this.logger = logger;
         files = new FoldFiles(partitionLog);
-        if (partitionLog.TryLoadIncomingState(out Offset at, out _))
+        Tier = new PartitionTier(partitionLog, this);
+        if (partitionLog.TryLoadIncomingState(out Offset at, out byte[] incoming))
         {
             incomingAt = at;
+            if (IsProvisional && PartitionState.ReadSnapshot(incoming, at).TryGet(out PartitionState? leaders, out _))
+            {
+                Tier.KeepStart(leaders.Tier.Manifest);
+            }
         }
 
         Restore();
@@ -70,6 +77,11 @@ internal sealed class PartitionFold
 
     /// <summary>The transaction state, for readers on any thread.</summary>
     public TransactionPart Transactions => whole.Transactions;
+
+    /// <summary>The ranges in the object store, for readers on any thread.</summary>
+    public TierManifest Manifest => whole.Tier.Manifest;
+
+    public PartitionTier Tier { get; }
 
     /// <summary>
     /// False until a rebuilt log reaches the leader's snapshot. Until then, the state lacks the effects of deleted records.
@@ -117,7 +129,9 @@ internal sealed class PartitionFold
             files.Restored(State, hasSaved ? at : Offset.None);
         }
 
+        Tier.Restored(at, State.Tier.Manifest);
         Replay(from);
+        Tier.KeepStart(State.Tier.Manifest);
         // an empty log needs no snapshot
         savedAt = partitionLog.EndOffset == Offset.Zero ? Offset.Zero : partitionLog.NewestStateUpTo(partitionLog.EndOffset);
         (activeSegment, unsavedRolls) = (partitionLog.ActiveSegmentStart, 0);
@@ -315,7 +329,8 @@ internal sealed class PartitionFold
         bool isThere = partitionLog.TryLoadState(committed, out Offset at, out byte[] saved) && at >= partitionLog.StartOffset;
         if (isThere && (wanted.IsNone || wanted == at))
         {
-            return new LeaderSnapshot(partitionLog.StartOffset, partitionLog.Epochs.Before(partitionLog.StartOffset), at, saved);
+            Offset first = Offset.Max(partitionLog.StartOffset, Tier.EndIn(at)); // the follower need not copy what is in the store
+            return new LeaderSnapshot(first, partitionLog.Epochs.Before(first), at, saved);
         }
 
         if (!isThere)
@@ -348,6 +363,7 @@ internal sealed class PartitionFold
     {
         savedAt = partitionLog.EndOffset;
         savedRecords = State.AppliedRecords;
+        Tier.Saved(savedAt, State.Tier.Manifest);
         files.Saved(savedAt, State, mayTidy: incomingAt.IsNone && keptIncomingAt.IsNone);
     }
 

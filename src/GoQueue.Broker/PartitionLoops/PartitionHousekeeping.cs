@@ -23,11 +23,12 @@ internal sealed class PartitionHousekeeping(
         fold.DropIncoming(loop.Status.HighWatermark);
         loop.Leased.Trim();
         logStart.ApplyRetention(now);
+        fold.Tier.Evict(loop.Options, loop.Status, now);
         MarkProducers(now);
         ForgetIds(now);
         if (
             loop.Status is { Role: ReplicaRole.Leader, KnowsStart: true }
-            && fold.State.Transactions.ForgetDue(now, loop.Status.LogStart) is { } forgotten
+            && fold.State.Transactions.ForgetDue(now, Offset.Max(loop.Status.LogStart, fold.Manifest.LocalFrom)) is { } forgotten
         )
         {
             commit.CommitInternalBatches(forgotten);

@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Replication.Following;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
@@ -149,6 +150,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
 
     public LogMaintenance Maintenance { get; }
 
+    public PartitionTier Tier => fold.Tier;
+
     public TopicSettings Topic => options.Topic;
 
     public long SizeBytes => partitionLog.SizeBytes;
@@ -184,7 +187,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         get
         {
             ReplicaStatus status = Status;
-            return new LeaderMarks(status.HighWatermark, partitionLog.StartOffset, status.PromisedStart, status.LogStart);
+            return new LeaderMarks(status.HighWatermark, Tier.FirstOffered, status.PromisedStart, status.LogStart);
         }
     }
 
@@ -221,7 +224,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     /// <summary>The first corrupt offset in the retained log; None if none is known.</summary>
     public Offset DamagedAt => partitionLog.FirstCorruptOffset;
 
-    /// <summary>The first offset still on disk, at or before the log start offset.</summary>
+    /// <summary>The first offset still on disk. Only in a tiered log can it be after the log start offset.</summary>
     public Offset FirstKept => partitionLog.StartOffset;
 
     public PartitionReplica Replica => Synchronized.Replica;
@@ -285,9 +288,9 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             partitionLog.Opened();
             PartitionReplica replica = new(self, options.Replica);
             replica.Open(
-                partitionLog.StartOffset,
+                partitionLog.FirstRetained,
                 partitionLog.FlushedOffset,
-                partitionLog.CommittedEnd,
+                Offset.Max(partitionLog.CommittedEnd, partitionLog.StartOffset),
                 partitionLog.PromisedStart,
                 partitionLog.ReportedStart
             );
@@ -513,7 +516,9 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     /// <summary>Handles a follower's fetch position. Thread-safe.</summary>
     public FetchVerdict Fetched(NodeId node, BrokerEpoch brokerEpoch, in FetchPosition position)
     {
-        ApplyEffects(Synchronized.Fetched(node, brokerEpoch, position, partitionLog.StartOffset, Now, out FetchVerdict verdict));
+        ApplyEffects(
+            Synchronized.Fetched(node, brokerEpoch, position, Tier.FirstServed(position.FetchOffset), Now, out FetchVerdict verdict)
+        );
         return verdict;
     }
 
@@ -592,7 +597,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             return null;
         }
 
-        Offset start = partitionLog.StartOffset;
+        Offset start = Tier.FirstServed(Offset.Max(position.End, Offset.Zero));
         bool hasAsked = !position.End.IsNone;
         long left = partitionLog.EstimateBytes(hasAsked ? Offset.Max(position.End, start) : start, partitionLog.EndOffset);
         long taken = hasAsked ? partitionLog.EstimateBytes(Offset.Max(position.FirstEnd, start), position.End) : 0;

@@ -18,6 +18,9 @@ internal sealed record PartitionLoopOptions
     private const long SmallestSegmentBytes = 256 << 10;
     private const long SmallestSegmentMillis = 1000;
 
+    /// <summary>A tiered segment is sealed after the local retention, but not sooner than this, because each one costs a PUT.</summary>
+    private const long SmallestTieredSegmentMillis = 5000;
+
     public required TopicSettings Topic { get; init; }
 
     /// <summary>The tenant that owns the topic.</summary>
@@ -96,7 +99,9 @@ internal sealed record PartitionLoopOptions
             SegmentBytes = SegmentBytesOf(Topic, MaxSegmentBytes),
             SegmentMillis = Math.Min(
                 PerSegment(Topic, Topic.SegmentMillis, Topic.RetentionMillis, SmallestSegmentMillis),
-                Topic.CleanupPolicy.Compacts() ? OrUnlimited(Topic.MaxCompactionLagMillis) : long.MaxValue
+                Topic.CleanupPolicy.Compacts() ? OrUnlimited(Topic.MaxCompactionLagMillis)
+                    : Topic.Tiered ? Math.Max(OrUnlimited(Topic.LocalRetentionMillis), SmallestTieredSegmentMillis)
+                    : long.MaxValue
             ),
             TailCacheBytes = TailCacheBytes,
             Memory = Memory,
@@ -105,7 +110,16 @@ internal sealed record PartitionLoopOptions
         };
 
     public static int SegmentBytesOf(TopicSettings topic, int maxSegmentBytes) =>
-        (int)Math.Min(PerSegment(topic, topic.SegmentBytes, topic.RetentionBytes, SmallestSegmentBytes), maxSegmentBytes);
+        (int)
+            Math.Min(
+                PerSegment(
+                    topic,
+                    PerSegment(topic, topic.SegmentBytes, topic.RetentionBytes, SmallestSegmentBytes),
+                    topic.Tiered && topic.LocalRetentionBytes > 0 ? topic.LocalRetentionBytes : -1,
+                    SmallestSegmentBytes
+                ),
+                maxSegmentBytes
+            );
 
     public static LogCleanerOptions ToCleanerOptions(TopicSettings topic) =>
         new()

@@ -118,7 +118,7 @@ internal sealed class PartitionRequests(
             return error;
         }
 
-        return await environment.Readers.RunAsync(() => loop.Reader.OffsetForTime(time)).UnlessCancelledAsync(cancellationToken);
+        return await loop.Reader.OffsetForTimeAsync(time).UnlessCancelledAsync(cancellationToken);
     }
 
     public ValueTask<OperationReply> OperateAsync(

@@ -1,7 +1,10 @@
+using System.Collections.Immutable;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
+using GoQueue.Partitions.Transactions;
 using GoQueue.Replication;
 using GoQueue.Storage;
 using GoQueue.Storage.Shipping;
@@ -26,10 +29,15 @@ internal sealed class Reader(
     /// <summary>Maximum attempts for a read that races with truncation.</summary>
     private const int MaxReadAttempts = 3;
 
+    /// <summary>Marks a validated request that must be served from the object store. Never returned to a caller.</summary>
+    private static readonly Error InStore = new(ErrorCode.OffsetNotAvailable, "the offset is in the object store");
+
     private readonly Func<Offset> readableEnd = () => replica.Status.ReadableEnd;
     private readonly Func<Offset> stableEnd = () => replica.Status.StableEnd;
 
     public VisibleEnds VisibleEnds => field ??= new(this);
+
+    public TieredFetches Tiered => field ??= new(partition, fold.Tier, environment);
 
     public long QueuedBytes => inbox.QueuedBytes;
 
@@ -79,16 +87,34 @@ internal sealed class Reader(
     public ValueTask WaitForMessagesAsync(Offset position, TimeSpan timeout, CancellationToken cancellationToken) =>
         listeners.WaitAsync(position, isStable: true, stableEnd, timeout, environment.Time, cancellationToken);
 
+    private async ValueTask<FetchResult> ReadAsync(FetchRequest request)
+    {
+        FetchResult result = await ReadLocalAsync(request);
+        return result.Error == InStore ? await Tiered.FetchAsync(request, result, replica.Status.Role == ReplicaRole.Leader) : result;
+    }
+
     /// <summary>
     /// Reads cached data inline and older data on a disk reader thread. Disk reads require free memory budget, because a slow consumer
     /// holds the buffers for a long time.
     /// </summary>
-    private ValueTask<FetchResult> ReadAsync(FetchRequest request) =>
+    private ValueTask<FetchResult> ReadLocalAsync(FetchRequest request) =>
         log.IsInMemory(request.From) ? new(Read(request))
         : environment.Memory.HasRoom() ? new(environment.Readers.RunAsync(() => Read(request)))
         : new(EmptyResult(MemoryBudget.Refusal, request.From, ReportedStart(replica.Status), replica.Status.ReadableEnd));
 
-    public Result<Offset> OffsetForTime(UnixMillis instant)
+    public async Task<Result<Offset>> OffsetForTimeAsync(UnixMillis instant)
+    {
+        Result<Offset> local = await environment.Readers.RunAsync(() => LocalOffsetForTime(instant));
+
+        // Read after the local search, so that a concurrent eviction leaves no offset out.
+        Offset firstLocal = log.StartOffset;
+        Offset start = replica.Status.LogStart;
+        Result<Offset> remote =
+            local.IsOk && start < firstLocal ? await Tiered.OffsetForTimeAsync(instant, new OffsetRange(start, firstLocal)) : Offset.None;
+        return remote is { IsOk: true, Value.IsNone: true } ? local : remote;
+    }
+
+    private Result<Offset> LocalOffsetForTime(UnixMillis instant)
     {
         ReplicaStatus status = replica.Status;
         Error reason = CheckEndKnown(status);
@@ -237,6 +263,27 @@ internal sealed class Reader(
         Offset upTo = request.MayReadUncommitted ? end : status.StableEnd;
         bool isAtEnd = request.From >= upTo;
         LogRead read = isAtEnd ? new(null, [], request.From) : log.Read(request.From, upTo, request.MaxBytes);
+
+        // Checked after the read and after taking the list, because eviction may remove batches or aborted transactions concurrently.
+        ImmutableList<AbortedTransaction> aborted = fold.Transactions.Aborted;
+        if (!isAtEnd && fold.Tier.IsRemote(request.From) && request.From >= replica.Status.LogStart)
+        {
+            foreach (BufferSlice slice in read.Slices)
+            {
+                slice.Buffer.Release();
+            }
+
+            return new FetchResult
+            {
+                Error = InStore,
+                Slices = [],
+                NextOffset = request.From,
+                LastStable = status.StableEnd,
+                HighWatermark = end,
+                LogStartOffset = told,
+            };
+        }
+
         if (read.Error is { } error)
         {
             return EmptyResult(error, request.From, told, end);
@@ -253,10 +300,8 @@ internal sealed class Reader(
             Slices =
                 request.MayReadUncommitted || request.ListsAborted || isAtEnd
                     ? read.Slices
-                    : AbortedBatches.Hide(read.Slices, fold.Transactions.Aborted, request.From, read.NextOffset),
-            Aborted = request.ListsAborted
-                ? AbortedBatches.List(read.Slices, fold.Transactions.Aborted, request.From, read.NextOffset)
-                : [],
+                    : AbortedBatches.Hide(read.Slices, aborted, request.From, read.NextOffset),
+            Aborted = request.ListsAborted ? AbortedBatches.List(read.Slices, aborted, request.From, read.NextOffset) : [],
             LastStable = status.StableEnd,
             NextOffset = read.NextOffset,
             LastEpoch = EpochBefore(read.NextOffset),

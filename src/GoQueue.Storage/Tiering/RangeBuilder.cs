@@ -15,7 +15,7 @@ public sealed class RangeBuilder(TopicPartition partition, TierManifest previous
     /// <summary>A chunk exceeds this size only if it is a single batch.</summary>
     public const int ChunkBytes = 1 << 20;
 
-    private readonly List<BufferSlice> slices = [];
+    private readonly List<SharedBuffer> buffers = []; // one for each chunk
     private readonly List<RangeChunk> chunks = [];
     private readonly List<EpochStart> epochs = before is { Epoch.Value: >= 0 } known ? [known] : [];
 
@@ -27,10 +27,9 @@ public sealed class RangeBuilder(TopicPartition partition, TierManifest previous
 
     public bool IsFull => DataBytes >= TargetBytes;
 
-    /// <summary>Adds the next whole, verified batches. Takes its own reference to the buffer.</summary>
+    /// <summary>Copies the next whole, verified batches.</summary>
     public void Add(BufferSlice batches)
     {
-        slices.Add(batches with { Buffer = batches.Buffer.Retain() });
         foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches.Span))
         {
             RecordBatchHeader header = new(batch);
@@ -38,6 +37,7 @@ public sealed class RangeBuilder(TopicPartition partition, TierManifest previous
             if (chunks.Count == 0 || chunks[^1].Length + batch.Length > ChunkBytes)
             {
                 chunks.Add(new RangeChunk(End, UnixMillis.None, DataBytes, 0, 0));
+                buffers.Add(SharedBuffer.Rent(Math.Max(ChunkBytes, batch.Length)));
             }
 
             if (epochs.Count == 0 || header.LeaderEpoch > epochs[^1].Epoch)
@@ -46,6 +46,7 @@ public sealed class RangeBuilder(TopicPartition partition, TierManifest previous
             }
 
             RangeChunk chunk = chunks[^1];
+            batch.CopyTo(buffers[^1].Span[chunk.Length..]);
             UnixMillis timestamp = header.IsControl ? chunk.MaxTimestamp : Max(header.MaxTimestamp, chunk.MaxTimestamp);
             (First, End) = (Offset.Min(First, header.BaseOffset), header.NextOffset);
             chunks[^1] = chunk with { End = End, MaxTimestamp = timestamp, Length = chunk.Length + batch.Length };
@@ -57,20 +58,14 @@ public sealed class RangeBuilder(TopicPartition partition, TierManifest previous
     public RangeObject Build(int generation, LeaderEpoch epoch, UnixMillis arrivedAt, IEnumerable<AbortedRange> aborted)
     {
         Invariant.Check(chunks.Count > 0, "a range has at least one batch");
-        RangeFooter footer = new(LogIdentity.Of(partition), chunks, epochs, [.. aborted.OrderBy(static one => one.Marker)], previous);
-        SharedBuffer bytes = SharedBuffer.Rent(DataBytes + footer.Write().Length);
-        Span<byte> rest = bytes.Span;
-        foreach (BufferSlice slice in slices)
+        for (int i = 0; i < chunks.Count; i++)
         {
-            slice.Span.CopyTo(rest);
-            rest = rest[slice.Length..];
+            buffers[i].Truncate(chunks[i].Length);
+            chunks[i] = chunks[i] with { Checksum = Crc32C.Compute(buffers[i].Span) };
         }
 
-        footer = footer with
-        {
-            Chunks = chunks.ConvertAll(chunk => chunk with { Checksum = Crc32C.Compute(bytes.Span.Slice(chunk.Position, chunk.Length)) }),
-        };
-        footer.Write().CopyTo(rest);
+        AbortedRange[] sorted = [.. aborted.OrderBy(static one => one.Marker)];
+        byte[] footer = new RangeFooter(LogIdentity.Of(partition), chunks, epochs, sorted, previous).Write();
         TieredRange? last = previous.Last;
         UnixMillis timestamp = chunks.Max(static chunk => chunk.MaxTimestamp);
         TieredRange range = new()
@@ -81,20 +76,20 @@ public sealed class RangeBuilder(TopicPartition partition, TierManifest previous
             Generation = generation,
             Epoch = epoch,
             DataBytes = DataBytes,
-            FooterBytes = rest.Length,
-            Checksum = Crc32C.Compute(rest),
+            FooterBytes = footer.Length,
+            Checksum = Crc32C.Compute(footer),
             TotalBytes = (last?.TotalBytes ?? 0) + DataBytes,
             ArrivedAt = Max(arrivedAt, last?.ArrivedAt ?? default),
             MaxTimestamp = timestamp,
             RunningMaxTimestamp = Max(timestamp, last?.RunningMaxTimestamp ?? timestamp),
         };
-        return new RangeObject(range, bytes);
+        return new RangeObject(range, [.. buffers.Select(static buffer => buffer.Retain()), SharedBuffer.CopyOf(footer)]);
     }
 
     public void Dispose()
     {
-        slices.ForEach(static slice => slice.Buffer.Release());
-        slices.Clear();
+        buffers.ForEach(static buffer => buffer.Release());
+        buffers.Clear();
     }
 
     private static UnixMillis Max(UnixMillis one, UnixMillis other) => one > other ? one : other;

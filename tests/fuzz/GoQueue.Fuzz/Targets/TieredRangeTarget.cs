@@ -22,8 +22,14 @@ internal sealed class TieredRangeTarget : IFuzzTarget
         }
 
         Invariant.Check(input.SequenceEqual(footer.Write()), "a footer has one encoding");
-        Invariant.Check(footer.Chunks.All(static chunk => chunk.Position >= 0 && chunk.Position + chunk.Length > 0), "chunk positions do not overflow");
-        Invariant.Check(footer.Previous.Ranges.All(static range => RangeName.FromKey(range.KeyOf(default)) == range.Name), "a key names its range");
+        Invariant.Check(
+            footer.Chunks.All(static chunk => chunk.Position >= 0 && chunk.Position + chunk.Length > 0),
+            "chunk positions do not overflow"
+        );
+        Invariant.Check(
+            footer.Previous.Ranges.All(static range => RangeName.FromKey(range.KeyOf(default)) == range.Name),
+            "a key names its range"
+        );
 
         Offset at = new(1L << 40);
         PartitionState state = new();
@@ -43,10 +49,15 @@ internal sealed class TieredRangeTarget : IFuzzTarget
             RecordBatchHeader.Stamp(batch.Span, manifest.End, LeaderEpoch.Zero);
             using RangeBuilder builder = new(default, manifest, manifest.End);
             builder.Add(new BufferSlice(batch, 0, batch.Length));
-            using RangeObject built = builder.Build(0, LeaderEpoch.Zero, new UnixMillis(1), [new(new ProducerId(7), builder.First, builder.End, builder.End)]);
+            using RangeObject built = builder.Build(
+                0,
+                LeaderEpoch.Zero,
+                new UnixMillis(1),
+                [new(new ProducerId(7), builder.First, builder.End, builder.End)]
+            );
             if (built.Range.Number == number)
             {
-                return built.Bytes.Span[built.Range.DataBytes..].ToArray();
+                return built.Parts[^1].Span.ToArray();
             }
 
             manifest = manifest.With(built.Range, Offset.Zero);

@@ -1,0 +1,129 @@
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Core.Tiering;
+using GoQueue.Metadata.Topics;
+using GoQueue.Replication;
+using GoQueue.Storage;
+
+namespace GoQueue.Broker.Tiering;
+
+/// <summary>
+/// Relates one replica's local log to the ranges in the object store, and evicts local segments (ADR 0065). It never accesses the store.
+/// Methods run on the partition loop unless they are marked as thread-safe; properties are thread-safe.
+/// </summary>
+internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
+{
+    /// <summary>A follower that lags the tiered end by less than this keeps its log, and copies the difference from the leader.</summary>
+    public const long MaxCatchUpBytes = 256 << 20;
+
+    private readonly List<(Offset At, Offset TieredEnd)> snapshots = []; // the first snapshot with each tiered end
+    private long savedEnd;
+
+    public PartitionLog Log => log;
+
+    public TierManifest Manifest => fold.Manifest;
+
+    /// <summary>The tiered end offset in this replica's newest committed snapshot, as of the last maintenance pass.</summary>
+    public Offset SavedEnd => new(Volatile.Read(ref savedEnd));
+
+    /// <summary>The first offset that the leader offers to a follower that restarts its log.</summary>
+    public Offset FirstOffered => Offset.Max(log.StartOffset, SavedEnd);
+
+    /// <summary>Created when this replica first leads a tiered partition.</summary>
+    public TierLeadership? Leadership { get; set; }
+
+    /// <summary>Returns the lowest offset from which a follower may continue. Thread-safe.</summary>
+    public Offset FirstServed(Offset followerEnd) =>
+        followerEnd < SavedEnd && (followerEnd == Offset.Zero || log.EstimateBytes(followerEnd, SavedEnd) > MaxCatchUpBytes)
+            ? FirstOffered
+            : log.StartOffset;
+
+    /// <summary>Returns whether a retained offset must be read from the store. Thread-safe.</summary>
+    public bool IsRemote(Offset offset) => offset < log.StartOffset || offset < Manifest.LocalFrom;
+
+    /// <summary>Forgets all snapshots, because the state was reloaded from the given one.</summary>
+    public void Restored(Offset at, TierManifest manifest)
+    {
+        snapshots.Clear();
+        Volatile.Write(ref savedEnd, 0);
+        Saved(at, manifest);
+    }
+
+    public void Saved(Offset at, TierManifest manifest)
+    {
+        if (manifest.End != EndIn(at))
+        {
+            snapshots.Add((at, manifest.End));
+        }
+
+        KeepStart(manifest);
+    }
+
+    /// <summary>Lets the log start offset stay below the first local segment.</summary>
+    public void KeepStart(TierManifest manifest) =>
+        log.TieredStart = manifest.Last is null ? log.TieredStart : Offset.Min(log.TieredStart, manifest.Start);
+
+    /// <summary>Returns the tiered end offset in the snapshot at an offset.</summary>
+    public Offset EndIn(Offset snapshot)
+    {
+        int index = snapshots.Count - 1;
+        while (index >= 0 && snapshots[index].At > snapshot)
+        {
+            index--;
+        }
+
+        return index < 0 ? Offset.Zero : snapshots[index].TieredEnd;
+    }
+
+    /// <summary>
+    /// Deletes the segments that have exceeded the local retention, if a committed snapshot lists their ranges. A restart, a truncation
+    /// and a rebuilt follower all begin with such a snapshot, so they find every evicted offset.
+    /// </summary>
+    public void Evict(PartitionLoopOptions options, ReplicaStatus status, UnixMillis now)
+    {
+        TopicSettings topic = options.Topic;
+        if (!topic.Tiered || status.Role == ReplicaRole.None || !fold.IsComplete)
+        {
+            return;
+        }
+
+        log.SealAged(now);
+        if (Manifest.End > SavedEnd)
+        {
+            AdvanceSavedEnd(status.HighWatermark);
+        }
+
+        Offset limit =
+            options.Replica.Has(DeliberateBugs.EvictBeforeCommit) && Leadership is { } leadership
+                ? Offset.Min(leadership.UploadingEnd, fold.PrepareDeletableEnd(status.HighWatermark))
+                : SavedEnd;
+        Offset end = options.Disk.IsFull ? limit : log.FindExpired(topic.LocalRetentionMillis, topic.LocalRetentionBytes, limit, now);
+        if (log.HasSegmentsBelow(end))
+        {
+            log.PersistStart(status.PromisedStart, status.LogStart);
+            log.DeleteBelow(end);
+        }
+    }
+
+    /// <summary>Requests a rebuild if an unclean election removed the upload records of evicted segments.</summary>
+    public void CheckAfterTruncation(Offset logStart)
+    {
+        if (fold.IsComplete && log.TieredStart < log.StartOffset && Offset.Max(logStart, Manifest.End) < log.StartOffset)
+        {
+            log.RecordCorruption(log.StartOffset);
+        }
+    }
+
+    private void AdvanceSavedEnd(Offset highWatermark)
+    {
+        if (Manifest.End > EndIn(log.NewestStateUpTo(log.EndOffset)))
+        {
+            fold.Save(highWatermark);
+        }
+
+        log.PersistCommitted(highWatermark);
+        Offset committed = log.NewestStateUpTo(log.CommittedEnd);
+        Volatile.Write(ref savedEnd, EndIn(committed).Value);
+        snapshots.RemoveRange(0, Math.Max(0, snapshots.FindLastIndex(snapshot => snapshot.At <= committed)));
+    }
+}

@@ -1,0 +1,107 @@
+using GoQueue.Core;
+using GoQueue.Core.ObjectStores;
+using GoQueue.Core.Scheduling;
+using GoQueue.Core.Tiering;
+using GoQueue.Storage.Tiering;
+
+namespace GoQueue.Broker.Tiering;
+
+/// <summary>
+/// Writes and reads range objects, and verifies their checksums. A missing or corrupt object is reported as the retriable
+/// ObjectStoreUnavailable, because the store may recover or an operator may restore the object. Thread-safe.
+/// </summary>
+internal sealed class RangeStore(IObjectStore store)
+{
+    public const int PageSize = 1000;
+
+    private const int ConcurrentDeletes = 16;
+
+    private long badReads;
+
+    /// <summary>The number of reads that found an object missing or corrupt.</summary>
+    public long BadReads => Volatile.Read(ref badReads);
+
+    public static Error Unavailable(string detail) => new(ErrorCode.ObjectStoreUnavailable, detail);
+
+    /// <summary>Stores a range and reads its footer back, which shows that the object has its full length and is readable.</summary>
+    public async Task<Error> PutAsync(TopicPartition partition, RangeObject built, CancellationToken cancellationToken) =>
+        await store.PutAsync(
+            built.Range.KeyOf(partition),
+            [.. built.Parts.Select(static part => (ReadOnlyMemory<byte>)part.Memory)],
+            cancellationToken
+        ) ?? (await ReadFooterAsync(partition, built.Range, cancellationToken)).Error;
+
+    public async Task<Result<RangeFooter>> ReadFooterAsync(TopicPartition partition, TieredRange range, CancellationToken cancellationToken)
+    {
+        RangeChunk extent = new(range.End, UnixMillis.None, range.DataBytes, range.FooterBytes, range.Checksum);
+        if (!(await ReadChunkAsync(partition, range, extent, cancellationToken)).TryGet(out SharedBuffer? bytes, out Error error))
+        {
+            return error;
+        }
+
+        using (bytes)
+        {
+            return RangeFooter.Read(bytes.Span) is { } footer && footer.Describes(partition, range)
+                ? footer
+                : BadRead(range.KeyOf(partition), "belongs to another log or has an unsupported format");
+        }
+    }
+
+    /// <summary>The caller owns the buffer.</summary>
+    public async Task<Result<SharedBuffer>> ReadChunkAsync(
+        TopicPartition partition,
+        TieredRange range,
+        RangeChunk chunk,
+        CancellationToken cancellationToken
+    )
+    {
+        string key = range.KeyOf(partition);
+        using SharedBuffer bytes = SharedBuffer.Rent(chunk.Length);
+        if (!(await store.ReadAsync(key, chunk.Position, bytes.Memory, cancellationToken)).TryGet(out int length, out Error error))
+        {
+            return error.Code == ErrorCode.ObjectNotFound ? BadRead(key, "is missing from the object store") : Unavailable(error.Detail);
+        }
+
+        return length == chunk.Length && Crc32C.Compute(bytes.Span) == chunk.Checksum
+            ? bytes.Retain()
+            : BadRead(key, $"is truncated or has a wrong checksum in the {chunk.Length} bytes at position {chunk.Position}");
+    }
+
+    public async Task<Result<IReadOnlyList<string>>> ListAsync(
+        string prefix,
+        string after,
+        int maxKeys,
+        CancellationToken cancellationToken
+    ) =>
+        (await store.ListAsync(prefix, after == prefix ? null : after, maxKeys, cancellationToken)).TryGet(
+            out StoredObject[]? page,
+            out Error error
+        )
+            ? Array.ConvertAll(page, static stored => stored.Key)
+            : error;
+
+    /// <summary>Deletes the objects, and stops after the first failure.</summary>
+    public async Task<Error?> DeleteAsync(IEnumerable<string> keys, CancellationToken cancellationToken)
+    {
+        foreach (string[] some in keys.Chunk(ConcurrentDeletes))
+        {
+            Task<Error?>[] deletions = Array.ConvertAll(some, key => store.DeleteAsync(key, cancellationToken).AsTask());
+            await TaskWaiting.AllAsync(deletions);
+            foreach (Task<Error?> deletion in deletions)
+            {
+                if (await deletion is { } error)
+                {
+                    return error;
+                }
+            }
+        }
+
+        return null;
+    }
+
+    private Error BadRead(string key, string problem)
+    {
+        Interlocked.Increment(ref badReads);
+        return Unavailable($"object {key} {problem}");
+    }
+}

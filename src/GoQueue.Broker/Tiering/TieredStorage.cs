@@ -1,0 +1,240 @@
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Core.ObjectStores;
+using GoQueue.Core.Scheduling;
+using GoQueue.Core.Tiering;
+using GoQueue.Replication;
+using GoQueue.Storage.Tiering;
+
+namespace GoQueue.Broker.Tiering;
+
+/// <summary>A node's access to the ranges of its partitions (ADR 0065). Exists only if an object store is configured. Thread-safe.</summary>
+internal sealed class TieredStorage
+{
+    private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UploadPoll = TimeSpan.FromMilliseconds(20);
+
+    private readonly Lock gate = new();
+    private readonly CancellationTokenSource stopping = new();
+    private readonly TieringOptions options;
+    private readonly TimeProvider time;
+    private readonly RangeUploader uploader;
+
+    public TieredStorage(IObjectStore store, BrokerOptions broker, BrokerEnvironment environment)
+    {
+        options = broker.Tiering;
+        time = environment.Time;
+        Store = store;
+        Ranges = new RangeStore(store);
+        IgnoresAborted = broker.Replication.Replica.Has(DeliberateBugs.IgnoreAbortedRanges);
+        Cache = new RangeCache(
+            Ranges,
+            Math.Min(options.CacheBytes, environment.Memory.MaxBytes / 4),
+            environment.Memory,
+            time,
+            stopping.Token
+        );
+        uploader = new RangeUploader(this, options, environment);
+    }
+
+    public static Error NotConfigured { get; } =
+        RangeStore.Unavailable("the messages are in an object store, but tiering.url is not set on this node");
+
+    public IObjectStore Store { get; }
+
+    public RangeStore Ranges { get; }
+
+    public RangeCache Cache { get; }
+
+    /// <summary>A deliberate bug.</summary>
+    public bool IgnoresAborted { get; }
+
+    /// <summary>Called before each upload and each round of deletions.</summary>
+    public Func<CancellationToken, ValueTask<Result<TierOwnership>>> Ownership { get; set; } =
+        static _ => new(new TierOwnership(0, MayDelete: true));
+
+    /// <summary>
+    /// Reads whole batches, starting with the one that contains <paramref name="from"/>. A store failure is retriable. After a timeout,
+    /// the download continues for the retry.
+    /// </summary>
+    public ValueTask<Result<TieredRead>> ReadAsync(
+        TopicPartition partition,
+        TierManifest manifest,
+        Offset from,
+        Offset upTo,
+        int maxBytes
+    ) => WithDeadlineAsync(new RangeReader(Cache, partition, manifest).ReadAsync(from, upTo, maxBytes));
+
+    public ValueTask<Result<Offset>> OffsetForTimeAsync(
+        TopicPartition partition,
+        TierManifest manifest,
+        UnixMillis instant,
+        OffsetRange within
+    ) => WithDeadlineAsync(new RangeReader(Cache, partition, manifest).OffsetForTimeAsync(instant, within.First, within.End));
+
+    /// <summary>Uploads everything below the current last stable offset, and then runs the partition's maintenance.</summary>
+    public async Task<Error> UploadAsync(PartitionLoop loop, CancellationToken cancellationToken)
+    {
+        if (LeadershipOf(loop) is not { } leadership)
+        {
+            return NotLeader(loop);
+        }
+
+        Offset upTo = loop.StableEnd;
+        Result<bool> step;
+        do
+        {
+            step = await UploadNextAsync(loop, leadership, upTo, cancellationToken);
+        } while (step is { IsOk: true, Value: true });
+
+        await loop.MaintainAsync();
+        return step.Error;
+    }
+
+    /// <summary>Calls <see cref="RangeUploader.UploadNextAsync"/> once no other upload of the partition is running.</summary>
+    public async Task<Result<bool>> UploadNextAsync(
+        PartitionLoop loop,
+        TierLeadership leadership,
+        Offset upTo,
+        CancellationToken cancellationToken
+    )
+    {
+        while (!leadership.TryBeginUpload())
+        {
+            await Task.Delay(UploadPoll, time, cancellationToken);
+        }
+
+        try
+        {
+            return await uploader.UploadNextAsync(loop, leadership, upTo, cancellationToken);
+        }
+        finally
+        {
+            leadership.EndUpload();
+        }
+    }
+
+    /// <summary>
+    /// Downloads and checks the first retained range that ends after an offset, bypassing the cache. Returns null after the last range.
+    /// </summary>
+    public async Task<Result<VerifiedRange?>> VerifyAsync(PartitionLoop loop, Offset from, CancellationToken cancellationToken)
+    {
+        TierManifest manifest = loop.Tier.Manifest;
+        from = Offset.Max(from, loop.LogStart);
+        if (from >= manifest.End)
+        {
+            return (VerifiedRange?)null;
+        }
+
+        if (!(await new RangeReader(Cache, loop.Partition, manifest).FindAsync(from)).TryGet(out TieredRange? range, out Error error))
+        {
+            return error;
+        }
+
+        if (!(await Ranges.ReadFooterAsync(loop.Partition, range, cancellationToken)).TryGet(out RangeFooter? footer, out error))
+        {
+            return new VerifiedRange(range, error.Detail);
+        }
+
+        foreach (RangeChunk chunk in footer.Chunks)
+        {
+            if (!(await Ranges.ReadChunkAsync(loop.Partition, range, chunk, cancellationToken)).TryGet(out SharedBuffer? bytes, out error))
+            {
+                return new VerifiedRange(range, error.Detail);
+            }
+
+            bytes.Release();
+        }
+
+        return new VerifiedRange(range, null);
+    }
+
+    public PartitionTierStatus StatusOf(PartitionLoop loop)
+    {
+        TierLeadership? leadership = LeadershipOf(loop);
+        TierManifest manifest = loop.Tier.Manifest;
+        Offset done = Offset.Max(Offset.Max(manifest.End, loop.LogStart), leadership?.IdleUpTo ?? Offset.Zero);
+        long pending = loop.Topic.Tiered ? loop.Tier.Log.EstimateBytes(done, loop.LogEnd) : 0;
+        TimeSpan lag = pending > 0 && leadership is not null ? time.GetElapsedTime(0) - leadership.CaughtUpAt : TimeSpan.Zero;
+        long tiered = leadership?.TieredBytes(manifest) ?? 0;
+        return new PartitionTierStatus(
+            loop.LogStart,
+            loop.FirstKept,
+            manifest.End,
+            loop.LogEnd,
+            tiered,
+            loop.SizeBytes,
+            pending,
+            lag,
+            pending > 0 ? leadership?.Failure : null
+        );
+    }
+
+    /// <summary>Returns null unless this node leads the partition and knows its start and end offsets.</summary>
+    public TierLeadership? LeadershipOf(PartitionLoop loop)
+    {
+        lock (gate)
+        {
+            if (loop.Status is not { KnowsStart: true, KnowsEnd: true, LeadingEpoch: var epoch } || !loop.HasWholeState)
+            {
+                return null;
+            }
+
+            return loop.Tier.Leadership =
+                loop.Tier.Leadership is { } known && known.Epoch == epoch ? known : new(epoch, time.GetElapsedTime(0));
+        }
+    }
+
+    /// <summary>Returns the leader's manifest once it is committed, with the last run of upload records.</summary>
+    public static async Task<Result<(TierManifest Manifest, OffsetRange Records)>> CommittedManifestAsync(
+        PartitionLoop loop,
+        LeaderEpoch epoch
+    )
+    {
+        Result<(TierManifest Manifest, OffsetRange Records)> tier = await loop.InspectAsync(static state =>
+            (state.Tier.Manifest, state.Tier.LastRecords)
+        );
+        Offset end = tier.IsOk ? tier.Value.Records.End : Offset.Zero;
+        if (loop.HighWatermark < end)
+        {
+            await loop.WaitForCommitAsync(new Offset(end.Value - 1), CommitWait, CancellationToken.None);
+        }
+
+        ReplicaStatus status = loop.Status;
+        return status.LeadingEpoch != epoch ? NotLeader(loop)
+            : status.HighWatermark < end
+                ? new Error(ErrorCode.NotEnoughReplicas, $"the last upload record of partition {loop.Partition} is not replicated yet")
+            : tier;
+    }
+
+    /// <summary>Cancels the downloads and empties the cache.</summary>
+    public void Stop()
+    {
+        stopping.Cancel();
+        Cache.Trim();
+    }
+
+    private static Error NotLeader(PartitionLoop loop) =>
+        new(ErrorCode.NotLeader, $"this node is not the established leader of partition {loop.Partition}");
+
+    private async ValueTask<Result<T>> WithDeadlineAsync<T>(Task<Result<T>> read)
+    {
+        try
+        {
+            return await read.WithinAsync(options.ReadTimeout, time, CancellationToken.None);
+        }
+        catch (TimeoutException)
+        {
+            _ = DiscardAsync(read);
+            return RangeStore.Unavailable($"the object store did not respond within {(long)options.ReadTimeout.TotalMilliseconds} ms");
+        }
+    }
+
+    private static async Task DiscardAsync<T>(Task<Result<T>> read)
+    {
+        if (await read is { IsOk: true, Value: IDisposable late })
+        {
+            late.Dispose();
+        }
+    }
+}

@@ -1,0 +1,20 @@
+using GoQueue.Core;
+using Microsoft.Extensions.Logging;
+
+namespace GoQueue.Broker.Tiering;
+
+/// <summary>Tiered storage, ids 2300-2319.</summary>
+internal static partial class TieringLog
+{
+    [LoggerMessage(2300, LogLevel.Warning, "Uploading partition {Partition} failed and will be retried; its data stays on disk: {Reason}")]
+    public static partial void UploadFailed(ILogger logger, TopicPartition partition, string reason);
+
+    [LoggerMessage(2301, LogLevel.Information, "Uploads of partition {Partition} have resumed")]
+    public static partial void UploadsResumed(ILogger logger, TopicPartition partition);
+
+    [LoggerMessage(2302, LogLevel.Warning, "Deleting expired and orphaned objects failed and will be retried: {Reason}")]
+    public static partial void CollectionFailed(ILogger logger, string reason);
+
+    [LoggerMessage(2303, LogLevel.Information, "Deleted the objects of removed topic {Topic}")]
+    public static partial void TopicCollected(ILogger logger, TopicId topic);
+}
