@@ -154,7 +154,7 @@ public sealed class GoldenFileTests
     private static byte[] Bytes(string path) =>
         [.. File.ReadAllLines(path).SelectMany(line => line[0] == '*' ? new byte[int.Parse(line[2..]) * 16] : Convert.FromHexString(line))];
 
-    private static string FindTests()
+    internal static string FindTests()
     {
         string? folder = AppContext.BaseDirectory;
         while (folder is not null && !File.Exists(Path.Join(folder, "GoQueue.Storage.Tests.csproj")))

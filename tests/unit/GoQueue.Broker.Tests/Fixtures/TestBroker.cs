@@ -11,11 +11,13 @@ using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Producers;
 using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Schemas;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Tracing;
 using GoQueue.Broker.Transactions;
 using GoQueue.Consensus;
 using GoQueue.Core;
+using GoQueue.Core.ObjectStores;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Quorum;
@@ -40,7 +42,13 @@ internal sealed class TestBroker : IAsyncDisposable
     private readonly MemoryBudget memory;
     private static int ids; // shared, so that a restarted broker reuses no id
 
-    private TestBroker(VirtualDisk disk, Func<BrokerOptions, BrokerOptions>? configure, MemoryBudget memory, DateTimeOffset? now)
+    private TestBroker(
+        VirtualDisk disk,
+        Func<BrokerOptions, BrokerOptions>? configure,
+        MemoryBudget memory,
+        DateTimeOffset? now,
+        IObjectStore? store
+    )
     {
         Time.SetUtcNow(now ?? Time.Start);
         this.memory = memory;
@@ -68,7 +76,10 @@ internal sealed class TestBroker : IAsyncDisposable
             Node = new NodeId("n1"),
             Groups = new GroupOptions { QuietBeforeJoin = TimeSpan.Zero },
         };
-        node = BrokerNode.OpenAsync(configure?.Invoke(options) ?? options, BrokerSide(), root, metadata).GetAwaiter().GetResult();
+        node = BrokerNode
+            .OpenAsync(configure?.Invoke(options) ?? options, BrokerSide() with { ObjectStore = store }, root, metadata)
+            .GetAwaiter()
+            .GetResult();
     }
 
     public VirtualDisk Disk { get; }
@@ -96,6 +107,8 @@ internal sealed class TestBroker : IAsyncDisposable
     public BrokerApi Api => node.Api;
 
     public LeaderServices Leader => node.Services.Leader;
+
+    public TieredStorage Tiering => node.Services.Tiering!;
 
     public BrokerMetrics Metrics => metrics;
 
@@ -172,8 +185,9 @@ internal sealed class TestBroker : IAsyncDisposable
         VirtualDisk? disk = null,
         Func<BrokerOptions, BrokerOptions>? configure = null,
         MemoryBudget? memory = null,
-        DateTimeOffset? now = null
-    ) => new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited, now);
+        DateTimeOffset? now = null,
+        IObjectStore? store = null
+    ) => new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited, now, store);
 
     /// <summary>The first partition of a fresh topic.</summary>
     public async Task<TopicPartition> CreateAsync(string name, TopicSettingsPatch? settings = null, int partitions = 1)

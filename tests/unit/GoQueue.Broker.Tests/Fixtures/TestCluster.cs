@@ -3,6 +3,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Consensus;
 using GoQueue.Core;
+using GoQueue.Core.ObjectStores;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
@@ -60,6 +61,8 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public DeliberateBugs Bugs { get; }
 
+    public IObjectStore? Store { get; private init; }
+
     public Func<BrokerOptions, BrokerOptions> Configure { get; }
 
     public IMetadataLog Metadata => metadata;
@@ -78,10 +81,11 @@ internal sealed class TestCluster : IAsyncDisposable
     public static async Task<TestCluster> StartAsync(
         int count = 3,
         DeliberateBugs bugs = DeliberateBugs.None,
-        Func<BrokerOptions, BrokerOptions>? configure = null
+        Func<BrokerOptions, BrokerOptions>? configure = null,
+        IObjectStore? store = null
     )
     {
-        TestCluster cluster = new(count, bugs, configure);
+        TestCluster cluster = new(count, bugs, configure) { Store = store };
         foreach (ClusterNode node in cluster.nodes.Values)
         {
             await node.StartAsync();
@@ -252,6 +256,7 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
             Peers = Peers,
             Registration = registration,
             Quorum = Metadata,
+            ObjectStore = cluster.Store,
         };
         BrokerOptions options = new()
         {

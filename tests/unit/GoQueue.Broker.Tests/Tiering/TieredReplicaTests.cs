@@ -1,0 +1,122 @@
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Tiering;
+using GoQueue.Core;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Topics;
+using GoQueue.Testing;
+
+namespace GoQueue.Broker.Tests.Tiering;
+
+public sealed class TieredReplicaTests
+{
+    private readonly ScriptedStore store = new();
+    private readonly List<string> published = [];
+
+    [Fact]
+    public async Task A_new_replica_starts_at_the_tiered_end_without_the_store_and_then_serves_the_whole_log()
+    {
+        await using TestCluster cluster = await StartAsync(localRetentionMillis: 86_400_000);
+        await cluster["n3"].StopAsync();
+        await cluster.FenceAsync("n3");
+        await PublishAsync(cluster, 10);
+        await Eventually.TrueAsync(() => LoopOf(cluster.Leader).Tier.SavedEnd.Value >= 9, "the sealed segments are uploaded");
+
+        store.Fault = StoreFault.Down;
+        await cluster["n3"].StartAsync();
+        await cluster.InSyncAsync("n1", "n2", "n3");
+        Assert.Equal(Offset.Zero, LoopOf(cluster.Leader).FirstKept);
+        Assert.True(LoopOf(cluster["n3"]).FirstKept.Value >= 9);
+
+        store.Fault = StoreFault.None;
+        await ElectAsync(cluster, "n3");
+        await LoopOf(cluster.Leader).MaintainAsync();
+        Assert.Equal(Offset.Zero, LoopOf(cluster.Leader).Status.PromisedStart);
+        Assert.Equal(published, await cluster.Leader.ReadAllAsync());
+    }
+
+    [Fact]
+    public async Task The_next_leader_repeats_an_uncommitted_upload_and_deletes_the_orphan()
+    {
+        await using TestCluster cluster = await StartAsync(localRetentionMillis: 0);
+        store.Fault = StoreFault.LostPutResponse;
+        await PublishAsync(cluster, 4);
+        await Eventually.TrueAsync(() => store.Keys.Length > 0, "an object is stored");
+        string orphan = store.Keys[0];
+
+        await cluster["n1"].CrashAsync();
+        await cluster.FenceAsync("n1");
+        store.Fault = StoreFault.None;
+
+        await Eventually.TrueAsync(
+            () => !store.Objects.ContainsKey(orphan) && LoopOf(cluster["n3"]).FirstKept.Value >= 3,
+            "the orphan is deleted and the follower evicts"
+        );
+        Assert.Equal(published, await cluster["n3"].ReadAllAsync(fromFollower: true));
+    }
+
+    [Fact]
+    public async Task After_an_unclean_election_readers_detect_the_divergence_and_the_old_leader_is_rebuilt()
+    {
+        await using TestCluster cluster = await StartAsync(localRetentionMillis: 0);
+        await PublishAsync(cluster, 1);
+        await cluster["n3"].StopAsync();
+        await cluster.FenceAsync("n3");
+        await PublishAsync(cluster, 5);
+        LeaderEpoch lost = cluster.Image.LeaderEpoch;
+        await Eventually.TrueAsync(() => LoopOf(cluster["n1"]).FirstKept.Value >= 4, "the old leader evicts");
+        await cluster["n1"].StopAsync();
+        await cluster["n2"].StopAsync();
+        await cluster["n3"].StartAsync();
+        await cluster.ElectAsync("n3", ElectionKind.Unclean);
+        await cluster["n1"].StartAsync();
+        await cluster.InSyncAsync("n1", "n3");
+
+        published.RemoveRange(1, 5);
+        await PublishAsync(cluster, 8);
+        await Eventually.TrueAsync(() => LoopOf(cluster["n1"]).FirstKept.Value >= 7, "the new records are evicted");
+        await ElectAsync(cluster, "n1");
+
+        Assert.Equal(published, await cluster.Leader.ReadAllAsync());
+        using FetchResult result = await LoopOf(cluster.Leader)
+            .FetchAsync(new FetchRequest(cluster.Partition, new Offset(4), 1, TimeSpan.Zero) { LastEpoch = lost }, default);
+        Assert.Equal(ErrorCode.LogTruncated, result.Error.Code);
+    }
+
+    private static PartitionLoop LoopOf(ClusterNode node) => node.Broker.Replicas.Single();
+
+    private static async Task ElectAsync(TestCluster cluster, string node)
+    {
+        await cluster.ElectAsync(node);
+        await Eventually.TrueAsync(() => cluster[node].Offsets(cluster.Partition).IsOk, "the new leader knows its offsets");
+    }
+
+    private async Task<TestCluster> StartAsync(long localRetentionMillis)
+    {
+        TimeSpan soon = TimeSpan.FromMilliseconds(20);
+        TestCluster cluster = await TestCluster.StartAsync(
+            configure: options =>
+                options with
+                {
+                    MaxSegmentBytes = 1024,
+                    MaintenanceInterval = soon,
+                    Tiering = new TieringOptions { DeleteDelay = soon },
+                },
+            store: store
+        );
+        await cluster.CreateAsync(TopicSettings.Default with { Tiered = true, LocalRetentionMillis = localRetentionMillis });
+        return cluster;
+    }
+
+    private async Task PublishAsync(TestCluster cluster, int segments)
+    {
+        for (int i = 0; i < segments; i++)
+        {
+            string value = $"{cluster.Leader.Id}-{i}".PadRight(900, '.');
+            PublishReceipt receipt = await cluster.Leader.PublishAsync(Batches.Of(value));
+            Assert.True(receipt.IsOk, receipt.Error.ToString());
+            published.Add($"{receipt.BaseOffset}={value}");
+        }
+    }
+}
