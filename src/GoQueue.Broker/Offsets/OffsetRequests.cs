@@ -46,6 +46,11 @@ internal sealed class OffsetRequests(
         }
 
         (GroupImage group, int member) = committer;
+        if (group.Settings?.CheckKafkaConsumer(group.Name) is { } bypassed)
+        {
+            return bypassed; // a consumer with manually assigned partitions never joins
+        }
+
         if (group.Type == GroupType.Shared || metadata.Image.Level < FormatLevel.Two)
         {
             return await cursors.CommitAsync(

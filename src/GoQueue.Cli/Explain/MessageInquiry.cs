@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using GoQueue.Cli.Groups;
 using GoQueue.Cli.Values;
 using GoQueue.Client;
 using GoQueue.Core;
@@ -86,6 +87,14 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             );
         }
 
+        if (
+            group.Settings?.Filter is { } filter
+            && (await client.Groups.DescribeMessageAsync(name, partitionName, offset, cancel)).IsFiltered
+        )
+        {
+            return new Finding("filtered", $"it does not match the group's current filter: {filter.ReplaceLineEndings(" ")}");
+        }
+
         return position.Committed is { } committed
             ? await AskGroupAsync(group, position, committed)
             : new Finding("not read yet", "the group has no committed offset in this partition");
@@ -128,6 +137,10 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             ConsumerGroupMessageState.InWork => new Finding(
                 "in work",
                 $"leased to {one.Consumer ?? "a consumer"}{Left(one.LeaseLeft)}, attempt {one.Attempt}; {facts}"
+            ),
+            _ when one.ThrottledBy is { } limit && !(one.RetryAt > DateTimeOffset.UtcNow) => new Finding(
+                "throttled",
+                $"it waits for {GroupSettingsResult.DescribeLimit(limit, group.Settings)}; {facts}"
             ),
             ConsumerGroupMessageState.Retrying => new Finding(
                 "waiting",

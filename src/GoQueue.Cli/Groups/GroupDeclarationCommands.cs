@@ -14,7 +14,8 @@ internal static class GroupDeclarationCommands
             + "consumers start later. A declared group is never deleted for being idle.",
         ("goqueue group create shipping orders --retry-schedule 5s,5m,2h", "retry three times, then dead-letter"),
         ("goqueue group create audit 'orders-*' --start latest", "skip the existing messages; read future topics from the beginning"),
-        ("goqueue group create renders orders --visibility 2h --durable-leases", "keep long jobs leased across a failover")
+        ("goqueue group create renders orders --visibility 2h --durable-leases", "keep long jobs leased across a failover"),
+        ("goqueue group create eu-billing orders --filter 'headers.region == \"de\"'", "receive only the matching messages")
     );
 
     public static void AddTo(CommandTree tree, Command group)
@@ -84,6 +85,7 @@ internal static class GroupDeclarationCommands
         CommandText text = new(
             "The changes apply to running consumers. A group that was created by its first consumer becomes a declared group.",
             ("goqueue group alter shipping --max-attempts 10", "allow more attempts"),
+            ("goqueue group alter shipping --rate 100/s --key-concurrency 3", "limit all consumers together"),
             ("goqueue group alter shipping --unset retry-schedule", "use the topic's backoff again")
         );
         tree.Add(group, command, text, session => session.WithClientAsync(async client =>

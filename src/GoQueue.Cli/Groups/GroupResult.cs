@@ -76,6 +76,11 @@ internal static class GroupResult
             facts.Add("lost", $"{Text(lost)} unprocessed messages were deleted by retention");
         }
 
+        foreach (string limit in group.Positions.Select(static position => position.ThrottledBy).OfType<string>().Distinct())
+        {
+            facts.Add("throttled by", GroupSettingsResult.DescribeLimit(limit, group.Settings));
+        }
+
         foreach (ConsumerGroupPosition position in group.Positions.Where(static position => position.DeadLetterError is not null))
         {
             facts.Add("dead-letter error", $"{position.Partition}: {position.DeadLetterError}");
@@ -93,7 +98,7 @@ internal static class GroupResult
             .NumberColumn("PARTITION", static position => position.Partition.Partition)
             .NumberColumn("COMMITTED", static position => position.Committed)
             .RightColumn("END", static position => position.Error is null ? Text(position.End) : "-")
-            .RightColumn("LAG", static position => position.Error is null ? Text(position.Lag) : "-")
+            .RightColumn("LAG", static position => position.Error is null ? LagText([position]) : "-")
             .RightColumn("AGE", static position =>
                 position.Lag > 0 ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(position.LagAge.TotalSeconds))) : "-"
             )
@@ -157,12 +162,15 @@ internal static class GroupResult
                 ["error"] = position.Error,
                 ["deadLetterError"] = position.DeadLetterError,
                 ["lost"] = position.Lost,
+                ["lagIsEstimate"] = position.LagIsEstimate,
+                ["throttledBy"] = position.ThrottledBy,
             }),
         };
 
     /// <summary>A plus sign marks a lower bound: the leader of some partition did not respond.</summary>
     private static string LagText(IReadOnlyList<ConsumerGroupPosition> positions) =>
-        Text(positions.Sum(static position => position.Lag))
+        (positions.Any(static position => position.LagIsEstimate) ? "<=" : string.Empty)
+        + Text(positions.Sum(static position => position.Lag))
         + (positions.Any(static position => position.Error is not null) ? "+" : string.Empty);
 
     private static JsonArray Array<T>(IEnumerable<T> items, Func<T, JsonNode> toJson) => [.. items.Select(toJson)];

@@ -19,6 +19,11 @@ internal sealed class GroupSettingOptions
         ["dead-letter"] = "deadLetter",
         ["dead-letter-topic"] = "deadLetterTopic",
         ["durable-leases"] = "durableLeases",
+        ["filter"] = "filter",
+        ["rate"] = "rate",
+        ["concurrency"] = "concurrency",
+        ["key-rate"] = "keyRate",
+        ["key-concurrency"] = "keyConcurrency",
     };
 
     private readonly Option<string[]> topics = OptionOf.Texts(
@@ -60,8 +65,49 @@ internal sealed class GroupSettingOptions
         "--durable-leases",
         "Replicate leases, so that a running job is not redelivered after a leader failover."
     );
+    private readonly Option<string?> filter = OptionOf.Text(
+        "--filter",
+        "Deliver only the messages that match this CEL expression over key, headers and priority.",
+        "EXPRESSION"
+    );
+    private readonly Option<string?> rate = OptionOf.Text(
+        "--rate",
+        "Limit on deliveries across all consumers, such as 100/s, 30/m or 5/10s.",
+        "RATE"
+    );
+    private readonly Option<long?> concurrency = OptionOf.Whole(
+        "--concurrency",
+        [],
+        "Limit on in-flight messages across all consumers.",
+        "NUMBER",
+        1,
+        1_000_000
+    );
+    private readonly Option<string?> keyRate = OptionOf.Text("--key-rate", "Limit on deliveries for each message key.", "RATE");
+    private readonly Option<long?> keyConcurrency = OptionOf.Whole(
+        "--key-concurrency",
+        [],
+        "Limit on in-flight messages for each message key.",
+        "NUMBER",
+        1,
+        1_000_000
+    );
 
-    private Option[] All => [topics, visibility, maxAttempts, retrySchedule, deadLetter, deadLetterTopic, durableLeases];
+    private Option[] All =>
+        [
+            topics,
+            visibility,
+            maxAttempts,
+            retrySchedule,
+            deadLetter,
+            deadLetterTopic,
+            durableLeases,
+            filter,
+            rate,
+            concurrency,
+            keyRate,
+            keyConcurrency,
+        ];
 
     /// <summary>Accepts the names of options and the names of the API. The broker rejects any other name.</summary>
     public static string[] ToApiNames(IEnumerable<string> names) =>
@@ -81,6 +127,11 @@ internal sealed class GroupSettingOptions
             DeadLetter = session.Get(deadLetter),
             DeadLetterTopic = session.Get(deadLetterTopic),
             DurableLeases = session.IsGiven(durableLeases) ? session.Get(durableLeases) : null,
+            Filter = session.Get(filter),
+            Rate = session.Get(rate),
+            Concurrency = (int?)session.Get(concurrency),
+            KeyRate = session.Get(keyRate),
+            KeyConcurrency = (int?)session.Get(keyConcurrency),
         };
 
     private static IEnumerable<string> Split(IEnumerable<string> lists) =>

@@ -49,7 +49,32 @@ internal static class GroupSettingsResult
             .Add("retry schedule", delays > 0 ? string.Join(',', settings.RetrySchedule.Select(DurationText.Format)) : Inherited)
             .Add("dead-letter topic", settings.DeadLetter is false ? "none" : settings.DeadLetterTopic ?? "TOPIC.dlq")
             .Add("durable leases", settings.DurableLeases is true ? "yes" : "no");
+        (string Name, string? Value)[] optional =
+        [
+            ("filter", settings.Filter?.ReplaceLineEndings(" ")),
+            ("rate", settings.Rate),
+            ("concurrency", settings.Concurrency?.ToString(CultureInfo.InvariantCulture)),
+            ("key rate", settings.KeyRate),
+            ("key concurrency", settings.KeyConcurrency?.ToString(CultureInfo.InvariantCulture)),
+        ];
+        foreach ((string name, string? value) in optional.Where(static setting => setting.Value is not null))
+        {
+            table.Add(name, value!);
+        }
     }
+
+    /// <summary>Describes a limit that the broker reports as holding messages back.</summary>
+    public static string DescribeLimit(string limit, ConsumerGroupSettings? settings) =>
+        limit switch
+        {
+            "rate" => $"the rate limit of {settings?.Rate}",
+            "concurrency" => $"the concurrency limit of {settings?.Concurrency}",
+            "keyRate" => $"the key rate limit of {settings?.KeyRate}",
+            "keyConcurrency" => $"the key concurrency limit of {settings?.KeyConcurrency}",
+            "keyBacklog" => "the limit on throttled keys and messages per partition",
+            "coordinator" => "the group's coordinator, which is unavailable",
+            _ => limit,
+        };
 
     private static JsonObject ToJson(ConsumerGroupSettings settings) =>
         new()
@@ -63,5 +88,10 @@ internal static class GroupSettingsResult
             ["deadLetter"] = settings.DeadLetter,
             ["deadLetterTopic"] = settings.DeadLetterTopic,
             ["durableLeases"] = settings.DurableLeases,
+            ["filter"] = settings.Filter,
+            ["rate"] = settings.Rate,
+            ["concurrency"] = settings.Concurrency,
+            ["keyRate"] = settings.KeyRate,
+            ["keyConcurrency"] = settings.KeyConcurrency,
         };
 }

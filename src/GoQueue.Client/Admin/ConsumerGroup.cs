@@ -116,6 +116,15 @@ public sealed record ConsumerGroupPosition(
 
     /// <summary>The number of messages that retention deleted before the group had processed them, since its last offset reset.</summary>
     public long Lost { get; init; }
+
+    /// <summary>Whether the lag is an upper bound, because the group's filter has not been evaluated for the whole backlog yet.</summary>
+    public bool LagIsEstimate { get; init; }
+
+    /// <summary>
+    /// The limit that holds messages back, or null: <c>rate</c>, <c>concurrency</c>, <c>keyRate</c>, <c>keyConcurrency</c>,
+    /// <c>keyBacklog</c> (too many keys or messages are throttled) or <c>coordinator</c> (the group's coordinator is unavailable).
+    /// </summary>
+    public string? ThrottledBy { get; init; }
 }
 
 /// <summary>A group's committed offset before and after a reset.</summary>

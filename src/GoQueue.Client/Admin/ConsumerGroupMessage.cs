@@ -40,4 +40,10 @@ public sealed record ConsumerGroupMessage(
 
     /// <summary>The user or client address that requested the reset, or null if unknown.</summary>
     public string? SkippedBy { get; init; }
+
+    /// <summary>Whether the message is not in flight and does not match the group's current filter.</summary>
+    public bool IsFiltered { get; init; }
+
+    /// <inheritdoc cref="ConsumerGroupPosition.ThrottledBy"/>
+    public string? ThrottledBy { get; init; }
 }

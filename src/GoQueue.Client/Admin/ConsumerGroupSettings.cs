@@ -31,4 +31,19 @@ public sealed record ConsumerGroupSettings
     /// Default false.
     /// </summary>
     public bool? DurableLeases { get; init; }
+
+    /// <summary>A CEL expression over key, headers and priority, such as <c>headers.region == "de"</c>, that selects messages.</summary>
+    public string? Filter { get; init; }
+
+    /// <summary>The limit on deliveries across all consumers, such as <c>100/s</c>, <c>30/m</c> or <c>5/10s</c>.</summary>
+    public string? Rate { get; init; }
+
+    /// <summary>The limit on leased messages across all consumers of a shared group.</summary>
+    public int? Concurrency { get; init; }
+
+    /// <summary>The limit on deliveries for each message key in a shared group, such as <c>2/s</c>.</summary>
+    public string? KeyRate { get; init; }
+
+    /// <summary>The limit on leased messages for each message key in a shared group.</summary>
+    public int? KeyConcurrency { get; init; }
 }

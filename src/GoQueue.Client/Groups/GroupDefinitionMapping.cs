@@ -72,6 +72,8 @@ internal static class GroupDefinitionMapping
             wire.DurableLeases = durableLeases;
         }
 
+        AddFilterAndLimits(wire, settings);
+
         return wire;
     }
 
@@ -100,5 +102,38 @@ internal static class GroupDefinitionMapping
             DeadLetter = settings.HasDeadLetter ? settings.DeadLetter : null,
             DeadLetterTopic = settings.HasDeadLetterTopic ? settings.DeadLetterTopic : null,
             DurableLeases = settings.DurableLeases,
+            Filter = settings.HasFilter ? settings.Filter : null,
+            Rate = settings.HasRate ? settings.Rate : null,
+            Concurrency = settings.HasConcurrency ? settings.Concurrency : null,
+            KeyRate = settings.HasKeyRate ? settings.KeyRate : null,
+            KeyConcurrency = settings.HasKeyConcurrency ? settings.KeyConcurrency : null,
         };
+
+    private static void AddFilterAndLimits(GroupSettings wire, ConsumerGroupSettings settings)
+    {
+        if (settings.Filter is { } filter)
+        {
+            wire.Filter = filter;
+        }
+
+        if (settings.Rate is { } rate)
+        {
+            wire.Rate = rate;
+        }
+
+        if (settings.Concurrency is { } concurrency)
+        {
+            wire.Concurrency = concurrency;
+        }
+
+        if (settings.KeyRate is { } keyRate)
+        {
+            wire.KeyRate = keyRate;
+        }
+
+        if (settings.KeyConcurrency is { } keyConcurrency)
+        {
+            wire.KeyConcurrency = keyConcurrency;
+        }
+    }
 }

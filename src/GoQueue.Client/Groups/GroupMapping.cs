@@ -57,6 +57,8 @@ internal static class GroupMapping
         {
             SkippedAt = message.HasSkippedAtMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.SkippedAtMs) : null,
             SkippedBy = message.SkippedBy.Length > 0 ? message.SkippedBy : null,
+            IsFiltered = message.Filtered,
+            ThrottledBy = message.HasThrottledBy ? message.ThrottledBy : null,
         };
 
     public static ConsumerGroupDescription FromWire(GroupsDescribeResponse group) =>
@@ -104,6 +106,8 @@ internal static class GroupMapping
         {
             DeadLetterError = partition.HasDeadLetterError ? partition.DeadLetterError : null,
             Lost = partition.Lost,
+            LagIsEstimate = partition.LagIsEstimate,
+            ThrottledBy = partition.HasThrottledBy ? partition.ThrottledBy : null,
         };
 
     public static PartitionAssignor FromWire(Assignor assignor) =>

@@ -26,6 +26,21 @@ public sealed class GroupOptions
     /// <summary>Whether leases survive a broker restart or failover. Default false.</summary>
     public bool? DurableLeases { get; set; }
 
+    /// <inheritdoc cref="ConsumerGroupSettings.Filter"/>
+    public string? Filter { get; set; }
+
+    /// <inheritdoc cref="ConsumerGroupSettings.Rate"/>
+    public string? Rate { get; set; }
+
+    /// <inheritdoc cref="ConsumerGroupSettings.Concurrency"/>
+    public int? GroupConcurrency { get; set; }
+
+    /// <inheritdoc cref="ConsumerGroupSettings.KeyRate"/>
+    public string? KeyRate { get; set; }
+
+    /// <inheritdoc cref="ConsumerGroupSettings.KeyConcurrency"/>
+    public int? KeyConcurrency { get; set; }
+
     /// <summary>Whether messages with the same key are handled in order across all instances. Fixed when the group is created.</summary>
     public bool KeepKeyOrder { get; set; }
 
@@ -51,7 +66,12 @@ public sealed class GroupOptions
         || RetrySchedule is not null
         || DeadLetterTopic is not null
         || Visibility is not null
-        || DurableLeases is not null;
+        || DurableLeases is not null
+        || Filter is not null
+        || Rate is not null
+        || GroupConcurrency is not null
+        || KeyRate is not null
+        || KeyConcurrency is not null;
 
     internal GroupConsumerOptions ToConsumerOptions(string group, string topic)
     {
@@ -86,6 +106,11 @@ public sealed class GroupOptions
                 DeadLetterTopic = DeadLetterTopic,
                 Visibility = Visibility,
                 DurableLeases = DurableLeases,
+                Filter = Filter,
+                Rate = Rate,
+                Concurrency = GroupConcurrency,
+                KeyRate = KeyRate,
+                KeyConcurrency = KeyConcurrency,
             },
         };
     }
@@ -97,6 +122,8 @@ public sealed class GroupOptions
         [
             (Concurrency is >= 1 and <= 10_000, "Concurrency must be between 1 and 10000"),
             (MaxAttempts is null or >= 1, "MaxAttempts must be at least 1"),
+            (GroupConcurrency is null or >= 1, "GroupConcurrency must be at least 1"),
+            (KeyConcurrency is null or >= 1, "KeyConcurrency must be at least 1"),
             (RetrySchedule?.All(static delay => delay >= TimeSpan.Zero) != false, "RetrySchedule must not contain a negative delay"),
             (DeadLetterTopic is null || GoQueueDeadLetters.IsDeadLetterTopic(DeadLetterTopic), "DeadLetterTopic must end in .dlq"),
             (Visibility is null or { TotalSeconds: >= 1, TotalHours: <= 12 }, "Visibility must be between 1 s and 12 hours"),

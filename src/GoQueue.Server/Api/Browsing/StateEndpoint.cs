@@ -174,6 +174,8 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
             Group = group.Group,
             State = "waiting",
             Paused = group.State == GroupState.Paused,
+            Filtered = messages.IsFiltered ? true : null,
+            ThrottledBy = messages.Limit.ToName(),
         };
         return messages.IsDone(offset) ? state with { State = Done }
             : messages.InWork is [var lease, ..]
@@ -230,6 +232,12 @@ internal sealed record MessageInGroup
 
     [Description("True if the group is paused and receives no messages.")]
     public bool Paused { get; init; }
+
+    [Description("True if the message is not in flight and does not match the group's current filter.")]
+    public bool? Filtered { get; init; }
+
+    [Description("The limit that holds the message back: rate, concurrency, keyRate, keyConcurrency, keyBacklog or coordinator.")]
+    public string? ThrottledBy { get; init; }
 
     public string? Consumer { get; init; }
 

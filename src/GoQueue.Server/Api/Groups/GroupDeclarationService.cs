@@ -42,7 +42,14 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, Authorizer acc
     )
     {
         V1.GroupSettings changes = request.Settings ?? new();
-        if ((AuthorizeTopics(http, request.Group, changes) ?? GroupSettingsMapping.CheckUnset(changes, request.Unset)) is { } error)
+        if (
+            (
+                AuthorizeTopics(http, request.Group, changes)
+                ?? GroupSettingsMapping.CheckUnset(changes, request.Unset)
+                ?? GroupSettingsMapping.CheckRates(changes)
+            ) is
+            { } error
+        )
         {
             return error;
         }
@@ -62,7 +69,12 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, Authorizer acc
     {
         V1.GroupSettings settings = group.Settings ?? new();
         if (
-            (Authorize(http, ResourceKind.Group, group.Group) ?? AuthorizeTopics(http, group.Group, settings) ?? Validate(group)) is
+            (
+                Authorize(http, ResourceKind.Group, group.Group)
+                ?? AuthorizeTopics(http, group.Group, settings)
+                ?? Validate(group)
+                ?? GroupSettingsMapping.CheckRates(settings)
+            ) is
             { } error
         )
         {

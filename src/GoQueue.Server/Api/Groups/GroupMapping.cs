@@ -254,7 +254,13 @@ internal sealed class GroupMapping(IMetadataView metadata)
             LagSeconds = partition.LagMillis / 1000.0,
             InFlight = partition.InFlight,
             Lost = partition.Lost,
+            LagIsEstimate = partition.IsLagEstimate,
         };
+        if (partition.Limit.ToName() is { } limit)
+        {
+            wire.ThrottledBy = limit;
+        }
+
         if (partition.Member is { } member)
         {
             wire.Member = member;
@@ -280,6 +286,18 @@ internal sealed class GroupMapping(IMetadataView metadata)
 
     /// <param name="messages">The group's state for a range that contains only this offset.</param>
     public static V1.GroupsDescribeMessageResponse ToWire(GroupMessages messages, Offset offset)
+    {
+        V1.GroupsDescribeMessageResponse wire = StateOf(messages, offset);
+        wire.Filtered = messages.IsFiltered;
+        if (messages.Limit.ToName() is { } limit)
+        {
+            wire.ThrottledBy = limit;
+        }
+
+        return wire;
+    }
+
+    private static V1.GroupsDescribeMessageResponse StateOf(GroupMessages messages, Offset offset)
     {
         if (messages.Start.IsNone || messages.IsDone(offset))
         {

@@ -64,10 +64,17 @@ internal static class GroupSettingsMapping
             wire.DeadLetterTopic = deadLetterTopic;
         }
 
+        AddFilterAndLimits(wire, settings);
+
         return wire;
     }
 
-    /// <summary>Replaces every setting that the message can express.</summary>
+    public static Error? CheckRates(V1.GroupSettings wire) =>
+        wire.HasRate && DeliveryRate.Parse("rate", wire.Rate) is { IsOk: false } rate ? rate.Error
+        : wire.HasKeyRate && DeliveryRate.Parse("keyRate", wire.KeyRate) is { IsOk: false } keyRate ? keyRate.Error
+        : null;
+
+    /// <summary>Replaces every setting that the message can express. The message must pass <see cref="CheckRates"/>.</summary>
     public static GroupSettings Replace(GroupSettings stored, V1.GroupSettings wire) =>
         stored with
         {
@@ -78,6 +85,11 @@ internal static class GroupSettingsMapping
             DeadLetter = wire.HasDeadLetter ? wire.DeadLetter : null,
             DeadLetterTopic = wire.HasDeadLetterTopic ? wire.DeadLetterTopic : null,
             DurableLeases = wire.DurableLeases,
+            Filter = wire.HasFilter ? wire.Filter : null,
+            Rate = wire.HasRate ? DeliveryRate.Parse("rate", wire.Rate).Value : null,
+            Concurrency = wire.HasConcurrency ? wire.Concurrency : null,
+            KeyRate = wire.HasKeyRate ? DeliveryRate.Parse("keyRate", wire.KeyRate).Value : null,
+            KeyConcurrency = wire.HasKeyConcurrency ? wire.KeyConcurrency : null,
             ExpiresWhenIdle = false,
         };
 
@@ -110,6 +122,34 @@ internal static class GroupSettingsMapping
         }
 
         return null;
+    }
+
+    private static void AddFilterAndLimits(V1.GroupSettings wire, GroupSettings settings)
+    {
+        if (settings.Filter is { } filter)
+        {
+            wire.Filter = filter;
+        }
+
+        if (settings.Rate is { } rate)
+        {
+            wire.Rate = rate.ToString();
+        }
+
+        if (settings.Concurrency is { } concurrency)
+        {
+            wire.Concurrency = concurrency;
+        }
+
+        if (settings.KeyRate is { } keyRate)
+        {
+            wire.KeyRate = keyRate.ToString();
+        }
+
+        if (settings.KeyConcurrency is { } keyConcurrency)
+        {
+            wire.KeyConcurrency = keyConcurrency;
+        }
     }
 
     private static bool IsSet(V1.GroupSettings settings, FieldDescriptor field) =>

@@ -217,6 +217,9 @@ internal static class SeedCommands
                 RetryScheduleMillis = [5, 6],
                 DeadLetterTopic = "own.dlq",
                 DurableLeases = true,
+                Filter = "key == 'ä'",
+                Rate = new DeliveryRate(100, 1000),
+                KeyConcurrency = 3,
                 Properties = GroupSettings.Empty.Properties.Add("a", "1"),
             }
         ),
