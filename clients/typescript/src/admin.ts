@@ -49,6 +49,10 @@ export interface GroupPartition {
   /** The age of the oldest unprocessed message. */
   lagSeconds: number;
   inFlight: number;
+  /** Whether the lag is an upper bound, because the filter has not been evaluated for the whole backlog yet. */
+  lagIsEstimate?: boolean;
+  /** The limit that holds messages back, such as `rate` or `keyConcurrency`. */
+  throttledBy?: string;
 }
 
 interface WireTopic {
@@ -115,8 +119,10 @@ export class Admin {
   /** Returns a group's committed offset and lag in each partition. */
   async describeGroup(group: string): Promise<GroupPartition[]> {
     const { partitions } = await this.#connection.call<{ partitions: WirePartition[] }>('Groups', 'Describe', { group }, { isRepeatable: true });
-    return partitions.map(({ topic, partition, committed, end, lag, lagSeconds, inFlight }) => ({
+    return partitions.map(({ topic, partition, committed, end, lag, lagSeconds, inFlight, lagIsEstimate, throttledBy }) => ({
       topic, partition, committed: committed === undefined ? undefined : BigInt(committed), end: BigInt(end), lag: BigInt(lag), lagSeconds, inFlight,
+      ...(lagIsEstimate ? { lagIsEstimate } : {}),
+      ...(throttledBy ? { throttledBy } : {}),
     }));
   }
 

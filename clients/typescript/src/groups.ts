@@ -18,6 +18,16 @@ export interface GroupDeclaration {
   deadLetterTopic?: string;
   /** Whether leases survive a leader failover. */
   durableLeases?: boolean;
+  /** A CEL expression over key, headers and priority, such as `headers.region == "de"`, that selects messages. */
+  filter?: string;
+  /** The limit on deliveries across all consumers, such as `100/s`, `30/m` or `5/10s`. */
+  rate?: string;
+  /** The limit on leased messages across all consumers. */
+  concurrency?: number;
+  /** The limit on deliveries for each message key, such as `2/s`. */
+  keyRate?: string;
+  /** The limit on leased messages for each message key. */
+  keyConcurrency?: number;
 }
 
 const maxInt32 = 2 ** 31 - 1;
@@ -39,6 +49,11 @@ export function groupDefinition(group: string, declaration: GroupDeclaration): o
       retryScheduleMs: retrySchedule?.map((delay) => wholeNumber('retrySchedule', delay, maxInt32)),
       deadLetterTopic,
       durableLeases,
+      filter: declaration.filter,
+      rate: declaration.rate,
+      concurrency: wholeNumber('concurrency', declaration.concurrency, maxInt32),
+      keyRate: declaration.keyRate,
+      keyConcurrency: wholeNumber('keyConcurrency', declaration.keyConcurrency, maxInt32),
     },
   };
 }

@@ -16,6 +16,10 @@ class GroupPartition:
     """All messages below this offset are processed. None if the group has not read the partition."""
     lag: int
     in_flight: int
+    lag_is_estimate: bool = False
+    """Whether the lag is an upper bound, because the filter has not been evaluated for the whole backlog yet."""
+    throttled_by: str | None = None
+    """The limit that holds messages back, such as "rate" or "keyConcurrency"."""
 
 
 def declare_group(
@@ -30,8 +34,16 @@ def declare_group(
     retry_schedule: Sequence[Duration] = (),
     dead_letter_topic: str | None = None,
     durable_leases: bool = False,
+    filter: str | None = None,
+    rate: str | None = None,
+    concurrency: int | None = None,
+    key_rate: str | None = None,
+    key_concurrency: int | None = None,
 ) -> Operation[None]:
-    """Creates a shared group, or replaces its settings. An omitted setting follows the topic. `start` applies only to a new group."""
+    """Creates a shared group, or replaces its settings. An omitted setting follows the topic. `start` applies only to a new group.
+
+    `filter` is a CEL expression over key, headers and priority. The limits hold across all workers; write a rate as "100/s" or "5/10s".
+    """
     settings = fields(
         topics=[topics] if isinstance(topics, str) else list(topics),
         visibility_ms=millis("visibility", visibility),
@@ -39,6 +51,11 @@ def declare_group(
         retry_schedule_ms=[millis("retry_schedule", delay) for delay in retry_schedule],
         dead_letter_topic=dead_letter_topic,
         durable_leases=durable_leases,
+        filter=filter,
+        rate=rate,
+        concurrency=concurrency,
+        key_rate=key_rate,
+        key_concurrency=key_concurrency,
     )
     position = fields(start_time_ms=unix_millis("start", start)) if isinstance(start, datetime) else fields(start=start)
     yield from session.call("PUT", path("groups", group), position | fields(order="key" if keep_key_order else None, settings=settings))
@@ -50,7 +67,18 @@ def describe_group(session: Session, group: str) -> Operation[list[GroupPartitio
     for one in partitions:
         if one.get("error"):
             raise GoQueueError("NOT_LEADER", f"partition {one['topic']}/{one['partition']} is unavailable: {one['error']}", retriable=True)
-    return [GroupPartition(one["topic"], one["partition"], one.get("committed"), one["lag"], one["inFlight"]) for one in partitions]
+    return [
+        GroupPartition(
+            one["topic"],
+            one["partition"],
+            one.get("committed"),
+            one["lag"],
+            one["inFlight"],
+            one.get("lagIsEstimate", False),
+            one.get("throttledBy"),
+        )
+        for one in partitions
+    ]
 
 
 def delete_group(session: Session, group: str) -> Operation[None]:
