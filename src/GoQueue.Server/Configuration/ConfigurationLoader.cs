@@ -45,6 +45,7 @@ internal static class ConfigurationLoader
             CheckTogether(values, problems);
             ClusterChecks.Check(values, problems);
             AccessCatalog.Check(values, problems);
+            TieringCatalog.Check(values, problems);
             tls = TlsLoading.Load(values, problems);
             secrets = NetworkAccessCatalog.LoadSecrets(values, problems);
         }

@@ -757,6 +757,7 @@ internal static class OptionCatalog
         AdvertiseKafka,
         .. ConsoleCatalog.All,
         .. TlsCatalog.All,
+        .. TieringCatalog.All,
         NetworkAccessCatalog.SecretFile,
         .. AccessCatalog.All,
     ];

@@ -3,11 +3,13 @@ using GoQueue.Broker.Controller;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Replication;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Tracing;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Quorum;
+using GoQueue.ObjectStores;
 using GoQueue.Server.Configuration.Credentials;
 
 namespace GoQueue.Server.Configuration;
@@ -41,6 +43,9 @@ internal sealed record ServerOptions
     public AccessOptions Access { get; init; } = new();
 
     public ConsoleOptions Console { get; init; } = new();
+
+    /// <summary>The store of tiered topics. Backups to other URLs use the same endpoint and credentials.</summary>
+    public ObjectStoreOptions ObjectStore { get; init; } = new();
 
     public required TracingOptions Tracing { get; init; }
 
@@ -76,6 +81,7 @@ internal sealed record ServerOptions
             AllowedHosts = HostNames.TryParse(values.Get(NetworkAccessCatalog.AllowedHosts), out string[] hosts) ? hosts : [],
             Access = AccessCatalog.Bind(values),
             Console = ConsoleCatalog.Bind(values),
+            ObjectStore = TieringCatalog.Bind(values),
             DataDirectory = values.Get(OptionCatalog.Data),
             NodeId = new NodeId(values.Get(OptionCatalog.NodeId)),
             ShutdownTimeout = values.Get(OptionCatalog.ShutdownTimeout),
@@ -139,6 +145,7 @@ internal sealed record ServerOptions
                     MaxBytes = values.Get(OptionCatalog.ForwardingMaxBytes),
                 },
                 Tracing = new TraceOptions { MaxBytes = values.Get(OptionCatalog.TracingMaxBytes) },
+                Tiering = new TieringOptions { CacheBytes = values.Get(TieringCatalog.CacheBytes) },
                 Groups = new GroupOptions { IdleRetention = values.Get(OptionCatalog.GroupsIdleRetention) },
                 Transactions = new TransactionOptions
                 {

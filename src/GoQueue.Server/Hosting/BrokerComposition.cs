@@ -91,6 +91,7 @@ internal static class BrokerComposition
                 Disk = disk.Space,
                 FullPeers = () => disk.FullPeers,
                 Peers = cluster.Transport,
+                ObjectStore = TieringComposition.Open(options.ObjectStore, cluster.Metadata.Image, closing),
                 Quorum = cluster.Metadata,
             };
             ObserveStorage(metrics, claim, disk, options);

@@ -62,6 +62,7 @@ internal static class Rings
             ["DotNext.Net.Cluster"],
             ["DotNext*", "Microsoft.AspNetCore*", "Microsoft.Extensions.*"]
         ),
+        new("GoQueue.ObjectStores", 3, ["GoQueue.Core", "GoQueue.Storage"], ["AWSSDK.S3", "AWSSDK.SecurityToken"], ["AWSSDK.*"]),
         new("GoQueue.Contracts", 3, [], ["Google.Protobuf", "Grpc.Tools"], ["Google.Protobuf"]),
         new("GoQueue.Certificates", 3, [], [], []),
         // Runs in the compiler and is in no program.
@@ -108,6 +109,7 @@ internal static class Rings
                 "GoQueue.Contracts",
                 "GoQueue.Core",
                 "GoQueue.Kafka",
+                "GoQueue.ObjectStores",
                 "GoQueue.Storage",
                 "GoQueue.Partitions",
                 "GoQueue.Replication",
@@ -170,6 +172,7 @@ internal static class Rings
                 "GoQueue.Contracts",
                 "GoQueue.Core",
                 "GoQueue.Kafka",
+                "GoQueue.ObjectStores",
                 "GoQueue.Storage",
                 "GoQueue.Partitions",
                 "GoQueue.Replication",
