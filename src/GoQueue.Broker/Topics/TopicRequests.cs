@@ -40,7 +40,10 @@ internal sealed partial class TopicRequests(
         }
 
         TopicSettings settings = Replicated(request.Settings.ApplyTo(DefaultSettings()), request.Settings, image);
-        if (request.Settings.Validate(settings) is { } wrong)
+        if (
+            (request.Settings.Validate(settings) ?? (request.IsForDeadLettering ? null : ValidateTiering(settings, wasTiered: false))) is
+            { } wrong
+        )
         {
             return wrong;
         }
@@ -268,7 +271,7 @@ internal sealed partial class TopicRequests(
     {
         MetadataImage image = metadata.Image;
         TopicSettings settings = ReplicationPolicy.Apply(patch, topic.Settings, image.Level);
-        if (patch.Validate(settings, topic.Settings) is { } error)
+        if ((patch.Validate(settings, topic.Settings) ?? ValidateTiering(settings, topic.Settings.Tiered)) is { } error)
         {
             return error;
         }
@@ -281,6 +284,20 @@ internal sealed partial class TopicRequests(
 
         return new AlterTopicCommand(topic.Id, settings, topic.Version);
     }
+
+    private Error? ValidateTiering(TopicSettings settings, bool wasTiered) =>
+        settings.Tiered == wasTiered ? null
+        : wasTiered
+            ? new Error(
+                ErrorCode.InvalidConfiguration,
+                "tiering cannot be turned off, because messages may exist only in the object store; a local retention of -1 stops eviction"
+            )
+        : environment.ObjectStore is null
+            ? new Error(
+                ErrorCode.InvalidConfiguration,
+                $"a tiered topic (remote.storage.enable) needs an object store, but node {options.Node} has none; set tiering.url on every node"
+            )
+        : null;
 
     private static int FewestReplicas(TopicImage topic) => topic.Partitions.Min(static partition => partition.Target.Count);
 

@@ -314,5 +314,28 @@ internal static class TopicSettingTable
             static (topic, value) => topic with { DeleteSettledAfter = value },
             unlimited: true
         ),
+        TopicSetting.Switch(
+            "tiered",
+            "tiered",
+            "Upload the topic to the object store and evict it from local disks. Cannot be turned off again. Default: false.",
+            static topic => topic.Tiered,
+            static (topic, value) => topic with { Tiered = value }
+        ),
+        TopicSetting.Duration(
+            "localRetentionMs",
+            "local-retention",
+            "How long a tiered topic keeps uploaded segments on local disks; -1 for unlimited. Default: 1d.",
+            static topic => topic.LocalRetention,
+            static (topic, value) => topic with { LocalRetention = value },
+            unlimited: true
+        ),
+        TopicSetting.Size(
+            "localRetentionBytes",
+            "local-retention-bytes",
+            "Local size per partition above which a tiered topic evicts uploaded segments; -1 for unlimited. Default: -1.",
+            static topic => topic.LocalRetentionBytes,
+            static (topic, value) => topic with { LocalRetentionBytes = value },
+            unlimited: true
+        ),
     ];
 }

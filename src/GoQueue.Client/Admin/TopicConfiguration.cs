@@ -248,4 +248,15 @@ public sealed record TopicConfiguration
     /// <see cref="Timeout.InfiniteTimeSpan"/>: never.
     /// </summary>
     public TimeSpan? DeleteSettledAfter { get; init; }
+
+    /// <summary>Uploads the topic to the object store and evicts it from local disks. Cannot be turned off again. Default false.</summary>
+    public bool? Tiered { get; init; }
+
+    /// <summary>
+    /// How long a tiered topic keeps uploaded segments on local disks; <see cref="Timeout.InfiniteTimeSpan"/> for no limit. Default 1 day.
+    /// </summary>
+    public TimeSpan? LocalRetention { get; init; }
+
+    /// <summary>The local size per partition above which a tiered topic evicts uploaded segments. Default -1: no limit.</summary>
+    public long? LocalRetentionBytes { get; init; }
 }

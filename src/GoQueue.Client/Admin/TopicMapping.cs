@@ -148,6 +148,21 @@ internal static class TopicMapping
             wire.DeleteSettledAfterMs = Millis(deleteSettledAfter);
         }
 
+        if (configuration.Tiered is { } tiered)
+        {
+            wire.Tiered = tiered;
+        }
+
+        if (configuration.LocalRetention is { } localRetention)
+        {
+            wire.LocalRetentionMs = Millis(localRetention);
+        }
+
+        if (configuration.LocalRetentionBytes is { } localBytes)
+        {
+            wire.LocalRetentionBytes = localBytes;
+        }
+
         if (configuration.MinCleanableDirtyRatio is { } ratio)
         {
             wire.MinCleanableDirtyRatio = ratio;
@@ -268,6 +283,9 @@ internal static class TopicMapping
                 MinCleanableDirtyRatio = settings.HasMinCleanableDirtyRatio ? settings.MinCleanableDirtyRatio : null,
                 KeepUnsettled = settings.HasKeepUnsettled ? settings.KeepUnsettled : null,
                 DeleteSettledAfter = settings.HasDeleteSettledAfterMs ? Duration(settings.DeleteSettledAfterMs) : null,
+                Tiered = settings.HasTiered ? settings.Tiered : null,
+                LocalRetention = settings.HasLocalRetentionMs ? Duration(settings.LocalRetentionMs) : null,
+                LocalRetentionBytes = settings.HasLocalRetentionBytes ? Math.Max(-1, settings.LocalRetentionBytes) : null,
                 KafkaHints = settings.KafkaHints.Length > 0 ? settings.KafkaHints : null,
             };
 

@@ -102,12 +102,21 @@ internal sealed record TopicConfig(
         new(
             "remote.storage.enable",
             Boolean,
-            static _ => "false",
-            static (patch, text) => bool.TryParse(text, out bool isOn) && !isOn ? patch : null
-        )
-        {
-            Expected = "the broker has no tiered storage",
-        },
+            static topic => topic.Tiered ? "true" : "false",
+            static (patch, text) => bool.TryParse(text, out bool value) ? patch with { Tiered = value } : null
+        ),
+        Number(
+            "local.retention.ms",
+            Int64,
+            static topic => topic.LocalRetentionMillis,
+            static (patch, value) => patch with { LocalRetentionMillis = value }
+        ),
+        Number(
+            "local.retention.bytes",
+            Int64,
+            static topic => topic.LocalRetentionBytes,
+            static (patch, value) => patch with { LocalRetentionBytes = value }
+        ),
         new(
             "message.timestamp.type",
             Text,
@@ -126,7 +135,9 @@ internal sealed record TopicConfig(
             static topic => topic.UncleanLeaderElection ? "true" : "false",
             static (patch, text) => bool.TryParse(text, out bool value) ? patch with { UncleanLeaderElection = value } : null
         ),
-        .. KafkaHint.All.Where(static hint => hint != KafkaHint.CleanupOrder).Select(Hint),
+        .. KafkaHint
+            .All.Where(static hint => hint != KafkaHint.CleanupOrder && hint.Name is not ("local.retention.ms" or "local.retention.bytes"))
+            .Select(Hint),
         .. SchemaConfigs.All,
     ];
 

@@ -87,6 +87,7 @@ internal static class TopicFields
                         | inherits
                         | (hasLogFields ? LogFieldsFlag : 0)
                         | (HasSettledFields(settings) ? SettledFieldsFlag : 0)
+                        | (TopicTierFields.AreSet(settings) ? TopicTierFields.Flag : 0)
                     )
                 )
             );
@@ -94,6 +95,11 @@ internal static class TopicFields
             {
                 to.WriteBoolean(settings.KeepUnsettled);
                 to.WriteInt64(settings.DeleteSettledAfterMillis);
+            }
+
+            if (TopicTierFields.AreSet(settings))
+            {
+                TopicTierFields.Write(to, settings);
             }
 
             to.WriteText(settings.SchemaSubject.Name ?? string.Empty);
@@ -216,6 +222,7 @@ internal static class TopicFields
         settings.SchemaSubject != SchemaSubject.Any
         || settings.InheritsRetention
         || HasSettledFields(settings)
+        || TopicTierFields.AreSet(settings)
         || TopicLogFields.AreSet(settings);
 
     private static bool HasSettledFields(TopicSettings settings) => settings.KeepUnsettled || settings.DeleteSettledAfterMillis != -1;
@@ -223,7 +230,9 @@ internal static class TopicFields
     private static TopicSettings ReadLevelTwoSettings(ref FieldReader from, TopicSettings settings)
     {
         byte packed = from.ReadByte();
-        SubjectStrategy strategy = (SubjectStrategy)(packed & ~SettledFieldsFlag & ~LogFieldsFlag & ~InheritsRetentionFlag);
+        SubjectStrategy strategy = (SubjectStrategy)(
+            packed & ~SettledFieldsFlag & ~LogFieldsFlag & ~InheritsRetentionFlag & ~TopicTierFields.Flag
+        );
         if ((packed & SettledFieldsFlag) != 0)
         {
             settings = settings with { KeepUnsettled = from.ReadBoolean(), DeleteSettledAfterMillis = from.ReadInt64() };
@@ -231,6 +240,11 @@ internal static class TopicFields
             {
                 from.Break();
             }
+        }
+
+        if ((packed & TopicTierFields.Flag) != 0)
+        {
+            settings = TopicTierFields.Read(ref from, settings);
         }
 
         string subject = from.ReadText(SubjectName.MaxLength);

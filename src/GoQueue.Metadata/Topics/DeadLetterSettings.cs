@@ -11,6 +11,9 @@ public static class DeadLetterSettings
         RetentionOf(source) with
         {
             ReplicationFactor = source.ReplicationFactor,
+            Tiered = source.Tiered,
+            LocalRetentionMillis = source.LocalRetentionMillis,
+            LocalRetentionBytes = source.LocalRetentionBytes,
 
             MaxMessageBytes = SizeLimitOf(source),
             Tracing = new TraceSampling(TraceSampling.All, IsFlagged: false), // every message in this topic has failed
@@ -34,6 +37,11 @@ public static class DeadLetterSettings
             MinInSyncReplicas = followsMinimum ? source.MinInSyncReplicas : null,
             MaxMessageBytes = sizeLimit,
             SegmentBytes = Math.Max(sizeLimit, deadLetters.SegmentBytes),
+            Tiered = source.Tiered && (deadLetters with { Tiered = true }).ValidateStored() is null ? true : null,
+
+            // A value that was set on the dead-letter topic itself stays.
+            LocalRetentionMillis = deadLetters.LocalRetentionMillis == before.LocalRetentionMillis ? source.LocalRetentionMillis : null,
+            LocalRetentionBytes = deadLetters.LocalRetentionBytes == before.LocalRetentionBytes ? source.LocalRetentionBytes : null,
         };
         return patch.ApplyTo(deadLetters) == deadLetters ? null : patch;
     }

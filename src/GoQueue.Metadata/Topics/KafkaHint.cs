@@ -8,6 +8,9 @@ namespace GoQueue.Metadata.Topics;
 /// <param name="Normalize">Returns the canonical form of a trimmed value, or null if the value is invalid.</param>
 public sealed record KafkaHint(string Name, TypeCode Type, string Default, string Expected, Func<string, string?> Normalize)
 {
+    /// <summary>Must be false for a tiered topic.</summary>
+    public static readonly KafkaHint RemoteCopyDisabled = Flag("remote.log.copy.disable");
+
     /// <summary>The order in which a client listed the two cleanup policies. Tools compare the list as text.</summary>
     public static KafkaHint CleanupOrder { get; } = OneOf("cleanup.policy.order", "compact,delete", "delete,compact");
 
@@ -36,7 +39,7 @@ public sealed record KafkaHint(string Name, TypeCode Type, string Default, strin
         Flag("preallocate"),
         Number("remote.copy.lag.bytes", 0, min: -1),
         Number("remote.copy.lag.ms", 0, min: -1),
-        Flag("remote.log.copy.disable"),
+        RemoteCopyDisabled,
         Flag("remote.log.delete.on.disable"),
         Number("segment.index.bytes", 10 << 20, min: 4, max: int.MaxValue),
         Number("segment.jitter.ms", 0, min: 0),

@@ -157,10 +157,10 @@ public sealed record TopicSettings
     /// <summary>Whether the leader uploads the log to the object store, so that replicas can evict it from their disks.</summary>
     public bool Tiered { get; init; }
 
-    /// <summary>How long a tiered topic keeps uploaded segments on local disks, in ms; -1 for no limit. Default one day.</summary>
+    /// <summary>How long a tiered topic keeps uploaded segments on local disks, in ms; negative for no limit. Default one day.</summary>
     public long LocalRetentionMillis { get; init; } = 24L * 60 * 60 * 1000;
 
-    /// <summary>The local size per partition above which a tiered topic evicts uploaded segments; -1 for no limit.</summary>
+    /// <summary>The local size per partition above which a tiered topic evicts uploaded segments; negative for no limit.</summary>
     public long LocalRetentionBytes { get; init; } = -1;
 
     /// <summary>Like <see cref="Validate"/>, with Kafka's wider bounds for retention, segments and the message size.</summary>
@@ -270,9 +270,16 @@ public sealed record TopicSettings
         Report(
             DeleteSettledAfterMillis >= -1 ? null : $"deleting settled messages after {DeleteSettledAfterMillis} ms: use -1 or at least 0"
         );
-        Report(LocalRetentionMillis >= -1 ? null : $"local retention of {LocalRetentionMillis} ms: use -1 or at least 0");
-        Report(LocalRetentionBytes >= -1 ? null : $"local retention of {LocalRetentionBytes} bytes: use -1 or at least 0");
+
+        // In Kafka, -2 means "as the total retention", which has the same effect as -1.
+        Report(LocalRetentionMillis >= -2 ? null : $"local retention of {LocalRetentionMillis} ms: use -1 or at least 0");
+        Report(LocalRetentionBytes >= -2 ? null : $"local retention of {LocalRetentionBytes} bytes: use -1 or at least 0");
         Report(Tiered && CleanupPolicy.Compacts() ? "a topic cannot be both tiered and compacted" : null);
+        Report(
+            Tiered && KafkaHints.ValueOf(KafkaHint.RemoteCopyDisabled) == "true"
+                ? "the uploads of a tiered topic cannot be disabled with remote.log.copy.disable"
+                : null
+        );
         Report(KafkaHints.IsValid ? null : $"the Kafka tuning hints exceed {KafkaHints.MaxLength} characters");
         return wrong.Count == 0 ? null : new Error(ErrorCode.InvalidConfiguration, string.Join("; ", wrong));
 

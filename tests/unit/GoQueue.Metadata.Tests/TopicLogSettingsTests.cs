@@ -24,6 +24,14 @@ public sealed class TopicLogSettingsTests
             new() { KafkaHints = hints },
             new() { KeepUnsettled = true },
             new() { DeleteSettledAfterMillis = 0 },
+            new() { Tiered = true },
+            new() { LocalRetentionMillis = 0 },
+            new()
+            {
+                LocalRetentionBytes = -2,
+                KeepUnsettled = true,
+                MinCompactionLagMillis = 1,
+            },
             new() { RetentionMillis = 0 },
             new() { SegmentMillis = 1 },
             new() { SegmentBytes = 1 << 20, MaxMessageBytes = 2 << 20 },

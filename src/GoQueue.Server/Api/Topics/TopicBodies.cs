@@ -164,6 +164,15 @@ internal record TopicSettingsBody
 
     [Description("Deletes messages this long after every group has settled them, if a group is declared; -1 for never. Default -1.")]
     public long? DeleteSettledAfterMs { get; init; }
+
+    [Description("Uploads the topic to the object store and evicts it from local disks. Cannot be turned off again. Default false.")]
+    public bool? Tiered { get; init; }
+
+    [Description("How long a tiered topic keeps uploaded segments on local disks; -1 for no limit. Default one day.")]
+    public long? LocalRetentionMs { get; init; }
+
+    [Description("The local size per partition above which a tiered topic evicts uploaded segments; -1 for no limit. Default -1.")]
+    public long? LocalRetentionBytes { get; init; }
 }
 
 /// <summary>Body of POST /v1/topics. Settings can be in <c>settings</c> or at the top level.</summary>

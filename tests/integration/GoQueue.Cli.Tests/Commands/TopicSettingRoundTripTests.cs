@@ -16,6 +16,9 @@ public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IClassFix
     /// <summary>A value other than the default for every setting.</summary>
     private static readonly Sample[] Samples =
     [
+        new("tiered", true, "--tiered", "remote.storage.enable"),
+        new("localRetentionMs", 3_600_000, "--local-retention=1h", "local.retention.ms"),
+        new("localRetentionBytes", 2 << 20, "--local-retention-bytes=2MiB", "local.retention.bytes"),
         new("retentionMs", 7_200_000, "--retention=2h", "retention.ms"),
         new("retentionBytes", 3 << 20, "--retention-bytes=3MiB", "retention.bytes"),
         new("segmentBytes", 2 << 20, "--segment-bytes=2MiB", "segment.bytes"),
@@ -93,11 +96,15 @@ public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IClassFix
         foreach (Sample sample in Samples.Where(sample => via != "kafka" || sample.KafkaName is not null))
         {
             Assert.NotEqual(sample.Value.ToString(), expected[sample.Key]!.ToString());
-            if (sample.Key == "minInSyncReplicas")
+            if (sample.Key is "minInSyncReplicas" or "tiered")
             {
-                // A single node allows only the default. The error shows that the value reached the right setting.
+                // A single node without a store allows only the default. The error shows that the value reached the right setting.
                 Exception rejected = await Assert.ThrowsAnyAsync<Exception>(() => SetAsync(via, topic, sample));
-                Assert.Contains("the 2 that must be in sync", rejected.Message, StringComparison.Ordinal);
+                Assert.Contains(
+                    sample.Key == "tiered" ? "set tiering.url" : "the 2 that must be in sync",
+                    rejected.Message,
+                    StringComparison.Ordinal
+                );
                 continue;
             }
 

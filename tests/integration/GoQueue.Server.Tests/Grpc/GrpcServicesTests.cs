@@ -52,6 +52,9 @@ public sealed class GrpcServicesTests
             KafkaHints = "preallocate=true",
             KeepUnsettled = true,
             DeleteSettledAfterMs = 5,
+            Tiered = false,
+            LocalRetentionMs = 6,
+            LocalRetentionBytes = 7,
         };
         Topic made = (
             await host.Client.UnaryAsync<CreateTopicResponse>(
