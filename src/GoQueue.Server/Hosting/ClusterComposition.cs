@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using System.Net;
-using System.Security.Cryptography;
 using GoQueue.Consensus;
 using GoQueue.Consensus.DotNext;
 using GoQueue.Consensus.Formation;
@@ -165,7 +164,7 @@ internal sealed class ClusterComposition(
             Background = background,
             Time = time,
             Peers = transport,
-            Seed = RandomNumberGenerator.GetInt32(int.MaxValue),
+            Seed = Random.Shared.Next(),
             Logger = logging.CreateLogger("GoQueue.Metadata"),
             Meters = services.GetRequiredService<IMeterFactory>(),
         };

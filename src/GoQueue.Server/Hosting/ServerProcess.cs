@@ -24,6 +24,8 @@ internal static class ServerProcess
         Func<RunningBroker, RunningBroker>? wrap = null
     )
     {
+        // A health check runs every few seconds and needs almost none of the profile's methods.
+        StartupProfile? profile = arguments.Contains("--check-ready", StringComparer.Ordinal) ? null : StartupProfile.Start("server");
         ConfigurationOutcome configuration = ConfigurationLoader.Load(arguments, environment);
         if (configuration.CommandLine.Help || configuration.CommandLine.Version)
         {
@@ -58,7 +60,6 @@ internal static class ServerProcess
             return await RunOfflineAsync(() => ClusterRecovery.Run(options.DataDirectory, clusterId, isDryRun).ToJsonString());
         }
 
-        StartupProfile? profile = StartupProfile.Start("server");
         StartupPreload.Start();
         using RecordingLoggerFactory logging = ServerLogging.Create(options.Logging);
         ILogger log = logging.CreateLogger("GoQueue.Server");

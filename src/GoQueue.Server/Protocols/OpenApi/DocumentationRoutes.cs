@@ -17,14 +17,14 @@ internal static class DocumentationRoutes
         endpoints.MapOpenApi("/openapi/{documentName}.json").AllowAnonymous();
 
         byte[] page = Load();
-        string policy = ContentSecurityPolicy(Encoding.UTF8.GetString(page));
+        Lazy<string> policy = new(() => ContentSecurityPolicy(Encoding.UTF8.GetString(page))); // hashing loads OpenSSL
         endpoints
             .MapGet("/docs", context =>
             {
                 HttpResponse response = context.Response;
                 response.ContentType = "text/html; charset=utf-8";
                 response.ContentLength = page.Length;
-                response.Headers.ContentSecurityPolicy = policy;
+                response.Headers.ContentSecurityPolicy = policy.Value;
                 response.Headers.XFrameOptions = "DENY";
                 response.Headers["Referrer-Policy"] = "no-referrer";
                 return response.Body.WriteAsync(page, context.RequestAborted).AsTask();
