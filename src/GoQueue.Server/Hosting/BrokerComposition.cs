@@ -125,13 +125,13 @@ internal static class BrokerComposition
                     WaitUntilDeadlineAsync("the quota exchange", node.ExchangeQuotasAsync(connections.CountHolders, stopping), state, log),
                 closing
             );
-            ClusterComposition.StartLoop(node.MonitorAsync, closing);
             RedriveAudit audit = services.GetRequiredService<RedriveAudit>();
             ClusterComposition.StartLoop(
                 stopping => WaitUntilDeadlineAsync("running redrives", node.RedriveAsync(audit.Ended, stopping), state, log),
                 closing
             );
             await ServingAsync(member, node, cluster.Metadata, time, cancellationToken);
+            ClusterComposition.StartLoop(node.MonitorAsync, closing); // compiling its first sample would delay readiness
             return new RunningBroker(node.Api, () => CloseAsync(closing))
             {
                 Quorum = cluster.Metadata,
