@@ -151,6 +151,8 @@ public sealed class GoldenFileTests
         return string.Join('\n', lines.Where(line => line.Length > 0)) + "\n";
     }
 
+    internal static byte[] Load(string name) => Bytes(Path.Join(Folder, $"{name}.hex"));
+
     private static byte[] Bytes(string path) =>
         [.. File.ReadAllLines(path).SelectMany(line => line[0] == '*' ? new byte[int.Parse(line[2..]) * 16] : Convert.FromHexString(line))];
 
