@@ -71,6 +71,7 @@ internal sealed class JournalReplay
 
         List<Located> own = entries.GetValueOrDefault(log.Identity, []).FindAll(found => found.Sequence >= marker.From);
         Offset last = log.FileNames.Max(static name => SegmentName.TryParse(name, SegmentName.Log, out Offset at) ? at : Offset.None);
+        long intact = 0;
         if (own.Count > 0 && !last.IsNone && SegmentHeader.IsOwn(log, last))
         {
             using SegmentFile segment = SegmentFile.Open(log, last);
@@ -79,24 +80,27 @@ internal sealed class JournalReplay
                     .GroupBy(static found => found.File)
             )
             {
-                Copy(ofFile, segment);
+                intact = Copy(ofFile, segment);
             }
 
             segment.Flush();
         }
 
-        // Recovery verifies the log up to its newest flushed entry, which covers all frames that were lost before that entry.
-        Located newest = own.FindLast(found => found.Sequence != mayBeTorn);
+        // Recovery verifies the log up to its newest complete entry, which covers all frames that were lost before that entry.
+        Located newest = own.FindLast(found => found.Sequence != mayBeTorn || found.Sequence == intact);
         return new JournaledEnd(newest.Entry.End, lostThrough >= marker.From && lostThrough > newest.Sequence);
     }
 
-    private void Copy(IGrouping<int, Located> ofFile, SegmentFile segment)
+    /// <summary>Returns the sequence of the last intact entry, or 0.</summary>
+    private long Copy(IGrouping<int, Located> ofFile, SegmentFile segment)
     {
+        long intact = 0;
         using ILogFile file = directory.Open(JournalManifest.NameOf(ofFile.Key), writable: false);
-        foreach ((JournalEntry entry, _, _, int position) in ofFile)
+        foreach ((JournalEntry entry, long sequence, _, int position) in ofFile)
         {
             using SharedBuffer batches = SharedBuffer.Rent(entry.Length);
             bool isIntact = file.Read(position, batches.Span) == entry.Length && Crc32C.Compute(batches.Span) == entry.Checksum;
+            intact = isIntact ? sequence : intact;
 
             // A write beyond the end of an externally truncated segment would hide the loss from recovery.
             if (isIntact && segment.Reaches(entry.Position))
@@ -104,6 +108,8 @@ internal sealed class JournalReplay
                 segment.Write(entry.Position, batches.Span);
             }
         }
+
+        return intact;
     }
 
     private void Scan(ReadOnlySpan<byte> bytes, Guid journal, int file, long first)
