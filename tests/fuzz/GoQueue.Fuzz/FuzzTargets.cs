@@ -27,6 +27,7 @@ public static class FuzzTargets
         new SegmentIndexTarget(),
         new SegmentHeaderTarget(),
         new PendingFileTarget(),
+        new JournalTarget(),
         new TieredRangeTarget(),
         new BackupTarget(),
         new LogRecoveryTarget(),

@@ -2,6 +2,7 @@ using GoQueue.Broker;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Producers;
 using GoQueue.Broker.Registration;
@@ -20,6 +21,7 @@ using GoQueue.Replication;
 using GoQueue.Simulation.Network;
 using GoQueue.Simulation.World;
 using GoQueue.Storage.Directories;
+using GoQueue.Storage.Journal;
 
 namespace GoQueue.Simulation.Hosts;
 
@@ -37,6 +39,9 @@ internal sealed record ClusterShape
 
     /// <summary>Small ones make logs roll, and followers that were away take segments whole.</summary>
     public int MaxSegmentBytes { get; init; } = 1 << 30;
+
+    /// <summary>Null turns the shared journal off.</summary>
+    public JournalOptions? Journal { get; init; }
 
     /// <summary>Planted between the metadata log and everything that uses it.</summary>
     public MetadataFault MetadataFault { get; init; }
@@ -141,6 +146,8 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Node = launch.Host.Node,
             TailCacheBytesPerPartition = Math.Min(1 << 20, shape.MaxSegmentBytes / 2),
             MaxSegmentBytes = shape.MaxSegmentBytes,
+            JournalMode = shape.Journal is null ? JournalMode.Off : JournalMode.On,
+            Journal = shape.Journal ?? new JournalOptions(),
             MaintenanceInterval = shape.MaintenanceInterval,
             ProducerIdle = shape.ProducerIdle,
             Replication = shape.Replication,

@@ -50,6 +50,7 @@ internal sealed record CommandOptions
                 "--lines" => options with { Lines = int.Parse(value) },
                 "--watch" => options with { Run = options.Run with { IsWatched = true } },
                 "--outside" => options with { Run = options.Run with { IsJudgedByHistoryAlone = true } },
+                "--journal" => options with { Run = options.Run with { UsesJournal = true } },
                 "--verbose" => options with { IsVerbose = true },
                 _ => WithSeed(options, args[i]),
             };
@@ -63,7 +64,8 @@ internal sealed record CommandOptions
 
             options = next;
             i +=
-                args[i].StartsWith("--", StringComparison.Ordinal) && args[i] is not ("--verbose" or "--fresh" or "--watch" or "--outside")
+                args[i].StartsWith("--", StringComparison.Ordinal)
+                && args[i] is not ("--verbose" or "--fresh" or "--watch" or "--outside" or "--journal")
                     ? 1
                     : 0;
         }

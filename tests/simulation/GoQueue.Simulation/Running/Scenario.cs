@@ -24,6 +24,9 @@ internal sealed record RunOptions
     /// <summary>A deliberate bug, for the tests of the simulator; empty for none.</summary>
     public string Bug { get; init; } = "";
 
+    /// <summary>Whether the brokers use the shared journal, with sizes that the seed chooses.</summary>
+    public bool UsesJournal { get; init; }
+
     /// <summary>Where to keep what the clients saw; null: nowhere.</summary>
     public string? HistoryFile { get; init; }
 

@@ -22,8 +22,9 @@ internal sealed record SeedOutcome(
         {
             string steps = Options.Steps == new RunOptions().Steps ? "" : $" --steps {Options.Steps}";
             string bug = Options.Bug.Length == 0 ? "" : $" --bug {Options.Bug}";
+            string journal = Options.UsesJournal ? " --journal" : "";
             string outside = Options.IsJudgedByHistoryAlone ? " --outside" : "";
-            return $"{Scenario}-{Seed}{steps}{bug}{outside}";
+            return $"{Scenario}-{Seed}{steps}{bug}{journal}{outside}";
         }
     }
 }

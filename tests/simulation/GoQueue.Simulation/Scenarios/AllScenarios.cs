@@ -19,6 +19,7 @@ internal static class AllScenarios
         BrokerScenarios.Transactions,
         BrokerScenarios.Lingering,
         BrokerScenarios.Queues,
+        BrokerScenarios.Journal,
     ];
 
     /// <summary>The scenario of this name, or none.</summary>

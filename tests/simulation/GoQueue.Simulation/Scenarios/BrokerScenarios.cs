@@ -22,6 +22,12 @@ internal static class BrokerScenarios
         Run("large", 4 + (int)(seed % 4), seed, options, built)
     );
 
+    public static readonly Scenario Journal = new(
+        "journal",
+        "one or three whole brokers that use the shared journal",
+        (seed, options, built) => Run("journal", seed % 2 == 0 ? 1 : 3, seed, options with { UsesJournal = true }, built)
+    );
+
     public static readonly Scenario Disks = new(
         "disks",
         "three whole brokers, of which one after the other loses its disk",

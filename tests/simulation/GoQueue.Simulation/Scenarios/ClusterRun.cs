@@ -20,6 +20,7 @@ using GoQueue.Simulation.Invariants;
 using GoQueue.Simulation.Network;
 using GoQueue.Simulation.Running;
 using GoQueue.Simulation.World;
+using GoQueue.Storage.Journal;
 
 namespace GoQueue.Simulation.Scenarios;
 
@@ -398,6 +399,16 @@ internal sealed class ClusterRun
             );
     }
 
+    /// <summary>Tiny sizes make a short run reuse files, fill the journal and mix both write paths.</summary>
+    private JournalOptions DrawJournal(string bug) =>
+        new()
+        {
+            MaxBytes = (64 << 10) << shape.Below(4),
+            BufferBytes = (4 << 10) << shape.Below(8),
+            DirectBytes = 256 << shape.Below(8),
+            Bugs = Enum.TryParse(bug, ignoreCase: true, out JournalBugs known) ? known : JournalBugs.None,
+        };
+
     private ClusterShape Shape(RunOptions options)
     {
         QuorumMember[] members = [.. hosts.Select(host => new QuorumMember(host.Node, host.Incarnation, "sim", host.Index + 1))];
@@ -410,6 +421,7 @@ internal sealed class ClusterRun
                 ? metadataFault
                 : MetadataFault.None,
             RunsRedrives = hasRedrives,
+            Journal = options.UsesJournal ? DrawJournal(options.Bug) : null,
             IsMachineBusy = () => busyMachines?.IsBusy() ?? false,
             Genesis = new Genesis("simulated", [.. members.Take(Genesis.MaxVoters)], [.. members.Skip(Genesis.MaxVoters)]),
             Raft = new RaftOptions { SnapshotEveryEntries = 5 + shape.Below(200), Faults = raftBug },

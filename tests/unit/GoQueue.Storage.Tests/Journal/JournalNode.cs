@@ -9,7 +9,12 @@ internal sealed class JournalNode(int seed = 0, JournalBugs bugs = JournalBugs.N
 {
     public const int LogCount = 3;
 
-    private readonly List<byte[]>[] written = [[], [], []];
+    private readonly List<byte[]>[] written =
+    [
+        [],
+        [],
+        [],
+    ];
     private readonly int[] acknowledged = new int[LogCount];
     private int ids;
     private int batches;
@@ -18,7 +23,13 @@ internal sealed class JournalNode(int seed = 0, JournalBugs bugs = JournalBugs.N
 
     public DiskSpace Space { get; init; } = DiskSpace.Unlimited;
 
-    public JournalOptions Options { get; init; } = new() { MaxBytes = 64 << 10, DirectBytes = 1500, Bugs = bugs };
+    public JournalOptions Options { get; init; } =
+        new()
+        {
+            MaxBytes = 64 << 10,
+            DirectBytes = 1500,
+            Bugs = bugs,
+        };
 
     public SharedJournal Journal { get; private set; } = null!;
 
@@ -57,7 +68,14 @@ internal sealed class JournalNode(int seed = 0, JournalBugs bugs = JournalBugs.N
     {
         ILogDirectory directory = DirectoryOf(log);
         Parent.Sync();
-        PartitionLogOptions options = new() { Journal = Journal, SegmentBytes = 8192, ReserveBytes = 2048, CheckpointBytes = 3000, TailCacheBytes = 0 };
+        PartitionLogOptions options = new()
+        {
+            Journal = Journal,
+            SegmentBytes = 8192,
+            ReserveBytes = 2048,
+            CheckpointBytes = 3000,
+            TailCacheBytes = 0,
+        };
         Logs[log] = PartitionLog.Open(directory, Identity(log), options, Batches.Now);
         Logs[log].Journal!.IsEnabled = true;
         Logs[log].Journal!.Owner = Logs[log];
@@ -138,7 +156,9 @@ internal sealed class JournalNode(int seed = 0, JournalBugs bugs = JournalBugs.N
             int end = (int)Logs[log].EndOffset.Value;
             Assert.InRange(end, acknowledged[log], written[log].Count);
             written[log].RemoveRange(end, written[log].Count - end);
-            Assert.Equal(written[log].Skip((int)Logs[log].StartOffset.Value), Logs[log].ReadAll(), static (a, b) => a.AsSpan().SequenceEqual(b));
+            Assert.Equal(written[log].Skip((int)Logs[log].StartOffset.Value), Logs[log].ReadAll(), static (a, b) =>
+                a.AsSpan().SequenceEqual(b)
+            );
             acknowledged[log] = (int)Logs[log].FlushedOffset.Value;
         }
     }

@@ -64,7 +64,10 @@ public sealed class JournalTests
     [Fact]
     public void Buffered_batches_are_bounded_by_memory_and_age()
     {
-        JournalNode node = new() { Options = new JournalOptions { MaxBytes = 64 << 10, BufferBytes = 1000 } };
+        JournalNode node = new()
+        {
+            Options = new JournalOptions { MaxBytes = 64 << 10, BufferBytes = 1000 },
+        };
         node.Start();
         node.Publish(0, 1, 2);
         Assert.Equal([JournalFlushCause.Memory], node.FlushDue());
