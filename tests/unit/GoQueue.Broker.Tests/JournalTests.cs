@@ -1,6 +1,7 @@
 using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tests.Controller;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
