@@ -60,6 +60,8 @@ public sealed class DeliberateBugTests
             { "delays", "DeliverTwice", 20 },
             { "delays", "ForgetCancel", 60 },
             { "delays", "TrustWallClock", 20 },
+            { "tiering", "EvictBeforeCommit", 20 },
+            { "tiering", "IgnoreAbortedRanges", 40 },
         };
 
     /// <summary>
@@ -109,6 +111,8 @@ public sealed class DeliberateBugTests
             { "delays", "DeliverTwice", 20, ["D3"] },
             { "delays", "ForgetCancel", 60, ["D4"] },
             { "delays", "TrustWallClock", 20, ["D1"] },
+            { "tiering", "EvictBeforeCommit", 40, ["L15"] },
+            { "tiering", "IgnoreAbortedRanges", 40, ["T2"] },
         };
 
     /// <summary>

@@ -61,6 +61,8 @@ internal sealed class AdminClient(ClientWorld world, int number, int maxTopics, 
             DeduplicationWindowMillis = 30L * 86_400_000, // clocks jump by hours
         };
         settings = World.HasCleaning ? WithCleaning(settings) : settings;
+        settings =
+            World.HasTiering && settings.CleanupPolicy is null ? settings with { Tiered = true, LocalRetentionMillis = 0 } : settings;
         settings = World.GroupLoad != GroupLoad.None ? settings with { RetryBackoffMillis = 20 } : settings;
         CreateTopic request = new(name, 1 + Random.Below(2), settings);
         ClientAnswer<Result<TopicImage>> answer = await World.Network.CallAsync(

@@ -65,6 +65,9 @@ internal sealed class ClientWorld(SimulationLoop loop, IReadOnlyList<SimulatedHo
     /// <summary>Some topics are cleaned: their records expire, or are compacted.</summary>
     public bool HasCleaning { get; init; }
 
+    /// <summary>Whether the topics that are not compacted are tiered.</summary>
+    public bool HasTiering { get; init; }
+
     public required GroupLoad GroupLoad { get; init; }
 
     /// <summary>Messages for groups have priorities and fairness keys.</summary>

@@ -7,11 +7,13 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Producers;
 using GoQueue.Broker.Registration;
 using GoQueue.Broker.Replication;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Transactions;
 using GoQueue.Consensus;
 using GoQueue.Consensus.Formation;
 using GoQueue.Core;
+using GoQueue.Core.ObjectStores;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
@@ -62,6 +64,10 @@ internal sealed record ClusterShape
 
     /// <summary>Whether the nodes run redrive jobs.</summary>
     public bool RunsRedrives { get; init; }
+
+    public IObjectStore? ObjectStore { get; init; }
+
+    public TieringOptions Tiering { get; init; } = new();
 }
 
 /// <summary>A whole node: metadata quorum, controller, partitions, replication; composed as the server does it.</summary>
@@ -140,6 +146,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Peers = launch.Hosts.Count > 1 ? launch.Peers : null,
             Quorum = metadata,
             IsMachineBusy = shape.IsMachineBusy,
+            ObjectStore = shape.ObjectStore,
         };
         BrokerOptions options = new()
         {
@@ -152,6 +159,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             ProducerIdle = shape.ProducerIdle,
             Replication = shape.Replication,
             Groups = shape.Groups,
+            Tiering = shape.Tiering,
         };
         node = await BrokerNode.OpenAsync(options, brokerSide, launch.Data, used);
         FaultSource fault = new(

@@ -4,6 +4,7 @@ using GoQueue.Core.Records;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Tiering;
 using GoQueue.Replication;
 using GoQueue.Simulation.Hosts;
 using GoQueue.Simulation.World;
@@ -21,6 +22,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
     private readonly long[] compared = new long[hosts.Count]; // batches below were held against those of the others
     private readonly long[] starts = new long[hosts.Count]; // of the logs
     private readonly Arrivals[] arrivals = [.. hosts.Select(_ => new Arrivals())];
+    private readonly Arrivals firstArrivals = new(); // on any replica; a range keeps the arrival time of its uploader
+    private long highestEnd;
     private PartitionImage? checkedImage;
 
     /// <summary>Everything below was committed by some leader.</summary>
@@ -87,6 +90,8 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         if (hosts[host].Process is { } running)
         {
             arrivals[host].Sees(loop.EndOffset.Value, UnixMillis.From(running.Time).Value);
+            highestEnd = Math.Max(highestEnd, loop.EndOffset.Value);
+            firstArrivals.Sees(highestEnd, UnixMillis.From(running.Time).Value);
         }
 
         Counts(host, loop, newest);
@@ -226,16 +231,18 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
         CheckPromises(newest);
     }
 
-    /// <summary>L13: only what is before the start that a leader knew is removed, and only from the front.</summary>
+    /// <summary>L13: a replica removes only a prefix, which is below the log start offset or in committed ranges.</summary>
     private void CheckRemoved(int host, PartitionLoop loop)
     {
         long from = starts[host];
         long to = loop.FirstKept.Value;
         starts[host] = to;
+        TierPart tier = loop.State.Tier;
+        Offset uploaded = tier.LastRecords.End <= CommittedEnd ? tier.Manifest.End : tier.Manifest.Last!.First;
         SimulationFailure.Unless(
-            to >= from && to <= Start.Value,
+            to >= from && to <= Offset.Max(Start, uploaded).Value,
             "L13",
-            $"the log of {Name(host)} begins at {to} instead of {from}; no leader knew a higher start than {Start}"
+            $"the log of {Name(host)} begins at {to} instead of {from}; no leader knew a higher start than {Start}, and the committed ranges end at {uploaded}"
         );
     }
 
@@ -276,7 +283,7 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
                     now.Promised,
                     topic.Settings.RetentionMillis,
                     UnixMillis.From(process.Time),
-                    arrivals[host],
+                    topic.Settings.Tiered ? firstArrivals : arrivals[host],
                     Name(host)
                 );
             }

@@ -51,6 +51,7 @@ internal sealed record CommandOptions
                 "--watch" => options with { Run = options.Run with { IsWatched = true } },
                 "--outside" => options with { Run = options.Run with { IsJudgedByHistoryAlone = true } },
                 "--journal" => options with { Run = options.Run with { UsesJournal = true } },
+                "--tiered" => options with { Run = options.Run with { UsesTiering = true } },
                 "--verbose" => options with { IsVerbose = true },
                 _ => WithSeed(options, args[i]),
             };
@@ -65,7 +66,7 @@ internal sealed record CommandOptions
             options = next;
             i +=
                 args[i].StartsWith("--", StringComparison.Ordinal)
-                && args[i] is not ("--verbose" or "--fresh" or "--watch" or "--outside" or "--journal")
+                && args[i] is not ("--verbose" or "--fresh" or "--watch" or "--outside" or "--journal" or "--tiered")
                     ? 1
                     : 0;
         }

@@ -27,6 +27,9 @@ internal sealed record RunOptions
     /// <summary>Whether the brokers use the shared journal, with sizes that the seed chooses.</summary>
     public bool UsesJournal { get; init; }
 
+    /// <summary>Whether topics are tiered, without local retention and with a faulty object store.</summary>
+    public bool UsesTiering { get; init; }
+
     /// <summary>Where to keep what the clients saw; null: nowhere.</summary>
     public string? HistoryFile { get; init; }
 

@@ -20,6 +20,7 @@ internal static class AllScenarios
         BrokerScenarios.Lingering,
         BrokerScenarios.Queues,
         BrokerScenarios.Journal,
+        BrokerScenarios.Tiering,
     ];
 
     /// <summary>The scenario of this name, or none.</summary>
