@@ -11,6 +11,7 @@ using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Schemas;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Tracing;
 using GoQueue.Broker.Transactions;
@@ -60,6 +61,8 @@ public record BrokerApi
     public required IQuotas Quotas { get; init; }
 
     public required IMonitoringRequests Monitoring { get; init; }
+
+    public required TieringRequests Tiering { get; init; }
 
     public required BackupRequests Backups { get; init; }
 

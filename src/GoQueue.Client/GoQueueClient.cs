@@ -25,6 +25,7 @@ public sealed class GoQueueClient : IGoQueueClient, IAsyncDisposable
         Nodes = new GoQueueNodeAdmin(caller, Cluster);
         Access = new GoQueueAccessAdmin(caller);
         Tenants = new GoQueueTenantAdmin(caller);
+        Tiering = new GoQueueTiering(caller);
         Monitoring = new GoQueueMonitoring(caller);
         Backups = new GoQueueBackups(caller);
         Groups = new GoQueueGroupAdmin(caller);
@@ -53,6 +54,9 @@ public sealed class GoQueueClient : IGoQueueClient, IAsyncDisposable
 
     /// <summary>Manages tenants and quotas. Requires the admin role.</summary>
     public GoQueueTenantAdmin Tenants { get; }
+
+    /// <summary>Inspects tiered topics and the object store.</summary>
+    public GoQueueTiering Tiering { get; }
 
     /// <summary>Consumer activity, partition statistics and the history of the last hour.</summary>
     public GoQueueMonitoring Monitoring { get; }

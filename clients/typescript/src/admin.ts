@@ -5,6 +5,12 @@ import { groupDefinition, type GroupDeclaration } from './groups';
 export interface TopicSettings {
   /** How long messages are retained, in ms. -1 means no limit. */
   retentionMs?: number;
+  /** Uploads the topic to the object store and evicts it from local disks. Cannot be turned off again. */
+  tiered?: boolean;
+  /** How long a tiered topic keeps uploaded segments on local disks, in ms. -1 means no limit. */
+  localRetentionMs?: number;
+  /** The local size per partition above which a tiered topic evicts uploaded segments. -1 means no limit. */
+  localRetentionBytes?: number;
   replicationFactor?: number;
   minInSyncReplicas?: number;
   /** `compact` keeps the newest message of each key. */

@@ -74,6 +74,7 @@ internal sealed class BrokerServices
             Transactions = Leader.Coordinator,
             Quotas = Quotas,
             Monitoring = Monitor,
+            Tiering = new TieringRequests(options, environment, partitions),
             Backups = new BackupRequests(environment, metadata, Leader.Routes),
             Restores = new RestoreRequests(options, environment, metadata, partitions, staging),
             Schemas = new SchemaRequests(environment, metadata, Leader.Documents),

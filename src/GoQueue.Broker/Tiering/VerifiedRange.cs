@@ -4,4 +4,4 @@ namespace GoQueue.Broker.Tiering;
 
 /// <summary>The result of downloading and checking one range.</summary>
 /// <param name="Problem">Why the object cannot be read; null if it is intact.</param>
-internal sealed record VerifiedRange(TieredRange Range, string? Problem);
+public sealed record VerifiedRange(TieredRange Range, string? Problem);

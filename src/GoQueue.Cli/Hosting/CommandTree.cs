@@ -22,6 +22,7 @@ using GoQueue.Cli.Schemas;
 using GoQueue.Cli.Settings;
 using GoQueue.Cli.Snapshots;
 using GoQueue.Cli.Tenants;
+using GoQueue.Cli.Tiering;
 using GoQueue.Cli.Topics;
 using GoQueue.Cli.Traces;
 using GoQueue.Cli.Transactions;
@@ -48,6 +49,7 @@ internal sealed class CommandTree
         new("message", MessageCommands.AddTo),
         new("trace", TraceCommands.AddTo),
         new("snapshot", SnapshotCommands.AddTo),
+        new("tiering", TieringCommands.AddTo),
         new("import", ImportCommands.AddTo),
         new("cluster", ClusterCommands.AddTo),
         new("config", ConfigCommands.AddTo),

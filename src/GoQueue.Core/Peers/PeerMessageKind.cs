@@ -42,6 +42,7 @@ public enum PeerMessageKind : ushort
     NodeFigures = 340,
     TroubleTimes = 341,
     MonitoringReport = 342,
+    TieringQuery = 345,
 
     // Node status: 350-359.
     DiskStatus = 350,

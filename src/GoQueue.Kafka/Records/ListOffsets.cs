@@ -1,4 +1,5 @@
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Kafka.Protocol;
@@ -97,12 +98,20 @@ internal sealed class ListOffsetsApi(IKafkaBroker broker, ClientNames names)
         return time switch
         {
             Latest => new(KafkaError.None, end),
+            <= EarliestLocal when broker.Image.TryGetTopic(partition.Topic, out TopicImage? topic) && topic.Settings.Tiered =>
+                FindTierBoundary(partition, time),
             Earliest or EarliestLocal => new(KafkaError.None, range.LogStart),
             LatestTiered or EarliestPendingUpload => new(KafkaError.None), // as in Kafka without tiered storage
             MaxTimestamp => await FindMaxTimestampAsync(partition, end, gone),
             _ => await FindTimestampAsync(partition, time, end, gone),
         };
     }
+
+    private Found FindTierBoundary(TopicPartition partition, long time) =>
+        !broker.Tiering.Describe(partition).TryGet(out PartitionTierStatus? tier, out Error error) ? new(error.Code.ToKafka())
+        : time == EarliestLocal ? new(KafkaError.None, Offset.Max(tier.LogStart, tier.LocalStart))
+        : time == LatestTiered ? new(KafkaError.None, new Offset(tier.TieredEnd.Value - 1)) // -1 before the first upload
+        : new(KafkaError.None, Offset.Max(tier.LogStart, tier.TieredEnd));
 
     /// <summary>Bisects over timestamps. The maximum of the time index is not usable, because it includes state records.</summary>
     private async ValueTask<Found> FindMaxTimestampAsync(TopicPartition partition, Offset end, CancellationToken gone)

@@ -4,6 +4,7 @@ using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Planning;
 using GoQueue.Broker.Producers;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
@@ -54,6 +55,8 @@ public interface IKafkaBroker
     IOffsetRequests Offsets { get; }
 
     ILocalReplicas LocalReplicas { get; }
+
+    TieringRequests Tiering { get; }
 
     IProducerRequests Producers { get; }
 

@@ -61,7 +61,7 @@ internal static class BrokerConfigs
         yield return Entry("log.cleaner.enable", "true", TopicConfig.Boolean);
         yield return Entry("log.retention.hours", $"{retentionHours}", TopicConfig.Int32);
         yield return Entry("num.partitions", $"{broker.DefaultPartitions}", TopicConfig.Int32);
-        yield return Entry("remote.log.storage.system.enable", "false", TopicConfig.Boolean);
+        yield return Entry("remote.log.storage.system.enable", broker.Tiering.Store is null ? "false" : "true", TopicConfig.Boolean);
         foreach (TopicConfig config in TopicConfig.All)
         {
             if (SynonymOf(config) is { } name)

@@ -10,6 +10,7 @@ using GoQueue.Core.Scheduling;
 using GoQueue.Server.Api.Cluster;
 using GoQueue.Server.Api.DeadLetters;
 using GoQueue.Server.Api.Node;
+using GoQueue.Server.Api.Tiering;
 using GoQueue.Server.Api.Traces;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Hosting.DataDirectory;
@@ -67,6 +68,7 @@ internal static class BrokerComposition
             );
             (logging as RecordingLoggerFactory)?.TopicNames.Follow(() => cluster.Metadata.Image);
             services.GetRequiredService<NodeStatsCollector>().Join(cluster.Transport);
+            services.GetRequiredService<TieringNodes>().Join(cluster.Transport);
             services.GetRequiredService<ProblemStartTimes>().Join(cluster.Transport);
             services.GetRequiredService<QuorumProgress>().Join(cluster.Transport, cluster.Metadata, cluster.Metadata);
             NodeSettings settings = services.GetRequiredService<NodeSettings>();
@@ -91,7 +93,7 @@ internal static class BrokerComposition
                 Disk = disk.Space,
                 FullPeers = () => disk.FullPeers,
                 Peers = cluster.Transport,
-                ObjectStore = TieringComposition.Open(options.ObjectStore, cluster.Metadata.Image, closing),
+                ObjectStore = TieringComposition.Open(options.ObjectStore, cluster.Metadata.Image, services, closing),
                 Quorum = cluster.Metadata,
             };
             ObserveStorage(metrics, claim, disk, options);

@@ -13,6 +13,7 @@ using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Api.Schedules;
 using GoQueue.Server.Api.Schemas;
 using GoQueue.Server.Api.Tenants;
+using GoQueue.Server.Api.Tiering;
 using GoQueue.Server.Api.Topics;
 using GoQueue.Server.Api.Traces;
 using GoQueue.Server.Api.Transactions;
@@ -55,6 +56,7 @@ internal static class ServerServices
         services.AddFeature<TraceCalls>();
         services.AddFeature<MonitoringCalls>();
         services.AddFeature<TenantCalls>();
+        services.AddFeature<TieringCalls>();
         services.AddFeature<BackupCalls>();
         services.AddFeature<ClusterCalls>();
         services.AddFeature<NodeCalls>();

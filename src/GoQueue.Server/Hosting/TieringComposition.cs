@@ -1,3 +1,5 @@
+using System.Diagnostics.Metrics;
+using GoQueue.Broker;
 using GoQueue.Core;
 using GoQueue.Core.ObjectStores;
 using GoQueue.Metadata;
@@ -11,7 +13,12 @@ namespace GoQueue.Server.Hosting;
 internal static class TieringComposition
 {
     /// <summary>Returns null if no store is configured. An unavailable store does not prevent the node from starting.</summary>
-    public static IObjectStore? Open(ObjectStoreOptions options, MetadataImage image, Stack<Func<ValueTask>> closing)
+    public static IObjectStore? Open(
+        ObjectStoreOptions options,
+        MetadataImage image,
+        IServiceProvider services,
+        Stack<Func<ValueTask>> closing
+    )
     {
         if (options.Url is null)
         {
@@ -37,7 +44,7 @@ internal static class TieringComposition
             (store as IDisposable)?.Dispose();
             return ValueTask.CompletedTask;
         });
-        return store;
+        return new MeteredObjectStore(store, services.GetRequiredService<IMeterFactory>().Create(BrokerMetrics.MeterName));
     }
 
     private static void TryCreate(string path)

@@ -4,6 +4,7 @@ using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Planning;
 using GoQueue.Broker.Producers;
+using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
@@ -65,6 +66,8 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
     public IOffsetRequests Offsets => broker.Api.Offsets;
 
     public ILocalReplicas LocalReplicas => broker.Api.LocalReplicas;
+
+    public TieringRequests Tiering => broker.Api.Tiering;
 
     public IProducerRequests Producers => broker;
 
