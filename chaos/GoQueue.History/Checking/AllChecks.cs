@@ -35,6 +35,7 @@ internal static class AllChecks
             new PriorityCheck(context),
             new DelayCheck(context),
             new PurgeCheck(context),
+            new PolicyCheck(context),
             new RegisterCheck(context),
             new LeaderCheck(context),
             new RaftCheck(context),

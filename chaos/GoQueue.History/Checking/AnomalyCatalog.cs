@@ -209,6 +209,8 @@ public static class AnomalyCatalog
             Error,
             "A message that was accepted before a purge began was delivered after the purge had succeeded."
         ),
+        new("Q13", "filtered message delivered", Error, "A group received a message that does not match its filter."),
+        new("Q14", "limit exceeded", Error, "A group, or one of its keys, exceeded its rate limit or its concurrency limit."),
         new("D1", "early", Error, "A delayed message became visible before its due time."),
         new("D2", "lost delayed message", Error, "A delayed message was accepted and is due, but was never delivered."),
         new(

@@ -46,6 +46,9 @@ internal sealed class CheckContext
 
     public TopicConfiguration? TopicOf(int partition) => Topic(Partitions.Name(partition).Topic);
 
+    /// <summary>Returns whether the filter of the topic's groups rejects a message with this key number.</summary>
+    public bool IsFiltered(string topic, int key) => Topic(topic)?.Policy?.MatchingKeys?.Any(match => Keys.Number(match) == key) is false;
+
     public bool IsCompacted(int partition) => TopicOf(partition)?.Cleanup == TopicCleanup.Compact;
 
     /// <summary>Milliseconds of a bound as nanoseconds.</summary>

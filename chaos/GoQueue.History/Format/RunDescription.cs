@@ -128,6 +128,9 @@ public sealed record TopicConfiguration
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasDurableLeases { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public QueuePolicy? Policy { get; init; }
+
     /// <summary>Whether queues deliver by priority to consumers that take turns, so that overtaking can be counted (Q9, Q10).</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasPriorities { get; init; }

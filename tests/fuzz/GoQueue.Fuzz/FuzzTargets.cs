@@ -41,6 +41,8 @@ public static class FuzzTargets
         new ForwardingTarget(),
         new GroupCallTarget(),
         new QuotaCallTarget(),
+        new GroupFilterTarget(),
+        new PermitRequestTarget(),
         new KafkaRequestTarget(),
         new TraceTarget(),
         new HeaderBlockTarget(),

@@ -102,6 +102,8 @@ public sealed class DeliberateBugTests
             { "queues", "DeleteUnsettled", 40, ["Q1"] },
             { "queues", "ForgetDurableLeases", 40, ["Q3"] },
             { "queues", "PurgeKeepsDelayed", 20, ["Q12"] },
+            { "limits", "ForgetFilter", 20, ["Q13"] },
+            { "limits", "SkipPermits", 20, ["Q14"] },
             { "transactions", "ReadAborted", 20, ["T2"] },
             { "transactions", "ReadOpen", 60, ["T2", "T5"] },
             { "transactions", "ForgetAborted", 60, ["T2"] },

@@ -38,4 +38,8 @@ internal sealed class LeaderTimes
     public bool MayHaveChanged(int partition, long from, long to, long late) =>
         seen.TryGetValue(partition, out SortedDictionary<long, long>? epochs)
         && epochs.Any(first => first.Key > 0 && first.Value > from && first.Value <= to + late);
+
+    /// <summary>Returns the times at which new leaders were first observed.</summary>
+    public IEnumerable<long> Changes(int partition) =>
+        seen.GetValueOrDefault(partition)?.Where(static first => first.Key > 0).Select(static first => first.Value) ?? [];
 }

@@ -520,6 +520,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                 else if (
                     queue.StateEvent is { Value: QueueStateValue { Stuck: 0 } } state
                     && !isThere
+                    && !Context.IsFiltered(topic.Name, message.Key)
                     && !MayBePurged(topic.Name, group, message.SentEvent)
                 )
                 {

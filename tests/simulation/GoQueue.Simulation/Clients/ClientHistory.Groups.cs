@@ -26,9 +26,15 @@ internal sealed partial class ClientHistory
         );
 
     /// <summary>Registers a topic whose groups have durable leases.</summary>
-    public void CreatedQueue(TopicImage topic, IReadOnlyList<string> groups, bool hasOrderedKeys)
+    public void CreatedQueue(TopicImage topic, IReadOnlyList<string> groups, bool hasOrderedKeys, QueuePolicy? policy)
     {
-        topics[topic.Id] = Describe(topic) with { Queues = groups, HasDurableLeases = true, HasOrderedKeys = hasOrderedKeys };
+        topics[topic.Id] = Describe(topic) with
+        {
+            Queues = groups,
+            HasDurableLeases = true,
+            HasOrderedKeys = hasOrderedKeys,
+            Policy = policy,
+        };
         Created(topic, hasOrderedKeys);
     }
 

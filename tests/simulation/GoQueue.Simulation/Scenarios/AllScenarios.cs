@@ -19,6 +19,7 @@ internal static class AllScenarios
         BrokerScenarios.Transactions,
         BrokerScenarios.Lingering,
         BrokerScenarios.Queues,
+        BrokerScenarios.Limits,
         BrokerScenarios.Journal,
         BrokerScenarios.Tiering,
     ];

@@ -69,6 +69,25 @@ internal static class BrokerScenarios
             )
     );
 
+    /// <inheritdoc cref="Queues"/>
+    public static readonly Scenario Limits = new(
+        "limits",
+        "three whole brokers, groups with a filter and with rate and concurrency limits",
+        (seed, options, built) =>
+            Run(
+                "limits",
+                3,
+                seed,
+                options with
+                {
+                    Steps = 2 * options.Steps,
+                },
+                built,
+                mix => mix with { ClockJump = false, RepeatedRequests = false },
+                static run => run.UseDeclaredQueues(limits: true)
+            )
+    );
+
     public static readonly Scenario Members = new(
         "members",
         "three whole brokers, members of a group have partitions of their own",

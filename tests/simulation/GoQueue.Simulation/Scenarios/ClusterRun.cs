@@ -197,10 +197,14 @@ internal sealed class ClusterRun
     public int? Lingered => busyMachines?.Lingered;
 
     /// <summary>Replaces the plain producers and consumers, which would use most of the steps, with clients of declared groups.</summary>
-    public void UseDeclaredQueues()
+    public void UseDeclaredQueues(bool limits = false)
     {
-        clients.Add(new DeclaredQueueClient(world, FirstQueueClient, purges: false));
-        clients.Add(new DeclaredQueueClient(world, FirstQueueClient + 1, purges: true));
+        clients.Add(new DeclaredQueueClient(world, FirstQueueClient, purges: false, limits));
+        if (!limits)
+        {
+            clients.Add(new DeclaredQueueClient(world, FirstQueueClient + 1, purges: true));
+        }
+
         clients.RemoveAll(static client => client is ProducerClient or ConsumerClient);
         nemesis.HasRests = true;
     }

@@ -7,6 +7,7 @@ using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
 using GoQueue.History.Events;
+using GoQueue.History.Format;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Simulation.Hosts;
@@ -18,7 +19,9 @@ namespace GoQueue.Simulation.Clients.Groups;
 /// message as Q1, a lost lease as Q3 and an incomplete purge as Q12.
 /// </summary>
 /// <param name="purges">Whether the client also publishes delayed messages and purges the topic or its first group.</param>
-internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool purges) : SimulatedClient(world, number, "queue")
+/// <param name="limits">Whether the topic has three partitions and its groups have a filter and limits (Q13, Q14).</param>
+internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool purges, bool limits = false)
+    : SimulatedClient(world, number, "queue")
 {
     private const int MaxDelayMillis = 1500;
 
@@ -35,6 +38,8 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
 
     public int Purged { get; private set; }
 
+    private int Partitions => limits ? 3 : 1;
+
     public override string ToString() => $"{topic}: {lastError}";
 
     protected override async Task WorkAsync()
@@ -49,17 +54,23 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
         TopicImage created = await RetryAsync(async api =>
             api.Topics.Describe(topic) is { IsOk: true } known
                 ? known
-                : await api.Topics.CreateAsync(new CreateTopic(topic, 1, settings), CancellationToken.None)
+                : await api.Topics.CreateAsync(new CreateTopic(topic, Partitions, settings), CancellationToken.None)
         );
         partition = new TopicPartition(created.Id, new PartitionIndex(0));
         GroupOrder order = Random.Below(3) == 0 ? GroupOrder.Key : GroupOrder.None;
-        World.History.CreatedQueue(created, groups, hasOrderedKeys: order == GroupOrder.Key && !purges);
+        QueuePolicy? policy = limits ? DrawPolicy() : null;
+        World.History.CreatedQueue(created, groups, hasOrderedKeys: order == GroupOrder.Key && !purges, policy);
         GroupSettings durable = new()
         {
             Topics = [topic],
             DurableLeases = true,
             MaxAttempts = 1000,
             RetryScheduleMillis = [20],
+            Filter = limits ? @"!key.endsWith('\x00')" : null,
+            Rate = PerSecond(policy?.RatePerSecond),
+            Concurrency = policy?.Concurrency,
+            KeyRate = PerSecond(policy?.KeyRatePerSecond),
+            KeyConcurrency = policy?.KeyConcurrency,
         };
         foreach (string group in groups)
         {
@@ -75,11 +86,30 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
             ConsumeAsync(groups[0]),
             ConsumeAsync(groups[1]),
         ]);
+        await DrainAsync();
+    }
+
+    private static DeliveryRate? PerSecond(int? messages) => messages is { } count ? new DeliveryRate(count, 1000) : null;
+
+    /// <summary>The filter rejects the first of the client's five keys.</summary>
+    private QueuePolicy DrawPolicy() =>
+        new()
+        {
+            MatchingKeys = [.. Enumerable.Range(1, 4).Select(key => MessageValue.KeyOf(MessageValue.Of(Number, key)))],
+            RatePerSecond = Random.Coin() ? 6 + Random.Below(6) : null,
+            Concurrency = Random.Below(4) > 0 ? 2 + Random.Below(3) : null,
+            KeyRatePerSecond = Random.Coin() ? 2 + Random.Below(3) : null,
+            KeyConcurrency = Random.Coin() ? 1 + Random.Below(2) : null,
+        };
+
+    private async Task DrainAsync()
+    {
         foreach (string group in groups)
         {
             while (
-                (await RetryAsync(api => api.Groups.DescribeAsync(group, topic, CancellationToken.None)))[0]
-                    is not { Lag: 0, Error.Code: ErrorCode.None }
+                (await RetryAsync(api => api.Groups.DescribeAsync(group, topic, CancellationToken.None))).Any(static one =>
+                    one is not { Lag: 0, Error.Code: ErrorCode.None }
+                )
             )
             {
                 await ProcessAsync(group);
@@ -92,23 +122,25 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
     private async Task ProduceAsync()
     {
         using RecordBatchBuilder builder = new();
+        bool hasPriorities = limits && Random.Coin();
         for (long counter = 0; !World.IsStopping; counter++)
         {
             long value = MessageValue.Of(Number, counter);
+            TopicPartition target = partition with { Partition = new PartitionIndex((int)(counter % 5 % Partitions)) }; // by key
             UnixMillis now = UnixMillis.From(Process.Time);
-            using SharedBuffer built = MessageValue.Batch(builder, now, value, 1, ProducerId.None, -1, -1);
+            using SharedBuffer built = MessageValue.Batch(builder, now, value, 1, ProducerId.None, -1, -1, hasPriorities: hasPriorities);
             byte[] batch = built.Span.ToArray();
             int delay = purges && Random.Coin() ? 1 + Random.Below(MaxDelayMillis) : 0;
             ClientHistory.RecordedCall call =
                 delay > 0
-                    ? World.History.Schedule(Number, partition, value, delay, isCompacted: false)
-                    : World.History.Send(Number, partition, value, 1, isCompacted: false);
+                    ? World.History.Schedule(Number, target, value, delay, isCompacted: false)
+                    : World.History.Send(Number, target, value, 1, isCompacted: false);
             Result<Offset> stored = await CallAsync<Offset>(async api =>
             {
                 PublishReceipt receipt =
                     delay > 0
-                        ? await api.Delayed.ScheduleAsync(partition, [new DelayedMessage(new UnixMillis(now.Value + delay), batch)])
-                        : await api.Routes.PublishAsync(new PublishRequest(partition, SharedBuffer.CopyOf(batch), Acks.All));
+                        ? await api.Delayed.ScheduleAsync(target, [new DelayedMessage(new UnixMillis(now.Value + delay), batch)])
+                        : await api.Routes.PublishAsync(new PublishRequest(target, SharedBuffer.CopyOf(batch), Acks.All));
                 return receipt.IsOk ? receipt.BaseOffset : receipt.Error;
             });
             if (stored.IsOk && delay == 0)
@@ -178,7 +210,7 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
     private async Task SettleAsync(string group, Settlement settlement, LeasedMessage message, TimeSpan? lease)
     {
         ClientHistory.RecordedCall call = World.History.Settle(settlement, message, lease, group);
-        SettleRequest request = new(group, settlement, [new Receipt(partition, message.Offset, 1, message.Delivery)], lease);
+        SettleRequest request = new(group, settlement, [new Receipt(message.Partition, message.Offset, 1, message.Delivery)], lease);
         Result<IReadOnlyList<SettleOutcome>> settled = await CallAsync(api => api.Groups.SettleAsync(request, CancellationToken.None));
         Error error = settled.IsOk ? settled.Value[0].Error : settled.Error;
         Acknowledged += settlement == Settlement.Acknowledge && error.Code == ErrorCode.None ? 1 : 0;

@@ -1,4 +1,5 @@
 using GoQueue.History.Events;
+using GoQueue.History.Format;
 using static GoQueue.History.Tests.Checking.Case;
 using static GoQueue.History.Tests.Checking.Script;
 
@@ -90,6 +91,32 @@ internal static class QueueCases
         Clean("Q12", "published after the purge", static h => Queue(h).Purge(2).Send(0, "0=0-0").Receive(1, Delivered("0-0"))),
         Clean("Q12", "another group was purged", static h => Queue(h).Send(0, "0=0-0").Purge(2, "other").Receive(1, Delivered("0-0"))),
         Clean("Q12", "the outcome is unknown", static h => Queue(h).Send(0, "0=0-0").IsUnknown().Purge(2).Receive(1, Delivered("0-0"))),
+        Flagged("Q13", "another key", static h => Limited(h, new() { MatchingKeys = ["b"] }).Receive(1, Delivered("0-0"))),
+        Clean("Q13", "a matching key", static h => Limited(h, new() { MatchingKeys = ["a"] }).Receive(1, Delivered("0-0"))),
+        Flagged("Q1", "a matching message is skipped", static h => Limited(h, new() { MatchingKeys = ["a"] }).Queue()),
+        Clean("Q1", "filtered", static h => Limited(h, new() { MatchingKeys = ["c"] }).Queue()),
+        Flagged("Q14", "concurrency", static h =>
+            Limited(h, new() { Concurrency = 1 }).Receive(1, Delivered("0-0")).Receive(2, Delivered("0-2"))
+        ),
+        Clean("Q14", "a freed slot", static h =>
+            Limited(h, new() { Concurrency = 1 }).Receive(1, Delivered("0-0")).Ack(1, "0-0").Receive(2, Delivered("0-2"))
+        ),
+        Flagged("Q14", "key concurrency", static h =>
+            Limited(h, new() { KeyConcurrency = 1 }).Receive(1, Delivered("0-0"), Delivered("0-1"))
+        ),
+        Flagged("Q14", "key rate", static h => Limited(h, new() { KeyRatePerSecond = 1 }).Receive(1, Delivered("0-0"), Delivered("0-1"))),
+        Clean("Q14", "different keys", static h =>
+            Limited(h, new() { KeyConcurrency = 1, KeyRatePerSecond = 1 }).Receive(1, Delivered("0-0"), Delivered("0-2"))
+        ),
+        Flagged("Q14", "rate", static h =>
+            Limited(h, new() { RatePerSecond = 1 }).Receive(1, Delivered("0-0"), Delivered("0-1"), Delivered("0-2"), Delivered("0-3"))
+        ),
+        Clean("Q14", "paced", static h =>
+            Limited(h, new() { RatePerSecond = 1, KeyRatePerSecond = 1 })
+                .Receive(1, Delivered("0-0"))
+                .Wait(1000)
+                .Receive(1, Delivered("0-1"))
+        ),
         Clean("Q1", "purged", static h => Queue(h).Send(0, "0=0-0").Purge(2).Queue()),
         Flagged("Q1", "published after a purge", static h => Queue(h).Purge(2).Send(0, "0=0-0").Queue()),
         Flagged("Q3", "the leader changed before", static h =>
@@ -332,6 +359,9 @@ internal static class QueueCases
         Queue(script)
             .Topic(static topic => topic with { HasPriorities = true })
             .Configure(static run => run with { StarvationBoundMillis = 120, ObservationBoundMillis = 10 });
+
+    private static Script Limited(Script script, QueuePolicy policy) =>
+        Queue(script).Topic(topic => topic with { Policy = policy }).Send(0, "0=0-0:a 1=0-1:a 2=0-2:b 3=0-3:b");
 
     private static Script Queue(Script script) => script.Topic(static topic => topic with { Queues = ["g"] });
 
