@@ -105,6 +105,14 @@ internal sealed record ChaosOptions
             throw new UsageException("--set cannot be combined with --attach, because an attached cluster is already running");
         }
 
+        if (
+            options.Workload.IsTiered
+            && (options.Attach.Count > 0 || options.Settings.Any(static one => one.StartsWith("tiering.url=", StringComparison.Ordinal)))
+        )
+        {
+            throw new UsageException("--tiered uses its own object store, so it cannot be combined with --attach or tiering.url");
+        }
+
         bool isEmpty = options is { Faults.Count: 0, Pairs: 0, Mixtures: 0, IsSoak: false };
         return isEmpty ? options with { Mixtures = 1 } : options;
     }
@@ -153,6 +161,7 @@ internal sealed record ChaosOptions
             Bytes = given.Number("--bytes", usual.Bytes, 48, 1 << 20),
             Chosen = chosen.Count > 0 ? chosen : known,
             IsOverKafka = road == Kafka,
+            IsTiered = given.Switch("--tiered"),
         };
     }
 

@@ -153,7 +153,7 @@ internal sealed class RunCommand(ChaosOptions options)
     {
         if (IsAttached)
         {
-            return new AttachedCluster(options.Attach, folder, options.Workload.IsOverKafka);
+            return new AttachedCluster(options.Attach, folder, options.Workload.IsOverKafka) { HasStore = options.Workload.IsTiered };
         }
 
         Needs needs = trial.Kinds.Aggregate(abilities.Has(Needs.Network) ? Needs.Network : Needs.Nothing, (all, kind) => all | kind.Needs);

@@ -53,6 +53,9 @@ internal sealed class TestBed(
     /// <summary>Whether multi-node faults avoid the corruptible node if possible, leaving it for a concurrent corruption fault.</summary>
     public bool SparesDamagedNode { get; set; }
 
+    /// <summary>The directory of the object store, if the nodes have one.</summary>
+    public string? Store { get; init; }
+
     /// <summary>Whether the current window targets the corruptible node, so that single-node faults avoid it too.</summary>
     public bool IsDamageDue { get; set; }
 

@@ -38,6 +38,10 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
     private Cluster? cluster;
     private string? clockLibrary;
 
+    public bool HasStore { get; init; }
+
+    private string? Store => HasStore ? Path.Combine(Scratch, "store") : null;
+
     /// <summary>The temporary directory for data, disks and clock files. Its name identifies the owning run for later cleanup.</summary>
     private string Scratch => Path.Combine(folder, name.ToString());
 
@@ -66,6 +70,7 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
         int next = count + 1;
         return new TestBed(cluster, network, cuts, grounds, damagedNode, topic)
         {
+            Store = Store,
             AddNodeAsync = async stop =>
             {
                 TestNodeResources testNodeResources = await MakeGroundAsync($"n{next++.ToString(CultureInfo.InvariantCulture)}");
@@ -162,7 +167,14 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
         Node node = new(id, ports, bin, data, Path.Combine(folder, $"{id}.log"))
         {
             Through = through,
-            Arguments = ["--rack", id, .. Scrubs.Arguments, .. settings.SelectMany(static setting => new[] { "--set", setting })],
+            Arguments =
+            [
+                "--rack",
+                id,
+                .. Scrubs.Arguments,
+                .. Store is null ? [] : TieredRun.NodeArguments(Store),
+                .. settings.SelectMany(static setting => new[] { "--set", setting }),
+            ],
             Variables = clock is null
                 ? ShortLived
                 : new Dictionary<string, string>([.. ShortLived, .. WallClock.Variables(clockLibrary!, clock)]),

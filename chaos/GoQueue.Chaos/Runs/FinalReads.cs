@@ -22,6 +22,11 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
 
     private readonly List<Log> logs = [];
 
+    /// <summary>The number of batches of all replicas, including evicted ones.</summary>
+    public long Batches { get; private set; }
+
+    public long EvictedBatches { get; private set; }
+
     /// <summary>The records of one partition as read from one replica.</summary>
     private sealed record Log(string Node, int Partition, List<HistoryRecord> Records)
     {
@@ -66,7 +71,7 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
             Record(
                 log,
                 dataOf.TryGetValue(log.Node, out string? data)
-                    ? ReadFiles(log, Path.Combine(data, "partitions", $"{topicId}-{log.Partition}"))
+                    ? ReadFiles(log, Path.Combine(data, "partitions", $"{topicId}-{log.Partition}"), topicId)
                     : null
             );
         }
@@ -75,12 +80,16 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
     /// <summary>
     /// Returns the readable batches. Deliberately corrupted files get no exemption, because the broker must have replaced them by now.
     /// </summary>
-    private List<BatchDigest> ReadFiles(Log log, string folder)
+    private List<BatchDigest> ReadFiles(Log log, string folder, string topicId)
     {
         List<BatchDigest> batches = [];
         try
         {
-            foreach (StoredBatch batch in BatchFile.Read(folder).Where(batch => batch.Base < log.End))
+            StoredBatch[] evicted = bed.Store is null
+                ? []
+                : [.. BatchFile.ReadEvicted(folder, Path.Combine(bed.Store, "data", topicId, $"{log.Partition}"))];
+            EvictedBatches += evicted.Length;
+            foreach (StoredBatch batch in evicted.Concat(BatchFile.Read(folder)).Where(batch => batch.Base < log.End))
             {
                 batches.Add(new BatchDigest(batch.Base, batch.Next - 1, batch.Checksum));
             }
@@ -90,6 +99,7 @@ internal sealed class FinalReads(TestBed bed, WorkloadPlan plan, IHistoryRecorde
             bed.Note($"files of {plan.Topic}/{log.Partition} on {log.Node}: {damage.Message}");
         }
 
+        Batches += batches.Count;
         return batches;
     }
 

@@ -78,7 +78,14 @@ internal sealed class TrialRunner(
             bed.SparesDamagedNode = trial.Mixing != Mixing.Drawn && trial.Kinds.Any(kind => kind.Scope == FaultScope.DamagedNode);
             foreach (WorkloadPlan one in work.Topics)
             {
-                await bed.Cluster.CreateTopicAsync(one.Topic, one.Partitions, one.Replicas, one.MinInSync, one.Settings, cancellationToken);
+                await bed.Cluster.CreateTopicAsync(
+                    one.Topic,
+                    one.Partitions,
+                    one.Replicas,
+                    one.MinInSync,
+                    TieredRun.TopicSettings(one),
+                    cancellationToken
+                );
             }
 
             await TopicsAsync(bed, bed.Cluster.Serving(), work, history, cancellationToken); // from now on the topic must not disappear
@@ -194,6 +201,11 @@ internal sealed class TrialRunner(
         if (unread is not null)
         {
             throw new HarnessException($"the final read was incomplete: {unread}");
+        }
+
+        if (work.IsTiered)
+        {
+            TieredRun.Report(bed, topics.ConvertAll(static topic => topic.Reads));
         }
 
         history.Observe(Operation.Phase, new PhaseValue { Phase = RunPhase.Done });
@@ -339,7 +351,7 @@ internal sealed class TrialRunner(
                 {
                     ["faults"] = trial.Faults,
                     ["settings"] = settings.Count > 0 ? string.Join(", ", settings) : "default",
-                    ["workloads"] = string.Join(", ", work.Chosen),
+                    ["workloads"] = string.Join(", ", work.Chosen) + (work.IsTiered ? " (tiered topics)" : null),
                     ["rate"] = $"{work.Rate} messages a second of {work.Bytes} bytes",
                     ["flush"] = "flush before acknowledgement (default)",
                 },

@@ -84,4 +84,7 @@ internal sealed record WorkloadPlan
 
     /// <summary>Whether to use stock Kafka clients instead of the native client and REST.</summary>
     public bool IsOverKafka { get; init; }
+
+    /// <summary>Whether the topics are tiered, without local retention.</summary>
+    public bool IsTiered { get; init; }
 }

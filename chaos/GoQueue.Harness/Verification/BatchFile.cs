@@ -19,14 +19,50 @@ internal static class BatchFile
 
     /// <summary>All batches of a partition in order, up to the end of what was written.</summary>
     /// <exception cref="HarnessException">A batch is corrupt, or a file belongs to another partition.</exception>
-    public static IEnumerable<StoredBatch> Read(string folder)
+    public static IEnumerable<StoredBatch> Read(string folder) => Parse(Files(folder, "*.log"));
+
+    /// <summary>Reads the batches before a replica's first segment from the partition's folder in a directory store.</summary>
+    /// <exception cref="HarnessException">An offset is neither in the store nor on the replica.</exception>
+    public static IEnumerable<StoredBatch> ReadEvicted(string folder, string ranges)
+    {
+        long localStart = Files(folder, "*.log") is [var oldest, ..] ? long.Parse(Path.GetFileNameWithoutExtension(oldest)) : 0;
+        long next = 0;
+        string[] files = Directory.Exists(ranges) ? Files(ranges, "*.range") : [];
+
+        // Orphaned ranges overlap the others.
+        foreach (
+            StoredBatch batch in files.SelectMany(static file => Parse([file])).Where(batch => batch.Base == next && next < localStart)
+        )
+        {
+            next = batch.Next;
+            yield return batch;
+        }
+
+        if (next < localStart)
+        {
+            throw new HarnessException($"offset {next} is neither in {ranges} nor in {folder}");
+        }
+    }
+
+    private static string[] Files(string folder, string pattern) => [.. Directory.GetFiles(folder, pattern).Order(StringComparer.Ordinal)];
+
+    private static IEnumerable<StoredBatch> Parse(string[] files)
     {
         long expected = -1;
-        foreach (string file in Directory.GetFiles(folder, "*.log").Order(StringComparer.Ordinal))
+        foreach (string file in files)
         {
             byte[] bytes = File.ReadAllBytes(file);
-            CheckOwner(bytes, file);
-            int at = SegmentHeaderBytes;
+            int at = 0;
+            if (Path.GetExtension(file) == ".range")
+            {
+                bytes = bytes[..^BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(^4))]; // removes the footer
+            }
+            else
+            {
+                CheckOwner(bytes, file);
+                at = SegmentHeaderBytes;
+            }
+
             while (at + HeaderBytes <= bytes.Length)
             {
                 ReadOnlySpan<byte> header = bytes.AsSpan(at, HeaderBytes);

@@ -144,6 +144,7 @@ internal static class VerifyCommand
             ),
             OptionOf.Whole("--nodes", [], "Number of nodes. Default: 3, or more if a fault requires it.", "COUNT", 3, 9),
             new Option<string[]>("--set") { Description = "goqueue-server setting for all nodes. Repeatable.", HelpName = "KEY=VALUE" },
+            OptionOf.Flag("--tiered", "Use tiered topics without local retention, and a directory as the object store."),
             OptionOf.Flag("--plain", "Only kill and pause processes on loopback, as when running without root."),
             OptionOf.Text("--bin", "Directory that contains goqueue-server. Default: the directory of goqueue.", "DIR"),
             OptionOf.Text("--attach", "Test a running cluster with these HTTP addresses: n1=http://host:8080,...", "NODES"),
