@@ -71,7 +71,8 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
     }
 
     /// <summary>Returns whether the response already contains all messages of the run.</summary>
-    public bool Carries(in MessageRun run) => Carries(run.First, run.End) && (Filter is null || Covers(matching, run.First, run.End));
+    public bool Carries(in MessageRun run) =>
+        !isCompacted && Carries(run.First, run.End) && (Filter is null || Covers(matching, run.First, run.End));
 
     /// <summary>Adds a read's batches to the response, skipping those already added and those after the newest lease.</summary>
     public void Carry(FetchResult read)
@@ -168,7 +169,7 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         return false;
     }
 
-    private bool Carries(Offset first, Offset end) => !isCompacted && Covers(carried, first, end);
+    private bool Carries(Offset first, Offset end) => Covers(carried, first, end);
 
     private void SortByLane()
     {
