@@ -6,7 +6,7 @@ using System.Diagnostics;
 using GoQueue.Client;
 using GoQueue.Core.Records;
 
-await using GoQueueClient client = GoQueueClient.Connect(new GoQueueClientOptions { Addresses = args[0].Split(',') });
+await using GoQueueClient client = GoQueueClient.Connect(args[0]);
 string topic = string.Join('-', args[1..]);
 int[] numbers = [.. args[2..].Select(int.Parse)];
 await client.Admin.CreateTopicAsync(topic, 3);

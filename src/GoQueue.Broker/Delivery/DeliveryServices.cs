@@ -49,6 +49,8 @@ internal sealed class DeliveryServices(
 
     public PermitCoordinator Permits => permits;
 
+    public SplitParents Parents => parents;
+
     public bool IgnoresFilters(LeaderEpoch epoch) => options.Has(DeliberateBugs.ForgetFilter) && epoch.Value > 0;
 
     public bool IgnoresGroupLimits(LeaderEpoch epoch) => options.Has(DeliberateBugs.SkipPermits) && epoch.Value > 0;

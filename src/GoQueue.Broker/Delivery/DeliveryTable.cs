@@ -109,6 +109,11 @@ internal sealed class DeliveryTable(DeliveryServices services)
         operations.Add(OperationKind.CountPermits, call =>
             PermitUsageQuery.Read(call.Body) is { } query ? CountPermitsAsync(call.Partition, query) : call.RejectAsync()
         );
+        operations.Add(OperationKind.FindUnsettledKeys, call =>
+            UnsettledKeysQuery.Read(call.Body) is { } query
+                ? query.RunAsync(new GroupPartitionView(call.Partition, query.Group, services), services)
+                : call.RejectAsync()
+        );
         operations.Add(OperationKind.CountLeased, call =>
             LeasedQuery.Read(call.Body) is { } leasedQuery
                 ? new(LeasedQuery.Reply(services.Consumers.CountOf(leasedQuery.Group, leasedQuery.Consumer)))
@@ -209,17 +214,15 @@ internal sealed class DeliveryTable(DeliveryServices services)
             return await LeaseAsync(partition, request);
         }
 
-        if (MustAwaitParents(request, delivery))
+        if (request.KeepsOrder && !delivery.MayBegin)
         {
             delivery.MayBegin = await services.MayBeginAsync(partition.Partition, request.Group);
         }
 
-        return !MustAwaitParents(request, delivery) ? await delivery.LeaseAsync(request) : new LeaseReply(UnixMillis.None, []).ToReply([]);
+        return !request.KeepsOrder || delivery.MayBegin
+            ? await delivery.LeaseAsync(request)
+            : new LeaseReply(UnixMillis.None, []).ToReply([]);
     }
-
-    /// <summary>Key ordering and per-key limits both require that a key is delivered from one partition at a time.</summary>
-    private bool MustAwaitParents(LeaseRequest request, GroupDelivery delivery) =>
-        !delivery.MayBegin && (request.KeepsOrder || services.SettingsOf(request.Group).HasKeyLimits());
 
     /// <summary>Loads the delivery if necessary, so that the count includes the durable leases of earlier leaders.</summary>
     private async ValueTask<OperationReply> CountPermitsAsync(PartitionLoop partition, PermitUsageQuery query)
@@ -395,7 +398,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             return OperationReply.Of(default);
         }
 
-        if (delivery.Before.Count > 0 || MustAwaitParents(request, delivery))
+        if (delivery.Before.Count > 0 || (request.KeepsOrder && !delivery.MayBegin))
         {
             await partition.WaitForMessagesAsync(NeverReached, maxWait < RecheckInterval ? maxWait : RecheckInterval, cancellationToken);
             return OperationReply.Of(default);

@@ -143,7 +143,7 @@ internal sealed partial class GroupDelivery
                 return read.Error;
             }
 
-            Offset reached = Offset.Min(run.End, read.IsOk ? read.NextOffset : Offset.Max(run.First, partition.LogStart));
+            OffsetRange range = new(run.First, read.IsOk ? read.NextOffset : Offset.Max(run.First, partition.LogStart));
             lock (gate)
             {
                 if (lanes is null)
@@ -152,21 +152,10 @@ internal sealed partial class GroupDelivery
                     return default;
                 }
 
-                Offset[] anyLane = [run.First, run.First, run.First, run.First, run.First];
                 List<OffsetRange> holes = [];
-                new LaneSorting(lanes, null, holes).Add(
-                    read.Slices,
-                    partition.Lanes,
-                    new OffsetRange(run.First, reached),
-                    anyLane,
-                    run.History
-                );
+                new LaneSorting(lanes, null, holes).AddReturned(read.Slices, partition.Lanes, range, run, leases);
                 holes.ForEach(hole => leases.End(hole.First, hole.End));
                 poll.Skipped.AddRange(holes);
-                if (reached < run.End)
-                {
-                    leases.GiveBack(run with { First = reached, Count = (int)(run.End - reached) });
-                }
             }
         }
 

@@ -32,10 +32,10 @@ internal sealed partial class GroupLeases
     public uint? KeyOf(Offset message) => keyOf.TryGetValue(message, out uint key) ? key : Keys?.KeyOf(message);
 
     /// <inheritdoc cref="KeyThrottle.Advance"/>
-    public bool AdvanceKeys(GroupSettings settings, Offset start, TimeSpan now)
+    public bool AdvanceKeys(GroupSettings settings, IReadOnlySet<uint>? waiting, Offset start, TimeSpan now)
     {
         Keys = settings.HasKeyLimits() || Keys is { Parked: > 0 } ? Keys ?? NewThrottle() : null;
-        return Keys?.Advance(settings, Offset.Max(start, committed), now) ?? false;
+        return Keys?.Advance(settings, waiting, Offset.Max(start, committed), now) ?? false;
     }
 
     /// <summary>Returns true if the per-key limits allow one message to be leased now. Otherwise queues it until they do.</summary>

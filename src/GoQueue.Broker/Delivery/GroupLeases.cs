@@ -164,6 +164,10 @@ internal sealed partial class GroupLeases
         return run.Count > 0;
     }
 
+    /// <summary>Dequeues the next run that is ready for redelivery if it starts within the range.</summary>
+    public bool TryTakeWaiting(OffsetRange range, out MessageRun run) =>
+        ready.TryPeek(out run, out _) && run.First >= range.First && run.First < range.End && ready.TryDequeue(out run, out _);
+
     /// <summary>Returns whether a suspected poison message is ready for its isolated attempt.</summary>
     public bool HasSuspects(TimeSpan now)
     {

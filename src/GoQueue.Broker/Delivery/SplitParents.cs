@@ -33,4 +33,34 @@ internal sealed class SplitParents(IMetadataLog metadata, Func<IPartitionRoutes>
 
         return true;
     }
+
+    public bool HasParent(TopicPartition partition) =>
+        metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Origin is not null;
+
+    /// <summary>Returns the hashes of the keys with unsettled messages from before the split; null if unknown or too many.</summary>
+    public async ValueTask<HashSet<uint>?> FindUnsettledKeysAsync(TopicPartition partition, GroupId group, int maxKeys)
+    {
+        HashSet<uint> keys = [];
+        while (metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Origin is { } origin)
+        {
+            partition = partition with { Partition = origin.Parent };
+            if (origin.End.IsNone)
+            {
+                return null;
+            }
+
+            for (Offset from = Offset.Zero, next; from < origin.End; from = next)
+            {
+                using OperationReply reply = await routes()
+                    .OperateAsync(partition, new UnsettledKeysQuery(group, from, origin.End).ToOperation(), CancellationToken.None);
+                next = UnsettledKeysQuery.ReadReply(reply.Body.Span, keys);
+                if (next <= from || keys.Count > maxKeys)
+                {
+                    return null;
+                }
+            }
+        }
+
+        return keys;
+    }
 }

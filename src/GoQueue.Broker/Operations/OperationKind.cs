@@ -42,6 +42,9 @@ public enum OperationKind
     /// <summary>Counts a group's leases for the coordinator of its concurrency limit.</summary>
     CountPermits = 13,
 
+    /// <summary>Returns the keys of a group's unsettled messages, for the per-key limits of an added partition.</summary>
+    FindUnsettledKeys = 14,
+
     /// <summary>Returns a group's delivery state for individual messages.</summary>
     DescribeMessages = 85,
 

@@ -48,6 +48,20 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
         End();
     }
 
+    /// <summary>Adds a run that awaits redelivery, and the following ones in the same read. Requeues what lies beyond the read.</summary>
+    public void AddReturned(IReadOnlyList<BufferSlice> slices, LanePart map, OffsetRange read, MessageRun run, GroupLeases leases)
+    {
+        do
+        {
+            Offset reached = Offset.Min(run.End, read.End);
+            Add(slices, map, new OffsetRange(run.First, reached), [run.First, run.First, run.First, run.First, run.First], run.History);
+            if (reached < run.End)
+            {
+                leases.GiveBack(run with { First = reached, Count = (int)(run.End - reached) });
+            }
+        } while (leases.TryTakeWaiting(read, out run));
+    }
+
     private void AddBatch(PriorityLane lane, ReadOnlySpan<byte> batch, Offset from, Offset upTo, DeliveryAttempts attempts)
     {
         RecordBatchHeader header = new(batch);
@@ -77,13 +91,17 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
 
     private void AddRecords(LaneBacklog backlog, ReadOnlySpan<byte> batch, OffsetRange wanted, long size, DeliveryAttempts attempts)
     {
-        // it was checked when it was stored
-        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+        using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
         Offset passed = Offset.Max(wanted.First, reader.Header.BaseOffset);
         Offset end = Offset.Min(wanted.End, reader.Header.NextOffset);
         foreach (Record record in reader)
         {
-            if (record.Offset >= passed && record.Offset < end)
+            if (record.Offset >= end)
+            {
+                break;
+            }
+
+            if (record.Offset >= passed)
             {
                 AddHole(passed, record.Offset);
                 if (!TryPark(record, attempts))

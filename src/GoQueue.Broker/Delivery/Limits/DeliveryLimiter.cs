@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
@@ -28,6 +29,7 @@ internal sealed class DeliveryLimiter(
     private static readonly TimeSpan ReportedFor = 2 * PermitLedger.MaxWait;
 
     private readonly SemaphoreSlim calls = new(1, 1); // one exchange at a time, so that each report includes all earlier grants
+    private readonly InheritedKeys inherited = new(group, partition.Partition, services, mayWait: !leases.IsOrdered);
     private long sequence = services.Permits.NextSequence();
     private int reserved; // permits that running polls have requested or received
     private int unused; // rate tokens to return
@@ -50,6 +52,7 @@ internal sealed class DeliveryLimiter(
     /// <param name="wanted">Returns the most messages that the poll could lease; called under the gate.</param>
     public async ValueTask<int?> AcquireAsync(Func<int> wanted)
     {
+        await (inherited.Current is null && services.SettingsOf(group).HasKeyLimits() ? inherited.LoadAsync() : Task.CompletedTask);
         int count;
         lock (gate)
         {
@@ -97,6 +100,11 @@ internal sealed class DeliveryLimiter(
     /// <summary>Passes on the capacity of ended leases.</summary>
     public void Update()
     {
+        if (leases.Keys is { Parked: > 0 })
+        {
+            inherited.Refresh();
+        }
+
         lock (gate)
         {
             GroupSettings settings = AdvanceKeys();
@@ -181,7 +189,7 @@ internal sealed class DeliveryLimiter(
     private GroupSettings AdvanceKeys()
     {
         GroupSettings settings = services.SettingsOf(group);
-        if (leases.AdvanceKeys(settings, partition.LogStart, Now))
+        if (leases.AdvanceKeys(settings, settings.HasKeyLimits() ? inherited.Current : FrozenSet<uint>.Empty, partition.LogStart, Now))
         {
             wake();
         }

@@ -32,6 +32,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
     private readonly PriorityQueue<ThrottledKey, TimeSpan> timers = new();
     private readonly PriorityQueue<ThrottledKey, TimeSpan> idle = new();
     private DeliveryRate? rate;
+    private IReadOnlySet<uint>? inherited;
     private int concurrency = int.MaxValue;
     private Offset floor;
     private TimeSpan now;
@@ -52,7 +53,8 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
 
     /// <summary>Releases the messages whose keys have capacity again. Returns whether waiting polls must be woken.</summary>
     /// <param name="start">Messages below this offset are settled or deleted.</param>
-    public bool Advance(GroupSettings settings, Offset start, TimeSpan time)
+    /// <param name="waiting">See <see cref="InheritedKeys.Current"/>.</param>
+    public bool Advance(GroupSettings settings, IReadOnlySet<uint>? waiting, Offset start, TimeSpan time)
     {
         (now, bool wasFull) = (time, IsFull);
         if (start > floor)
@@ -62,8 +64,9 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
         }
 
         ApplyEnded();
-        if (rate != settings.KeyRate || concurrency != (settings.KeyConcurrency ?? int.MaxValue))
+        if (inherited != waiting || rate != settings.KeyRate || concurrency != (settings.KeyConcurrency ?? int.MaxValue))
         {
+            inherited = waiting;
             (rate, concurrency) = (settings.KeyRate, settings.KeyConcurrency ?? int.MaxValue);
             idle.Clear();
             foreach (ThrottledKey key in keys.Values)
@@ -195,7 +198,8 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
 
     private ThrottledKey StateOf(uint hash) => CollectionsMarshal.GetValueRefOrAddDefault(keys, hash, out _) ??= new ThrottledKey(hash);
 
-    private int CapacityOf(ThrottledKey key) => Math.Min(key.Bucket.Available(rate, now), concurrency - key.InFlight);
+    private int CapacityOf(ThrottledKey key) =>
+        inherited?.Contains(key.Hash) is not false ? 0 : Math.Min(key.Bucket.Available(rate, now), concurrency - key.InFlight);
 
     private void Forget(Offset message)
     {
