@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Backups;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Groups;
@@ -107,6 +108,9 @@ public sealed record MetadataImage
 
     /// <summary>The active and recent jobs, by id.</summary>
     public ImmutableSortedDictionary<long, JobImage> Jobs { get; internal init; } = ImmutableSortedDictionary<long, JobImage>.Empty;
+
+    /// <summary>Null until the cluster first writes to an object store or is restored from one.</summary>
+    public BackupState? Backup { get; internal init; }
 
     internal TopicRegistry Registry { get; init; } = TopicRegistry.Empty;
 

@@ -74,6 +74,8 @@ public static class BackupEntries
             ),
         };
 
+    public static MetadataImage Of(BackupState state) => Blank with { Backup = state };
+
     /// <summary>Returns the entry that marks the id of an uncommitted topic as deleted, so that it can never be committed.</summary>
     public static MetadataImage OfCancelled(TopicId topic) => Blank with { Registry = TopicRegistry.Empty.Forget(topic, 1) };
 

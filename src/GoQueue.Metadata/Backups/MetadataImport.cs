@@ -38,6 +38,7 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
         image = image with
         {
             Schemas = schemas,
+            Backup = BackupState.Merge(image, entry.Backup),
             // An ACL keeps its id unless this cluster has already used that id.
             Access = image.Access.SkipRuleIdsBelow(entry.Access.NextRule - entry.Access.RuleCount),
             NextProducerId = new ProducerId(Math.Max(image.NextProducerId.Value, entry.NextProducerId.Value)),

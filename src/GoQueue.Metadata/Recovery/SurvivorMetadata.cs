@@ -18,7 +18,7 @@ public sealed class SurvivorMetadata(MetadataImage image, BrokerImage survivor, 
     public const int VersionGap = 1_000_000;
 
     /// <summary>Like <see cref="VersionGap"/>. A reused producer id would make new messages look like duplicates.</summary>
-    private const long ProducerIdGap = 1_000_000_000;
+    internal const long ProducerIdGap = 1_000_000_000;
 
     /// <summary>All topics, including the deleted ones that can be restored.</summary>
     public IEnumerable<TopicImage> Topics => image.Topics.Concat(image.DeletedTopics.All.Select(static deleted => deleted.Topic));

@@ -5,6 +5,7 @@ using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Backups;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Cluster;
 using GoQueue.Metadata.Commands;
@@ -79,6 +80,7 @@ internal static class MetadataSnapshotCodec
         {
             body.WriteByte(image.Level);
             body.WriteKafkaGroups(image);
+            image.Backup?.Write(body);
         }
 
         Span<byte> head = destination.GetSpan(HeaderSize);
@@ -234,6 +236,7 @@ internal static class MetadataSnapshotCodec
         }
 
         OffsetRegistry offsets = level >= FormatLevel.Two ? from.ReadKafkaGroups(ref groups) : OffsetRegistry.Empty;
+        BackupState? backup = level >= FormatLevel.Two ? BackupState.Read(ref from) : null;
         if (!from.IsAtEnd)
         {
             return Corrupt("bytes follow its last field");
@@ -259,6 +262,7 @@ internal static class MetadataSnapshotCodec
             Quotas = quotas,
             DeletedTopics = deletedTopics,
             Jobs = jobs,
+            Backup = backup,
         };
         return format < 5 || VersionOf(image) == format
             ? image
