@@ -1,4 +1,5 @@
 using GoQueue.Broker.Backups;
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
@@ -67,6 +68,8 @@ public record BrokerApi
     public required BackupRequests Backups { get; init; }
 
     public required RestoreRequests Restores { get; init; }
+
+    public required BackupJobs BackupJobs { get; init; }
 
     /// <summary>The progress of replicas that are being reassigned.</summary>
     public required ICatchUpRequests CatchUps { get; init; }

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Registration;
@@ -86,6 +87,9 @@ public sealed record BrokerEnvironment
 
     /// <summary>The store for tiered topics. Null disables uploads. It belongs to the host and outlives the broker.</summary>
     public IObjectStore? ObjectStore { get; init; }
+
+    /// <summary>If null, the node takes no continuous backups and does not check which cluster owns the object store.</summary>
+    public BackupOptions? Backup { get; init; }
 
     /// <summary>Set by the broker if <see cref="ObjectStore"/> is.</summary>
     internal TieredStorage? Tiering { get; init; }

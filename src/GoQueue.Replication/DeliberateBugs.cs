@@ -83,4 +83,7 @@ public enum DeliberateBugs
 
     /// <summary>A new leader leases messages without permits from the group's coordinator.</summary>
     SkipPermits = 1 << 26,
+
+    /// <summary>A backup ends each partition at its high watermark, even after a commit that other partitions lack.</summary>
+    IgnoreCut = 1 << 27,
 }

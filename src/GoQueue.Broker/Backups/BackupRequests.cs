@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
@@ -47,6 +48,7 @@ public sealed class BackupRequests
 
     internal static void AddOperations(OperationTable table, BrokerEnvironment environment, IMetadataLog metadata)
     {
+        table.Add(OperationKind.CopyPartition, call => PartitionCopier.HandleAsync(call, environment));
         table.Add(OperationKind.ExportCursors, async call =>
             ExportChunk.ToReply(await CursorExport.ReadAsync(call.Partition, metadata, call.Operation.Body, call.Cancellation))
         );

@@ -1,4 +1,5 @@
 using System.Buffers;
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 
@@ -9,6 +10,9 @@ namespace GoQueue.Broker.Backups;
 internal sealed record ImportOptions(int SegmentBytes, bool KeepsSchedules, IReadOnlyDictionary<string, GroupId> Groups)
 {
     private const int SmallestGroup = 2 + 16;
+
+    /// <summary>Set for a restore from an object store.</summary>
+    public CutImport? Cut { get; init; }
 
     /// <summary>Equal options give equal bytes.</summary>
     public ReadOnlyMemory<byte> Encode()
@@ -23,6 +27,7 @@ internal sealed record ImportOptions(int SegmentBytes, bool KeepsSchedules, IRea
             to.WriteGuid(id.Value);
         }
 
+        Cut?.Write(to);
         return to.WrittenMemory;
     }
 
@@ -36,6 +41,7 @@ internal sealed record ImportOptions(int SegmentBytes, bool KeepsSchedules, IRea
             groups[from.ReadName(short.MaxValue)] = new GroupId(from.ReadGuid());
         }
 
+        options = from.IsAtEnd ? options : options with { Cut = CutImport.Read(ref from) };
         return from.IsAtEnd && options.SegmentBytes is >= 1 << 10 and <= 1 << 30 ? options : null;
     }
 }

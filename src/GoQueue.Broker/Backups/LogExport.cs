@@ -47,21 +47,21 @@ internal sealed class LogExport(PartitionLoop partition, BrokerEnvironment envir
         return partition.LeadingEpoch == position.Epoch ? chunk : Outdated("its leader changed");
     }
 
+    /// <summary>Returns the newest committed snapshot, or an empty one if the state can be replayed from offset 0.</summary>
+    public static async Task<Result<LeaderSnapshot>> SnapshotAsync(PartitionLoop loop, LeaderEpoch epoch)
+    {
+        Result<LeaderSnapshot> snapshot = await loop.StateForFollowerAsync(epoch, Offset.None);
+        return snapshot.Error.Code == ErrorCode.OffsetNotAvailable && loop.FirstKept == Offset.Zero
+            ? new LeaderSnapshot(Offset.Zero, new EpochStart(LeaderEpoch.None, Offset.Zero), Offset.None, [])
+            : snapshot;
+    }
+
     private async ValueTask<Result<ExportChunk>> BeginAsync(CancellationToken cancellationToken)
     {
         LeaderEpoch epoch = partition.LeadingEpoch;
-        if (!(await partition.StateForFollowerAsync(epoch, Offset.None)).TryGet(out LeaderSnapshot? snapshot, out Error error))
-        {
-            if (error.Code != ErrorCode.OffsetNotAvailable || partition.FirstKept != Offset.Zero)
-            {
-                return error;
-            }
-
-            snapshot = new LeaderSnapshot(Offset.Zero, new EpochStart(LeaderEpoch.None, Offset.Zero), Offset.None, []);
-        }
-
         if (
-            !ListFiles(snapshot).TryGet(out PendingFileDescription[]? files, out error)
+            !(await SnapshotAsync(partition, epoch)).TryGet(out LeaderSnapshot? snapshot, out Error error)
+            || !ListFiles(snapshot).TryGet(out PendingFileDescription[]? files, out error)
             || !(await partition.OffsetsAsync(cancellationToken)).TryGet(out PartitionOffsets offsets, out error)
             || !(await partition.InspectAsync(static state => state.Schedule.Recurring.Count)).TryGet(out int schedules, out error)
         )

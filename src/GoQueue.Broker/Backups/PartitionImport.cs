@@ -190,7 +190,15 @@ internal sealed class PartitionImport(
             Require(RecordBatchValidator.ValidateStored(rest[..(int)header.TotalSize]) is null, "a batch is corrupt");
             Require(header.BaseOffset >= next && header.BaseOffset - next < int.MaxValue, "the batches are out of order");
             AdvanceEpoch(header.LeaderEpoch);
-            detachment.Copy(rest[..(int)header.TotalSize], copied);
+            if (options.Cut is { } cut)
+            {
+                CutRecords.Copy(rest[..(int)header.TotalSize], head!.StateAt, cut.Mark, copied);
+            }
+            else
+            {
+                detachment.Copy(rest[..(int)header.TotalSize], copied);
+            }
+
             next = header.NextOffset;
             rest = rest[(int)header.TotalSize..];
         }
@@ -220,17 +228,26 @@ internal sealed class PartitionImport(
         PartitionFold fold = new(partition, target, logger);
         using (fold.Files)
         {
-            AppendRecords(
-                target,
-                RestoreRecords.Build(
-                    fold.State,
-                    end,
-                    cursors.Select(static one => (one.Key, one.Value)),
-                    options.KeepsSchedules,
-                    source.Time
-                )
-            );
-            AppendRecords(target, detachment.FinalRecords(source.Time));
+            if (options.Cut is { } cut)
+            {
+                AdvanceEpoch(cut.Epoch);
+                AppendRecords(target, CutRecords.Finish(fold.State, end, cut.IsCommitted, cut.ExpiresProducers, source.Time));
+            }
+            else
+            {
+                AppendRecords(
+                    target,
+                    RestoreRecords.Build(
+                        fold.State,
+                        end,
+                        cursors.Select(static one => (one.Key, one.Value)),
+                        options.KeepsSchedules,
+                        source.Time
+                    )
+                );
+                AppendRecords(target, detachment.FinalRecords(source.Time));
+            }
+
             fold.Adopted(end);
             target.Flush();
             fold.Save(target.EndOffset);

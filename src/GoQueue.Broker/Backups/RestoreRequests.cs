@@ -45,6 +45,8 @@ public sealed class RestoreRequests
         nodes = new StagingNodes(options.Node, staging, environment);
     }
 
+    internal StagingNodes Nodes => nodes;
+
     /// <summary>
     /// Imports entries other than topics, and returns warnings. Errors: InvalidArgument, SchemaIdMismatch, PreconditionFailed.
     /// </summary>
@@ -82,6 +84,8 @@ public sealed class RestoreRequests
         bool isRestored = image.TryGetTopic(id, out _);
         return isRestored || validateOnly ? new RestorePlan(id, isRestored)
             : image.TryGetTopic(saved.Name, out _) ? new Error(ErrorCode.TopicAlreadyExists, $"topic {saved.Name} already exists")
+            : TenantName.Of(saved.Name) is { } tenant && !image.Tenants.Contains(tenant)
+                ? new Error(ErrorCode.UnknownTenant, $"tenant {tenant} does not exist; create it with `goqueue tenant create {tenant}`")
             : Place(saved, id, image);
     }
 
@@ -169,8 +173,7 @@ public sealed class RestoreRequests
             return error;
         }
 
-        await partitions.ReachedAsync(metadata.Image.Version).UnlessCancelledAsync(cancellationToken);
-        await DiscardAsync(id, cancellationToken); // an earlier attempt may have chosen other replicas
+        await FinishAsync(id, cancellationToken);
         return null;
     }
 
@@ -191,13 +194,15 @@ public sealed class RestoreRequests
             .ToArray();
     }
 
-    private Result<RestorePlan> Place(SavedTopic saved, TopicId id, MetadataImage image)
+    /// <summary>Waits until the local replicas of committed topics are open, and deletes the uploads that are left.</summary>
+    internal async Task FinishAsync(TopicId id, CancellationToken cancellationToken)
     {
-        if (TenantName.Of(saved.Name) is { } tenant && !image.Tenants.Contains(tenant))
-        {
-            return new Error(ErrorCode.UnknownTenant, $"tenant {tenant} does not exist; create it with `goqueue tenant create {tenant}`");
-        }
+        await partitions.ReachedAsync(metadata.Image.Version).UnlessCancelledAsync(cancellationToken);
+        await DiscardAsync(id, cancellationToken); // an earlier attempt may have chosen other replicas
+    }
 
+    internal Result<RestorePlan> Place(SavedTopic saved, TopicId id, MetadataImage image)
+    {
         TopicSettings original = saved.Topic.Settings;
         if (image.Brokers.Count < Math.Min(original.ReplicationFactor, environment.Quorum?.Status.Members.Count ?? 0))
         {
@@ -226,7 +231,11 @@ public sealed class RestoreRequests
     }
 
     /// <summary>Returns the highest leader epoch in the uploaded logs.</summary>
-    private async Task<Result<long>> InstallAsync(TopicId id, IReadOnlyList<RestoreReplicas> placement, CancellationToken cancellationToken)
+    internal async Task<Result<long>> InstallAsync(
+        TopicId id,
+        IReadOnlyList<RestoreReplicas> placement,
+        CancellationToken cancellationToken
+    )
     {
         Result<long>[] epochs = new Result<long>[placement.Count];
         foreach (int[] some in Enumerable.Range(0, placement.Count).Chunk(MaxConcurrentInstalls))

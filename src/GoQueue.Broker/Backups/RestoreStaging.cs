@@ -28,7 +28,7 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
     /// <summary>A file with the checksum of the import options and the highest leader epoch.</summary>
     private const string MarkerName = "restored";
 
-    private const int StripeCount = 8;
+    private const int StripeCount = 16;
 
     /// <summary>Bounds the memory and open files of abandoned uploads. A further upload replaces the oldest.</summary>
     private const int UploadsPerStripe = 4;
@@ -37,6 +37,10 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
     private readonly List<Upload>[] stripes = [.. Enumerable.Range(0, StripeCount).Select(static _ => new List<Upload>())];
 
     private volatile bool isClosed;
+
+    /// <summary>Calls for partitions of the same stripe run one at a time.</summary>
+    public static uint StripeOf(TopicPartition partition) =>
+        unchecked((uint)(partition.Topic.Value.GetHashCode() + partition.Partition.Value)) % StripeCount;
 
     /// <summary>Errors: InvalidArgument, PreconditionFailed (open the upload again), DiskFull, StorageFailure, ShuttingDown.</summary>
     public Result<long> Handle(StagingCall call)
@@ -49,7 +53,7 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
                 return 0L;
             }
 
-            List<Upload> uploads = stripes[(uint)call.Partition.Partition.Value % StripeCount];
+            List<Upload> uploads = stripes[StripeOf(call.Partition)];
             lock (uploads)
             {
                 return call.Step switch

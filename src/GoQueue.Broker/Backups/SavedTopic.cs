@@ -13,6 +13,9 @@ namespace GoQueue.Broker.Backups;
 /// <param name="Name">The name of the restored topic.</param>
 internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId NextProducerId)
 {
+    /// <summary>Whether the topic is restored without its logs.</summary>
+    public bool IsEmpty { get; init; }
+
     public static Result<SavedTopic> Read(ReadOnlySpan<byte> entry, string prefix) =>
         !BackupEntries.Decode(entry).TryGet(out MetadataImage? image, out Error error) ? error
         : image.Topics is not [TopicImage topic] ? new Error(ErrorCode.InvalidArgument, "the entry is not a topic")
@@ -74,7 +77,7 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
                     .. Topic.Partitions.Zip(placement, (saved, nodes) =>
                         PartitionImage.New(saved.Index, saved.Keys, nodes.Replicas) with
                         {
-                            Origin = saved.Origin,
+                            Origin = IsEmpty ? null : saved.Origin,
                             InSync = nodes.InSync,
                             Leader = nodes.InSync[0],
                             LeaderEpoch = epoch,

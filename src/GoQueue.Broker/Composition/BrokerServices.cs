@@ -1,4 +1,5 @@
 using GoQueue.Broker.Backups;
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delayed.Recurring;
@@ -56,6 +57,7 @@ internal sealed class BrokerServices
         Quotas = CreateQuotas();
         LocalReporter reporter = new(environment, partitions, metadata, Leader.CursorRoutes, Leader.Deliveries);
         Monitor = new ClusterMonitor(options.Node, environment, metadata, reporter, Leader.Deliveries.Activity);
+        RestoreRequests restores = new(options, environment, metadata, partitions, staging);
         Api = new BrokerApi
         {
             Topics = topics,
@@ -76,7 +78,8 @@ internal sealed class BrokerServices
             Monitoring = Monitor,
             Tiering = new TieringRequests(options, environment, partitions),
             Backups = new BackupRequests(environment, metadata, Leader.Routes),
-            Restores = new RestoreRequests(options, environment, metadata, partitions, staging),
+            Restores = restores,
+            BackupJobs = new BackupJobs(new BackupServices(options, environment, metadata, Leader.Routes, restores)),
             Schemas = new SchemaRequests(environment, metadata, Leader.Documents),
             Acts = CreatePlanner(topicQuotas),
             CatchUps = new CatchUpRequests(options.Node, partitions, metadata, environment.Peers),
@@ -120,6 +123,7 @@ internal sealed class BrokerServices
         background.Start("delivering delayed messages", Leader.Due.RunAsync);
         background.Start("measuring consumer lag", new GroupLag(environment, partitions, metadata, Leader.CursorRoutes).RunAsync);
         background.Start("removing orphaned cursors", new OrphanedCursors(environment, partitions, metadata).RunAsync);
+        Api.BackupJobs.Start(background);
         if (Tiering is { } tiering)
         {
             background.Start("uploading ranges", new UploadLoop(tiering, options, environment, partitions).RunAsync);

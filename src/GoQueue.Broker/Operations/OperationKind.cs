@@ -96,6 +96,9 @@ public enum OperationKind
     /// <summary>Returns a chunk of the log and its state for a backup.</summary>
     ExportLog = 121,
 
+    /// <summary>Copies the log and its state to an object store.</summary>
+    CopyPartition = 122,
+
     /// <summary>Advances the log start offset.</summary>
     DeleteMessages = 107,
 

@@ -30,6 +30,7 @@ public enum PeerMessageKind : ushort
     SegmentFetch = 201,
     CatchUp = 202,
     RestoreStaging = 210,
+    BackupJob = 211,
 
     // Client requests forwarded to the responsible node: 300-399.
     ForwardedPublish = 300,

@@ -1,0 +1,13 @@
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>The values are part of the peer protocol.</summary>
+public enum BackupJobKind
+{
+    /// <summary>Starts no job. The report's warning is the reason why the last continuous backup failed.</summary>
+    Status = 0,
+    Create = 1,
+    Restore = 2,
+
+    /// <summary>Runs the checks of a restore and changes nothing.</summary>
+    DryRun = 3,
+}

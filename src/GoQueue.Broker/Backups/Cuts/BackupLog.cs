@@ -1,0 +1,22 @@
+using Microsoft.Extensions.Logging;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>Backups in object stores, ids 2340-2349.</summary>
+internal static partial class BackupLog
+{
+    [LoggerMessage(2340, LogLevel.Warning, "The continuous backup failed and will be retried: {Reason}")]
+    public static partial void BackupFailed(ILogger logger, string reason);
+
+    [LoggerMessage(2341, LogLevel.Information, "Continuous backups have resumed with backup {Backup}")]
+    public static partial void BackupsResumed(ILogger logger, string backup);
+
+    [LoggerMessage(2342, LogLevel.Warning, "Deleting old backups failed and will be retried: {Reason}")]
+    public static partial void CollectionFailed(ILogger logger, string reason);
+
+    [LoggerMessage(2343, LogLevel.Information, "The {Kind} job for backup {Backup} in {Url} has finished")]
+    public static partial void JobFinished(ILogger logger, BackupJobKind kind, string backup, string url);
+
+    [LoggerMessage(2344, LogLevel.Warning, "A backup job of kind {Kind} failed: {Reason}")]
+    public static partial void JobFailed(ILogger logger, Exception? exception, BackupJobKind kind, string reason);
+}

@@ -1,0 +1,33 @@
+using System.Buffers;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+using GoQueue.Metadata.Transactions;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>The <see cref="ImportOptions"/> of a partition that keeps its topic id, its cursors and its tiered ranges.</summary>
+/// <param name="Checksum">Identifies the cut, so that a restore never resumes with the upload of another.</param>
+/// <param name="Epoch">The leader epoch of the appended records. It shows clients that the log diverges from the original at the cut.</param>
+/// <param name="Commits">The markers of the open transactions that are committed. All others are aborted.</param>
+internal sealed record CutImport(uint Checksum, Offset Mark, LeaderEpoch Epoch, bool ExpiresProducers, TransactionId[] Commits)
+{
+    public bool IsCommitted(ProducerId producer, short epoch) => Array.IndexOf(Commits, new TransactionId(producer, epoch)) >= 0;
+
+    public void Write(IBufferWriter<byte> to)
+    {
+        to.WriteUInt32(Checksum);
+        to.WriteInt64(Mark.Value);
+        to.WriteInt32(Epoch.Value);
+        to.WriteBoolean(ExpiresProducers);
+        to.WriteList(Commits, to.WriteMarker);
+    }
+
+    public static CutImport Read(ref FieldReader from) =>
+        new(
+            from.ReadUInt32(),
+            new Offset(from.ReadNumber()),
+            new LeaderEpoch(from.ReadInt32()),
+            from.ReadBoolean(),
+            from.ReadList(CutFields.ReadMarker)
+        );
+}

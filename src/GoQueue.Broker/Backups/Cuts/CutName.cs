@@ -1,0 +1,30 @@
+using System.Globalization;
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>The object key of a <see cref="CutManifest"/>. Keys sort from oldest to newest.</summary>
+/// <param name="Number">One more than the number of the cut whose parts this cut reuses.</param>
+/// <param name="Time">The backup has everything that was acknowledged before this time.</param>
+/// <param name="Version">The metadata version.</param>
+internal sealed record CutName(Generation Generation, long Number, UnixMillis Time, long Version, uint Checksum)
+{
+    public const string Root = "cuts/";
+
+    public string Key =>
+        string.Create(CultureInfo.InvariantCulture, $"{Root}{Generation}/{Number:D12}-{Time.Value:D15}-{Version}-{Checksum:x8}");
+
+    /// <summary>The name that users see.</summary>
+    public string Id => string.Create(CultureInfo.InvariantCulture, $"{Generation.Number}-{Number}");
+
+    /// <summary>Returns null if the key does not name a cut.</summary>
+    public static CutName? FromKey(string key) =>
+        key.Split('/', '-') is [_, _, _, _, _, _, _] fields
+        && Generation.FromKey(key) is { } generation
+        && long.TryParse(fields[3], NumberStyles.None, CultureInfo.InvariantCulture, out long number)
+        && long.TryParse(fields[4], NumberStyles.None, CultureInfo.InvariantCulture, out long time)
+        && long.TryParse(fields[5], NumberStyles.None, CultureInfo.InvariantCulture, out long version)
+        && uint.TryParse(fields[6], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out uint checksum)
+            ? new CutName(generation, number, new UnixMillis(time), version, checksum)
+            : null;
+}

@@ -1,0 +1,300 @@
+using System.Buffers;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tiering;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata.Topics;
+using GoQueue.Metadata.Transactions;
+using GoQueue.Partitions;
+using GoQueue.Partitions.Backups;
+using GoQueue.Partitions.Pending;
+using GoQueue.Storage;
+using GoQueue.Storage.Pending;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>
+/// Runs one <see cref="CopyStep"/> on a partition's leader. It blocks neither writes nor retention nor compaction. If its input disappears,
+/// it fails with OffsetNotAvailable and the copy begins again with the parts that are still valid.
+/// </summary>
+internal sealed class PartitionCopier(
+    PartitionLoop loop,
+    BrokerEnvironment environment,
+    BackupStore store,
+    CopyCall call,
+    CancellationToken cancellationToken
+)
+{
+    /// <summary>A longer tail is tiered first. A restore downloads only the tails, so this bounds its duration.</summary>
+    private const int MaxTailBytes = 128 << 10;
+
+    /// <summary>Smaller parts at the end of a copy are merged with the next batches.</summary>
+    private const int SmallPartBytes = 64 << 10;
+
+    private const int ObjectsPerCall = 16;
+
+    private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);
+
+    private readonly List<(Offset, TransactionId)> commits = [];
+    private PartitionCopy copy = call.Copy;
+
+    public static async ValueTask<OperationReply> HandleAsync(OperationCall request, BrokerEnvironment environment)
+    {
+        Result<CopyCall> response = await BackupSteps.CatchAsync(() =>
+        {
+            CopyCall call = CopyCall.Read(request.Body).OrThrow();
+            BackupStore store = new BackupLocations(environment).Resolve(call.Url).OrThrow();
+            return new PartitionCopier(request.Partition, environment, store, call, request.Cancellation).RunAsync();
+        });
+        return response.IsOk ? OperationReply.Of(response.Value.Encode()) : OperationReply.Refused(response.Error);
+    }
+
+    private async Task<CopyCall> RunAsync()
+    {
+        if (call.Step == CopyStep.Begin)
+        {
+            await BeginAsync();
+        }
+
+        CheckLeadership();
+        if (call.Step == CopyStep.Finish)
+        {
+            Offset end = (await loop.OffsetsAsync(cancellationToken)).OrThrow().HighWatermark;
+            while (copy.End < end)
+            {
+                await CopyBatchesAsync(end);
+            }
+        }
+        else
+        {
+            for (int i = 0; i < ObjectsPerCall && !copy.HasReachedMark; i++)
+            {
+                await (copy.End < copy.Mark ? CopyBatchesAsync(copy.Mark) : CopyRangeAsync());
+            }
+        }
+
+        copy = copy with { LastEpoch = loop.Tier.Log.Epochs.Before(copy.End).Epoch };
+        CheckLeadership();
+        return call with { Copy = copy, Commits = [.. commits] };
+    }
+
+    private async Task BeginAsync()
+    {
+        LeaderEpoch epoch = loop.LeadingEpoch;
+        BackupSteps.ThrowIfFailed(epoch == LeaderEpoch.None ? loop.Status.NotLeaderError : null);
+        await TierTailAsync();
+        LeaderSnapshot snapshot = (await LogExport.SnapshotAsync(loop, epoch)).OrThrow();
+        PartitionState state = snapshot.At.IsNone
+            ? new PartitionState()
+            : PartitionState.ReadSnapshot(snapshot.State, snapshot.At).OrThrow();
+        copy = copy with { Files = await CopyFilesAsync(state), State = await CopyStateAsync(snapshot.State) };
+        PartitionOffsets offsets = (await loop.OffsetsAsync(cancellationToken)).OrThrow();
+        ExportHead head = new(
+            loop.Partition,
+            snapshot.LogStart,
+            snapshot.Before,
+            offsets.LogStart,
+            snapshot.At,
+            UnixMillis.From(environment.Time)
+        );
+        Offset tieredEnd = state.Tier.Manifest.End;
+        copy = copy with
+        {
+            Head = head,
+            Epoch = epoch,
+            Mark = offsets.HighWatermark,
+            Log = ReusableParts(head, offsets.HighWatermark),
+            LastRange = tieredEnd > head.LogStart ? state.Tier.Manifest.Last : null,
+            RangesEnd = store.IsTieringStore ? tieredEnd : Offset.Max(head.LogStart, copy.Epoch == epoch ? copy.RangesEnd : Offset.Zero),
+        };
+    }
+
+    private async Task TierTailAsync()
+    {
+        if (
+            loop.Topic.Tiered
+            && environment.Tiering is { } tiering
+            && loop.Tier.Log.EstimateBytes(loop.Tier.FirstOffered, loop.LogEnd) > MaxTailBytes
+        )
+        {
+            // A one-off backup must work even if the cluster can no longer upload. It then has a longer tail.
+            Error error = await tiering.UploadAsync(loop, cancellationToken);
+            BackupSteps.ThrowIfFailed(store.IsTieringStore ? error : null);
+
+            // The snapshot that lists the new ranges is usable once it is committed.
+            await loop.WaitForCommitAsync(new Offset(loop.LogEnd.Value - 1), CommitWait, cancellationToken);
+        }
+    }
+
+    private (OffsetRange Offsets, BackupPart Part)[] ReusableParts(ExportHead head, Offset highWatermark)
+    {
+        (OffsetRange Offsets, BackupPart Part)[] parts = Array.FindAll(copy.Log, one => one.Offsets.End > head.First);
+        bool isPrefix =
+            copy.End <= highWatermark
+            && copy.LastEpoch != LeaderEpoch.None
+            && loop.Tier.Log.Epochs.Before(copy.End).Epoch == copy.LastEpoch;
+
+        // Compaction may have removed a tombstone that the copy has not seen, or most of the copied records.
+        bool isStale =
+            loop.Topic.CleanupPolicy.Compacts()
+            && (
+                head.Time.Value - copy.Head.Time.Value >= loop.Topic.DeleteRetentionMillis / 2
+                || parts.Sum(static one => (long)one.Part.Size) > 2 * loop.SizeBytes
+            );
+        if (parts.Length == 0 || parts[0].Offsets.First > head.First || !isPrefix || isStale)
+        {
+            return [];
+        }
+
+        // Merging parts of similar size keeps both their number and the repeated uploads logarithmic.
+        int kept = parts.Length;
+        long merged = copy.End < highWatermark ? SmallPartBytes + loop.Tier.Log.EstimateBytes(copy.End, highWatermark) : 0;
+        while (kept > 0 && parts[kept - 1].Part.Size <= Math.Min(merged, BackupPart.TargetBytes - merged))
+        {
+            merged += parts[--kept].Part.Size;
+        }
+
+        return parts[..kept];
+    }
+
+    private async Task<BackupPart[]> CopyStateAsync(ReadOnlyMemory<byte> state)
+    {
+        List<BackupPart> parts = [];
+        for (int at = 0; at < state.Length; at += BackupPart.TargetBytes)
+        {
+            parts.Add(await PutAsync(state.Slice(at, Math.Min(BackupPart.TargetBytes, state.Length - at))));
+        }
+
+        return [.. parts];
+    }
+
+    private async Task<(PendingFileDescription, BackupPart[])[]> CopyFilesAsync(PartitionState state)
+    {
+        List<(PendingFileDescription, BackupPart[])> files = [];
+        foreach ((short part, PendingSeals entries) in state.Pending.Where(static part => !part.Entries.IsInMemory))
+        {
+            foreach (
+                PendingFileDescription file in loop.PendingFilesOf(part)?.Describe(entries.SealCount)
+                    ?? throw Outdated("its state files were merged")
+            )
+            {
+                int known = Array.FindIndex(copy.Files, copied => copied.File == file);
+                files.Add(known >= 0 ? copy.Files[known] : (file, await CopyFileAsync(file)));
+            }
+        }
+
+        return [.. files];
+    }
+
+    private async Task<BackupPart[]> CopyFileAsync(PendingFileDescription file)
+    {
+        List<BackupPart> parts = [];
+        for (long at = 0; at < file.SizeBytes; at += BackupPart.TargetBytes)
+        {
+            byte[] bytes = new byte[Math.Min(BackupPart.TargetBytes, file.SizeBytes - at)];
+            bool isRead = await environment.Readers.RunAsync(() => loop.PendingFilesOf(file.Part)!.TryReadBytes(file, at, bytes));
+            parts.Add(isRead ? await PutAsync(bytes) : throw Outdated("its state files were merged"));
+        }
+
+        return [.. parts];
+    }
+
+    private async Task CopyRangeAsync()
+    {
+        TieredStorage tiering = environment.Tiering ?? throw new BackupException(TieredStorage.NotConfigured);
+        RangeCopier ranges = new(new BackupStore(tiering.Store, environment.Time), store, tiering.Cache, environment.Time);
+        copy = copy with { RangesEnd = await ranges.CopyAsync(copy, copy.RangesEnd, cancellationToken) };
+    }
+
+    /// <summary>Uploads the next part of the log.</summary>
+    private async Task CopyBatchesAsync(Offset upTo)
+    {
+        ArrayBufferWriter<byte> batches = new();
+        Offset next = copy.End;
+        while (next < upTo && batches.WrittenCount < BackupPart.TargetBytes)
+        {
+            next = await ReadAsync(next, upTo, batches);
+        }
+
+        OffsetRange offsets = new(copy.End, next);
+        if (call.Step == CopyStep.Finish)
+        {
+            FindCommits(batches.WrittenSpan, offsets);
+        }
+        else if (loop.Topic.CleanupPolicy.Compacts())
+        {
+            // The copy needs every record because of which compaction has removed an older one. Those are in sealed segments.
+            copy = copy with { Mark = Offset.Max(copy.Mark, Offset.Min(loop.HighWatermark, loop.Tier.Log.ActiveSegmentStart)) };
+        }
+
+        copy = copy with { Log = [.. copy.Log, (offsets, await PutAsync(batches.WrittenMemory))] };
+    }
+
+    private async Task<Offset> ReadAsync(Offset from, Offset upTo, ArrayBufferWriter<byte> to)
+    {
+        LogRead read = await environment.Readers.RunAsync(() => loop.ReadStored(from, upTo));
+        if (read.Error is { Code: ErrorCode.OffsetOutOfRange })
+        {
+            using TieredRead evicted =
+                environment.Tiering is { } tiering && from >= loop.LogStart && from < loop.Tier.Manifest.End
+                    ? (await tiering.ReadAsync(loop.Partition, loop.Tier.Manifest, from, upTo, BackupPart.TargetBytes)).OrThrow()
+                    : throw Outdated("retention deleted messages before they were copied");
+            to.Write(evicted.Batches.Span);
+            return evicted.NextOffset;
+        }
+
+        BackupSteps.ThrowIfFailed(read.Error);
+        foreach (BufferSlice slice in read.Slices)
+        {
+            to.Write(slice.Span);
+            slice.Buffer.Release();
+        }
+
+        return read.NextOffset > from ? read.NextOffset : throw Outdated("its log was truncated");
+    }
+
+    /// <summary>The cut can fall anywhere in these batches, so compaction must not have removed any of their records.</summary>
+    private void FindCommits(ReadOnlySpan<byte> batches, OffsetRange offsets)
+    {
+        long records = 0;
+        foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches))
+        {
+            RecordBatchHeader header = new(batch);
+            records += header.RecordCount;
+            if (CutRecords.IsCommitMarker(batch))
+            {
+                commits.Add((header.BaseOffset, new TransactionId(header.ProducerId, header.ProducerEpoch)));
+            }
+        }
+
+        if (loop.Topic.CleanupPolicy.Compacts() && records != offsets.End - offsets.First)
+        {
+            throw Outdated("its newest messages were compacted");
+        }
+    }
+
+    private async Task<BackupPart> PutAsync(ReadOnlyMemory<byte> content)
+    {
+        BackupPart part = BackupPart.Of(call.Cut, content.Span);
+        int unchanged = Array.FindIndex(call.Copy.State, known => known.Hash == part.Hash);
+        if (unchanged >= 0)
+        {
+            return call.Copy.State[unchanged];
+        }
+
+        await store.PutAsync(part.KeyIn(call.Generation), content, cancellationToken);
+        return part;
+    }
+
+    private void CheckLeadership()
+    {
+        if (loop.LeadingEpoch != copy.Epoch)
+        {
+            throw Outdated("its leader changed");
+        }
+    }
+
+    private static BackupException Outdated(string reason) => new(ErrorCode.OffsetNotAvailable, reason);
+}

@@ -1,0 +1,105 @@
+using System.Buffers;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Partitions.Parts;
+using GoQueue.Partitions.Producers;
+using GoQueue.Partitions.Transactions;
+
+namespace GoQueue.Partitions.Backups;
+
+/// <summary>Adapts the end of a restored log to the backup's cut.</summary>
+public static class CutRecords
+{
+    /// <summary>The position of the reset flag in a commit record: after the group, the offset and the epoch.</summary>
+    private const int ResetFlagAt = 16 + 8 + 4;
+
+    /// <summary>Closing the cursor of this group has no effect.</summary>
+    private static readonly byte[] NoGroup = new byte[16];
+
+    public static bool IsCommitMarker(ReadOnlySpan<byte> batch)
+    {
+        if (new RecordBatchHeader(batch) is not { IsControl: true, IsTransactional: true })
+        {
+            return false;
+        }
+
+        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+        bool isCommit = false;
+        foreach (Record record in reader)
+        {
+            isCommit |= ControlRecordKey.TryRead(record.Key, out ControlRecordKey key) && key.Type == ControlRecordKey.CommitMarker;
+        }
+
+        return isCommit;
+    }
+
+    /// <summary>Copies a validated batch, and replaces the state records that the backup cannot honour by records without effect.</summary>
+    /// <param name="stateAt">The backup has the tiered ranges of the snapshot at this offset, and no later ones.</param>
+    /// <param name="mark">From this offset on, the messages that a consumer published before an acknowledgement may be missing.</param>
+    public static void Copy(ReadOnlySpan<byte> batch, Offset stateAt, Offset mark, IBufferWriter<byte> to)
+    {
+        RecordBatchHeader header = new(batch);
+        if (!header.IsControl || header.IsTransactional || header.BaseOffset < stateAt)
+        {
+            to.Write(batch);
+            return;
+        }
+
+        using RecordBatchBuilder builder = new();
+        builder.Reset(isControl: true);
+        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+        bool isChanged = false;
+        foreach (Record record in reader)
+        {
+            bool isOmitted =
+                ControlRecordKey.TryRead(record.Key, out ControlRecordKey key) && IsOmitted(key.Type, record.Value, record.Offset >= mark);
+            ControlRecordKey written = isOmitted ? new ControlRecordKey(0, StateRecordTypes.CursorClosed) : key;
+            bool fits = builder.TryAppendControl(record.Timestamp, written, isOmitted ? NoGroup : record.Value, int.MaxValue);
+            Invariant.Check(fits, "a state record fits its batch");
+            isChanged |= isOmitted;
+        }
+
+        if (!isChanged)
+        {
+            to.Write(batch);
+            return;
+        }
+
+        using SharedBuffer changed = builder.Build();
+        RecordBatchHeader.Stamp(changed.Span, header.BaseOffset, header.LeaderEpoch);
+        to.Write(changed.Span);
+    }
+
+    /// <summary>Returns the records that end the open transactions, one batch each. The caller owns the buffers.</summary>
+    /// <param name="isCommitted">Takes the producer id and epoch of a marker.</param>
+    public static IReadOnlyList<SharedBuffer> Finish(
+        PartitionState state,
+        Offset end,
+        Func<ProducerId, short, bool> isCommitted,
+        bool expiresProducers,
+        UnixMillis now
+    )
+    {
+        List<SharedBuffer> records =
+        [
+            .. from open in state.Transactions.Open
+            let epoch = (short)(open.Epoch + 1)
+            select TransactionRecords.Marker(open.Producer, epoch, isCommitted(open.Producer, epoch), now),
+        ];
+        if (expiresProducers && state.ProducerCount + records.Count > 0)
+        {
+            records.Add(ProducerPart.WriteMark(now, end + records.Count));
+        }
+
+        return records;
+    }
+
+    private static bool IsOmitted(short type, ReadOnlySpan<byte> value, bool isAfterMark) =>
+        type switch
+        {
+            StateRecordTypes.RangeUploaded or StateRecordTypes.AbortedForgotten => true,
+            StateRecordTypes.MessagesSettled or ControlRecordKey.StateSnapshot => isAfterMark,
+            StateRecordTypes.CursorCommitted => isAfterMark && value.Length > ResetFlagAt && value[ResetFlagAt] == 0,
+            _ => false,
+        };
+}
