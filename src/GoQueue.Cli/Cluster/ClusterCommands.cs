@@ -1,4 +1,5 @@
 using System.CommandLine;
+using GoQueue.Cli.Backups;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 using GoQueue.Client;
@@ -34,6 +35,7 @@ internal static class ClusterCommands
         SafeToStopCommand.AddTo(tree, group);
         ConvertCommand.AddTo(tree, group);
         RecoverCommand.AddTo(tree, group);
+        BackupCommands.AddRestore(tree, group);
     }
 
     /// <summary>Runs an action with the cluster admin API and adds CLI hints to cluster errors.</summary>

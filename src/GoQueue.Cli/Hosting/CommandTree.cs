@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using GoQueue.Cli.Access;
+using GoQueue.Cli.Backups;
 using GoQueue.Cli.Bench;
 using GoQueue.Cli.Certificates;
 using GoQueue.Cli.Cluster;
@@ -48,6 +49,7 @@ internal sealed class CommandTree
         new("schema", SchemaCommands.AddTo),
         new("message", MessageCommands.AddTo),
         new("trace", TraceCommands.AddTo),
+        new("backup", BackupCommands.AddTo),
         new("snapshot", SnapshotCommands.AddTo),
         new("tiering", TieringCommands.AddTo),
         new("import", ImportCommands.AddTo),

@@ -1,19 +1,92 @@
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
+using GoQueue.Core;
 
 namespace GoQueue.Client;
 
 /// <summary>
-/// The calls from which <c>goqueue snapshot</c> builds a backup and a restore; docs/internals/formats/backup.md gives their order. All
+/// Backs up the cluster to an object store and restores it.
+/// Also has the export and import calls of <c>goqueue snapshot</c>; docs/internals/formats/backup.md gives their order. All
 /// calls are idempotent and require the admin role. This class is thread-safe. Failures throw <see cref="GoQueueException"/>.
 /// </summary>
 public sealed class GoQueueBackups
 {
     private const string Service = "/goqueue.v1.Backups/";
 
+    /// <summary>With the backoff, long enough for the election of a controller.</summary>
+    private const int MaxRetries = 20;
+
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(500);
+
     private readonly ClusterCaller caller;
 
     internal GoQueueBackups(ClusterCaller caller) => this.caller = caller;
+
+    /// <summary>Writes a consistent backup to an object store, and waits until it is complete.</summary>
+    /// <param name="request">The location. Without a URL, the continuous backup is updated.</param>
+    /// <param name="progress">Called about every 5 seconds while the job runs.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the job.</param>
+    public Task<BackupJob> CreateAsync(
+        BackupsCreateRequest request,
+        Action<BackupJob>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return FollowAsync(
+            request.JobId,
+            async id =>
+                (
+                    await caller
+                        .CallAsync(
+                            Service + "Create",
+                            new BackupsCreateRequest(request) { JobId = id },
+                            BackupsCreateResponse.Parser,
+                            isRepeatable: true,
+                            cancellationToken
+                        )
+                        .ConfigureAwait(false)
+                ).Job,
+            progress,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Lists the complete backups in a location, newest first.</summary>
+    /// <param name="request">The location. Without a URL, the continuous backups are listed.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public Task<BackupsListResponse> ListAsync(BackupsListRequest request, CancellationToken cancellationToken = default) =>
+        caller.CallAsync(Service + "List", request, BackupsListResponse.Parser, isRepeatable: true, cancellationToken);
+
+    /// <summary>Restores a backup into a cluster without topics, and waits for the end. After a failure, another call resumes.</summary>
+    /// <param name="request">The location and the backup.</param>
+    /// <param name="progress">Called about every 5 seconds while the job runs.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the job.</param>
+    public Task<BackupJob> RestoreAsync(
+        BackupsRestoreRequest request,
+        Action<BackupJob>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return FollowAsync(
+            request.JobId,
+            async id =>
+                (
+                    await caller
+                        .CallAsync(
+                            Service + "Restore",
+                            new BackupsRestoreRequest(request) { JobId = id },
+                            BackupsRestoreResponse.Parser,
+                            isRepeatable: true,
+                            cancellationToken
+                        )
+                        .ConfigureAwait(false)
+                ).Job,
+            progress,
+            cancellationToken
+        );
+    }
 
     /// <summary>Returns one page of the metadata entries of a kind.</summary>
     /// <param name="request">The kind, and the name after which the page starts.</param>
@@ -90,4 +163,41 @@ public sealed class GoQueueBackups
         BackupsCancelTopicRequest request,
         CancellationToken cancellationToken = default
     ) => caller.CallAsync(Service + "CancelTopic", request, BackupsCancelTopicResponse.Parser, isRepeatable: true, cancellationToken);
+
+    /// <summary>Polls a job. Once it has started, a failover of the controller is retried, which continues the job.</summary>
+    private static async Task<BackupJob> FollowAsync(
+        string id,
+        Func<string, Task<BackupJob>> poll,
+        Action<BackupJob>? progress,
+        CancellationToken cancellationToken
+    )
+    {
+        for (int retries = 0; ; )
+        {
+            try
+            {
+                BackupJob job = await poll(id).ConfigureAwait(false);
+                if (job.Finished)
+                {
+                    return job;
+                }
+
+                id = job.JobId;
+                progress?.Invoke(job);
+            }
+            catch (GoQueueException failure) when (id.Length > 0 && retries < MaxRetries && IsFailover(failure.Code))
+            {
+                retries++;
+                await Task.Delay(RetryBackoff, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static bool IsFailover(ErrorCode code) =>
+        code
+            is ErrorCode.Unreachable
+                or ErrorCode.Timeout
+                or ErrorCode.ShuttingDown
+                or ErrorCode.MetadataUnavailable
+                or ErrorCode.OutcomeUnknown;
 }

@@ -46,6 +46,7 @@ internal static class ConfigurationLoader
             ClusterChecks.Check(values, problems);
             AccessCatalog.Check(values, problems);
             TieringCatalog.Check(values, problems);
+            BackupCatalog.Check(values, problems);
             tls = TlsLoading.Load(values, problems);
             secrets = NetworkAccessCatalog.LoadSecrets(values, problems);
         }

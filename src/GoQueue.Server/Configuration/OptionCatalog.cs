@@ -758,6 +758,7 @@ internal static class OptionCatalog
         .. ConsoleCatalog.All,
         .. TlsCatalog.All,
         .. TieringCatalog.All,
+        .. BackupCatalog.All,
         NetworkAccessCatalog.SecretFile,
         .. AccessCatalog.All,
     ];

@@ -1,4 +1,5 @@
 using GoQueue.Broker;
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
@@ -47,6 +48,11 @@ internal sealed record ServerOptions
     /// <summary>The store of tiered topics. Backups to other URLs use the same endpoint and credentials.</summary>
     public ObjectStoreOptions ObjectStore { get; init; } = new();
 
+    public BackupOptions Backup { get; init; } = new();
+
+    /// <summary>The URLs from which the host opens <see cref="BackupOptions.Locations"/>.</summary>
+    public IReadOnlyList<string> BackupUrls { get; init; } = [];
+
     public required TracingOptions Tracing { get; init; }
 
     /// <summary>How long in-flight requests may take to finish during shutdown.</summary>
@@ -82,6 +88,8 @@ internal sealed record ServerOptions
             Access = AccessCatalog.Bind(values),
             Console = ConsoleCatalog.Bind(values),
             ObjectStore = TieringCatalog.Bind(values),
+            Backup = BackupCatalog.Bind(values),
+            BackupUrls = BackupCatalog.UrlsOf(values),
             DataDirectory = values.Get(OptionCatalog.Data),
             NodeId = new NodeId(values.Get(OptionCatalog.NodeId)),
             ShutdownTimeout = values.Get(OptionCatalog.ShutdownTimeout),

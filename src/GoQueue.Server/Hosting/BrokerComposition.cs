@@ -93,6 +93,7 @@ internal static class BrokerComposition
                 Disk = disk.Space,
                 FullPeers = () => disk.FullPeers,
                 Peers = cluster.Transport,
+                Backup = BackupComposition.Open(options, closing),
                 ObjectStore = TieringComposition.Open(options.ObjectStore, cluster.Metadata.Image, services, closing),
                 Quorum = cluster.Metadata,
             };

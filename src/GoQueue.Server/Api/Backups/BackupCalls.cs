@@ -3,17 +3,37 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Backups;
 
-/// <summary>The calls behind <c>goqueue snapshot</c>. They bypass ACLs, quotas and validation, so they require the admin role.</summary>
-internal sealed class BackupCalls(BackupService backups, RestoreService restores) : IFeature
+/// <summary>The calls for backups and restores. They bypass ACLs, quotas and validation, so they require the admin role.</summary>
+internal sealed class BackupCalls(BackupService backups, RestoreService restores, BackupJobService jobs) : IFeature
 {
     public static void AddServices(IServiceCollection services)
     {
         services.AddSingleton<BackupService>();
         services.AddSingleton<RestoreService>();
+        services.AddSingleton<BackupJobService>();
     }
 
     public void Declare(CallTable calls)
     {
+        calls
+            .Unary<V1.BackupsCreateRequest, V1.BackupsCreateResponse>(jobs.CreateAsync)
+            .NeedsAdmin()
+            .Rest("POST /v1/backups", BackupDocs.Create)
+            .FromBody()
+            .Returns(static response => response.Job);
+        calls
+            .Unary<V1.BackupsListRequest, V1.BackupsListResponse>(jobs.ListAsync)
+            .NeedsAdmin()
+            .Rest("GET /v1/backups", BackupDocs.List)
+            .FromQuery(["url"], static (request, query) => request.Url = query.Text("url") ?? string.Empty);
+        calls
+            .Unary<V1.BackupsRestoreRequest, V1.BackupsRestoreResponse>(jobs.RestoreAsync)
+            .NeedsAdmin()
+            .Rest("POST /v1/cluster/restore", BackupDocs.Restore)
+            .AcceptsDryRunOnly()
+            .FromBody()
+            .FromQuery(["dryRun"], static (request, query) => request.DryRun |= query.Flag("dryRun"))
+            .Returns(static response => response.Job);
         calls.Unary<V1.BackupsExportMetadataRequest, V1.BackupsExportMetadataResponse>(backups.ExportMetadataAsync).NeedsAdmin();
         calls
             .Unary<V1.BackupsExportPartitionRequest, V1.BackupsExportPartitionResponse>(backups.ExportPartitionAsync)

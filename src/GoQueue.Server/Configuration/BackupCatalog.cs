@@ -1,0 +1,52 @@
+using GoQueue.Broker.Backups.Cuts;
+using GoQueue.ObjectStores;
+
+namespace GoQueue.Server.Configuration;
+
+/// <summary>The options of backups in object stores.</summary>
+internal static class BackupCatalog
+{
+    public static readonly Option<TimeSpan> Interval = OptionKinds.Duration(
+        "backup.interval",
+        "1m",
+        "0s",
+        "1d",
+        "The time between continuous backups to tiering.url, capped at tiering.interval. 0 disables them."
+    );
+
+    public static readonly Option<string> Topics = OptionKinds.Keyword(
+        "backup.topics",
+        "tiered",
+        ["tiered", "all"],
+        "The topics whose messages continuous backups contain. A restore leaves the other topics empty."
+    );
+
+    public static readonly Option<string> Locations = OptionKinds.Text(
+        "backup.locations",
+        "none",
+        "s3:// or file:// URLs separated by commas, or none",
+        static text => !string.IsNullOrWhiteSpace(text),
+        "The URLs below which administrators may create and restore one-off backups, in addition to the path backups in tiering.url. "
+            + "S3 locations use the tiering endpoint and credentials."
+    );
+
+    public static IReadOnlyList<Option> All { get; } = [Interval, Topics, Locations];
+
+    public static BackupOptions Bind(EffectiveConfiguration values) =>
+        new() { Interval = values.Get(Interval), IncludesAllTopics = values.Get(Topics) == "all" };
+
+    public static string[] UrlsOf(EffectiveConfiguration values) =>
+        ClusterTexts.TextOrNone(values.Get(Locations))?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+        ?? [];
+
+    public static void Check(EffectiveConfiguration values, List<string> problems)
+    {
+        foreach (string url in UrlsOf(values))
+        {
+            if (ObjectStoreFactory.Validate(TieringCatalog.Bind(values) with { Url = url }) is { } error)
+            {
+                problems.Add($"{Locations.Key} ({values.SourceOf(Locations)}): {error.Detail}");
+            }
+        }
+    }
+}
