@@ -21,7 +21,7 @@ ELSEWHERE = {
 }
 
 # Pages that other judges follow.
-FOLLOWED = {"cli", "client", "cluster", "getting-started", "jobs", "kafka", "runbook", "testing"}
+FOLLOWED = {"cli", "client", "cluster", "getting-started", "jobs", "kafka", "runbook", "testing", "tiered-storage"}
 
 PREPARE = {
     "backup": """
