@@ -8,6 +8,7 @@ import { Empty, Field, Loaded, Search, State } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
 import { PlanDialog } from '../ui/plan';
 import { Table } from '../ui/table';
+import { ClusterTiering } from './tiering';
 
 type Move = Proto<'ReplicaMove'>;
 
@@ -86,6 +87,7 @@ export function ClusterScreen({ route, session }: { route: Route; session: Sessi
           </>
         )}
       </Loaded>
+      <ClusterTiering session={session} />
       <h2>Partitions</h2>
       <div class="tools">
         <select

@@ -8,6 +8,7 @@ import { Field, State } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
 import { PlanDialog, Planned, type Plannable } from '../ui/plan';
 import { type Column, Table } from '../ui/table';
+import { TopicTiering } from './tiering';
 
 type Partition = Topic['partitions'][number];
 
@@ -60,6 +61,7 @@ export function PartitionTable({ topic, session }: { topic: Topic; session: Sess
         ]}
       />
       {mayChange && <div class="actions left"><button type="button" onClick={() => ask('add')}>Add partitions</button></div>}
+      {topic.settings.tiered && <TopicTiering topic={topic.name} />}
       {asked === 'add' ? <AddPartitions topic={topic} close={() => ask(undefined)} /> : asked && (asked.act === 'lead' ? <HandOver topic={topic.name} partition={asked.partition} close={() => ask(undefined)} /> : <DeleteMessages topic={topic.name} partition={asked.partition.partition} close={() => ask(undefined)} />)}
     </>
   );
