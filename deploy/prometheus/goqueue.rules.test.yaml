@@ -420,6 +420,85 @@ tests:
   - eval_time: 12m
     alertname: GoQueueDeadLetters
     exp_alerts: []
+- name: GoQueueUploadsFailing fires
+  interval: 1m
+  input_series:
+  - series: goqueue_tiering_failing_partitions{job="goqueue",instance="n1"}
+    values: 1x20
+  alert_rule_test:
+  - eval_time: 13m
+    alertname: GoQueueUploadsFailing
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: goqueue
+        severity: page
+      exp_annotations:
+        summary: n1 cannot upload to the object store
+        runbook_url: docs/runbook.md#goqueueuploadsfailing
+- name: GoQueueUploadsFailing stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_tiering_failing_partitions{job="goqueue",instance="n1"}
+    values: 0x10 1x3 0x7
+  alert_rule_test:
+  - eval_time: 13m
+    alertname: GoQueueUploadsFailing
+    exp_alerts: []
+- name: GoQueueUploadsLagging fires
+  interval: 1m
+  input_series:
+  - series: goqueue_tiering_upload_lag_seconds{job="goqueue",instance="n1"}
+    values: 2500x20
+  - series: goqueue_tiering_interval_seconds{job="goqueue",instance="n1"}
+    values: 600x20
+  alert_rule_test:
+  - eval_time: 13m
+    alertname: GoQueueUploadsLagging
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: goqueue
+        severity: ticket
+      exp_annotations:
+        summary: The uploads of n1 are more than 30 minutes overdue
+        runbook_url: docs/runbook.md#goqueueuploadslagging
+- name: GoQueueUploadsLagging stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_tiering_upload_lag_seconds{job="goqueue",instance="n1"}
+    values: 2300x20
+  - series: goqueue_tiering_interval_seconds{job="goqueue",instance="n1"}
+    values: 600x20
+  alert_rule_test:
+  - eval_time: 13m
+    alertname: GoQueueUploadsLagging
+    exp_alerts: []
+- name: GoQueueObjectsDamaged fires
+  interval: 1m
+  input_series:
+  - series: goqueue_tiering_bad_reads_total{job="goqueue",instance="n1"}
+    values: 0x10 1x10
+  alert_rule_test:
+  - eval_time: 13m
+    alertname: GoQueueObjectsDamaged
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: goqueue
+        severity: page
+      exp_annotations:
+        summary: n1 found a missing or corrupt object
+        runbook_url: docs/runbook.md#goqueueobjectsdamaged
+- name: GoQueueObjectsDamaged stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_tiering_bad_reads_total{job="goqueue",instance="n1"}
+    values: 3x20
+  alert_rule_test:
+  - eval_time: 13m
+    alertname: GoQueueObjectsDamaged
+    exp_alerts: []
 - name: GoQueueCertificateExpires fires
   interval: 1m
   input_series:

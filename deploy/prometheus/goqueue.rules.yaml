@@ -117,6 +117,26 @@ groups:
         annotations:
           summary: "{{ $value | humanize }} messages were dead-lettered in the last 10 minutes"
           runbook_url: docs/runbook.md#goqueuedeadletters
+      - alert: GoQueueUploadsFailing
+        expr: goqueue_tiering_failing_partitions > 0
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} cannot upload to the object store"
+          runbook_url: docs/runbook.md#goqueueuploadsfailing
+      - alert: GoQueueUploadsLagging
+        expr: goqueue_tiering_upload_lag_seconds > goqueue_tiering_interval_seconds + 1800
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The uploads of {{ $labels.instance }} are more than 30 minutes overdue"
+          runbook_url: docs/runbook.md#goqueueuploadslagging
+      - alert: GoQueueObjectsDamaged
+        expr: increase(goqueue_tiering_bad_reads_total[15m]) > 0
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} found a missing or corrupt object"
+          runbook_url: docs/runbook.md#goqueueobjectsdamaged
       - alert: GoQueueCertificateExpires
         expr: goqueue_tls_certificate_expiration_timestamp_seconds - time() < 14 * 86400
         for: 10m

@@ -21,6 +21,17 @@ resources:
   memory: 2Gi
   cpu: "1"
 
+# The object store for tiered topics and continuous backup (docs/tiered-storage.md). Other tiering options belong in `config`.
+tiering:
+  url: "" # s3://BUCKET/PREFIX
+  region: ""
+  endpoint: "" # only for S3-compatible servers
+  credentialsSecretName: "" # a Secret with an AWS credentials file under the key `credentials`; changes need no restart
+  credentialChain: false # use an IAM role instead of the Secret
+
+# An existing ServiceAccount for the pods, for example one with an IAM role.
+serviceAccountName: ""
+
 # Options of goqueue-server, as in its configuration file (docs/configuration.md). The server does not start with an unknown key
 # or an invalid value, and its log names the option. Set kafka-port here to enable and expose the Kafka listener.
 # The chart reads the ports, the TLS options and auth.enabled from here, so give these options literal values, not ${NAME}.

@@ -104,6 +104,14 @@ rejects an unknown key, and a pod that is not upgraded yet reads the new ConfigM
 {{- $pod := printf "$(GOQUEUE_NODE_ID).%s-nodes.%s.svc" (include "goqueue.name" .) .Release.Namespace }}
 {{- $own := dict "GOQUEUE_HTTP_ALLOWED_HOSTS" (include "goqueue.allowedHosts" .) }}
 {{- if $server.peerSecret }}{{ $_ := set $own "GOQUEUE_PEER_AUTH_SECRET_FILE" "/etc/goqueue/peer-auth/cluster-secret" }}{{ end }}
+{{- with .Values.tiering }}
+{{- if and .credentialsSecretName .credentialChain }}{{ fail "set only one of tiering.credentialsSecretName and tiering.credentialChain" }}{{ end }}
+{{- range $key, $value := pick . "url" "region" "endpoint" }}
+{{- if $value }}{{ $_ := set $own (printf "GOQUEUE_TIERING_%s" (upper $key)) $value }}{{ end }}
+{{- end }}
+{{- if .credentialsSecretName }}{{ $_ := set $own "GOQUEUE_TIERING_CREDENTIALS_FILE" "/etc/goqueue/tiering/credentials" }}{{ end }}
+{{- if .credentialChain }}{{ $_ := set $own "GOQUEUE_TIERING_CREDENTIAL_CHAIN" "true" }}{{ end }}
+{{- end }}
 {{- with (.Values.external).domain }}
 {{- $_ := set $own "GOQUEUE_ADVERTISE_GRPC" (printf "$(GOQUEUE_NODE_ID).%s" .) }}
 {{- $_ := set $own "GOQUEUE_ADVERTISE_KAFKA" (printf "$(GOQUEUE_NODE_ID).%s" .) }}

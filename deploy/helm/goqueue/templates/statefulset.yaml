@@ -28,6 +28,9 @@ spec:
     spec:
       enableServiceLinks: false # otherwise a Service named goqueue-http would set GOQUEUE_HTTP_PORT
       automountServiceAccountToken: false
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
@@ -106,6 +109,9 @@ spec:
             {{- if $server.peerSecret }}
             - { name: peer-auth, mountPath: /etc/goqueue/peer-auth }
             {{- end }}
+            {{- if (.Values.tiering).credentialsSecretName }}
+            - { name: tiering, mountPath: /etc/goqueue/tiering }
+            {{- end }}
       volumes:
         - name: config
           configMap: { name: {{ $name }} }
@@ -123,6 +129,10 @@ spec:
         {{- end }}
         {{- with $server.peerSecret }}
         - name: peer-auth
+          secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
+        {{- end }}
+        {{- with (.Values.tiering).credentialsSecretName }}
+        - name: tiering
           secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
         {{- end }}
   # This field is immutable, so it contains nothing that changes with the chart version, such as labels.
