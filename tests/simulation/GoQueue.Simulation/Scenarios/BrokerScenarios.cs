@@ -149,6 +149,20 @@ internal static class BrokerScenarios
             )
     );
 
+    public static readonly Scenario Tiering = new(
+        "tiering",
+        "another scenario with tiered topics, no local retention and a faulty object store",
+        (seed, options, built) =>
+        {
+            Scenario[] workloads = [Cluster, Transactions, Groups, Disks, Delays, Journal, Lone];
+            return workloads[seed % (ulong)workloads.Length].Run(seed, options with { UsesTiering = true }, built) with
+            {
+                Scenario = "tiering",
+                SettledUnderFaults = null,
+            };
+        }
+    );
+
     private static RunReport Run(
         string name,
         int nodes,

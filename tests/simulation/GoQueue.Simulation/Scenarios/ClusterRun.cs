@@ -2,6 +2,7 @@ using GoQueue.Broker.Controller;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
+using GoQueue.Broker.Tiering;
 using GoQueue.Consensus;
 using GoQueue.Core;
 using GoQueue.History.Checking;
@@ -31,6 +32,8 @@ internal sealed class ClusterRun
 {
     /// <summary>Above the numbers of all other clients.</summary>
     private const int FirstQueueClient = 50;
+
+    private const int StoreClient = 80;
 
     /// <summary>Members come and go within a run.</summary>
     private static readonly GroupOptions ShortSessions = new()
@@ -110,6 +113,7 @@ internal sealed class ClusterRun
             StartOf = options.IsJudgedByHistoryAlone ? static _ => new Offset(long.MaxValue) : checker.StartOf,
             NewestImage = options.IsJudgedByHistoryAlone ? NewestKnown : () => checker.Newest,
             HasCleaning = hasCleaning,
+            HasTiering = options.UsesTiering,
             GroupLoad = groups,
             IsJudging = !options.IsJudgedByHistoryAlone,
         };
@@ -173,6 +177,7 @@ internal sealed class ClusterRun
             clients.Add(new RedriveClient(world, clients.Count));
         }
 
+        cluster = options.UsesTiering ? WithTiering(cluster) : cluster;
         if (mix.Administration)
         {
             clients.Add(new OperatorClient(world, clients.Count));
@@ -257,6 +262,9 @@ internal sealed class ClusterRun
         );
         settled += string.Concat(
             clients.OfType<DeclaredQueueClient>().Select(static queue => $" {queue.Acknowledged} acks and {queue.Purged} purges,")
+        );
+        settled += string.Concat(
+            clients.OfType<StoreFaults>().Select(static one => $" {one.Store.Puts} uploads and {one.Store.Reads} downloads,")
         );
         return $"{hosts.Count} nodes,{settled}{ended}{(delayed > 0 ? $" {delayed} messages for later, {clients.OfType<RecurringClient>().Sum(client => client.Runs)} runs of schedules," : "")}{(removals > 0 ? $" {removals} removed and replaced," : "")}{(hasCleaning ? " logs are cleaned," : "")} {world.Operations} operations, {acknowledgedUnderFaults} of {world.Histories.Sum(history => history.Acknowledged)} acknowledged under faults, "
             + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {mix}";
@@ -412,6 +420,27 @@ internal sealed class ClusterRun
             DirectBytes = 256 << shape.Below(8),
             Bugs = Enum.TryParse(bug, ignoreCase: true, out JournalBugs known) ? known : JournalBugs.None,
         };
+
+    /// <summary>Tiny sizes and times make a short run upload, evict, download and delete.</summary>
+    private ClusterShape WithTiering(ClusterShape cluster)
+    {
+        StoreFaults faults = new(world, StoreClient);
+        clients.Add(faults);
+        nemesis.HasRests = true;
+        return cluster with
+        {
+            ObjectStore = faults.Store,
+            MaxSegmentBytes = 1024 << shape.Below(2),
+            MaintenanceInterval = TimeSpan.FromMilliseconds(100),
+            Tiering = new TieringOptions
+            {
+                CacheBytes = 4096 << shape.Below(8),
+                Interval = TimeSpan.FromMilliseconds(100 << shape.Below(6)),
+                DeleteDelay = TimeSpan.FromMilliseconds(300),
+                ReadTimeout = TimeSpan.FromMilliseconds(500),
+            },
+        };
+    }
 
     private ClusterShape Shape(RunOptions options)
     {
