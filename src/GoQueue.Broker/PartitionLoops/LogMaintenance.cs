@@ -28,6 +28,9 @@ internal sealed partial class LogMaintenance(
     private readonly SemaphoreSlim compacting = new(1, 1);
     private readonly CancellationTokenSource stopping = new();
 
+    /// <summary>When compaction last replaced segments, or else when the partition was opened.</summary>
+    public UnixMillis CompactedAt { get; private set; } = UnixMillis.From(environment.Time);
+
     public LeasedBatches Leased { get; } =
         new(log, environment.Readers, message =>
             new TieredFetches(partition, fold.Tier, environment).ReadBatchAsync(message, replica.Status.LogStart)
@@ -96,6 +99,7 @@ internal sealed partial class LogMaintenance(
             if (status == CleanerStatus.ReadyToSwap)
             {
                 await inbox.PostAsync(Swap);
+                CompactedAt = UnixMillis.From(environment.Time);
             }
 
             status = await environment.Readers.RunAsync(() => cleaner.Work(StepBytes));

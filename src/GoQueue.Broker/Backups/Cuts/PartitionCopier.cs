@@ -136,13 +136,9 @@ internal sealed class PartitionCopier(
             && copy.LastEpoch != LeaderEpoch.None
             && loop.Tier.Log.Epochs.Before(copy.End).Epoch == copy.LastEpoch;
 
-        // Compaction may have removed a tombstone that the copy has not seen, or most of the copied records.
+        // Compaction may have removed copied records, or a tombstone that the copy lacks. Each replica compacts independently.
         bool isStale =
-            loop.Topic.CleanupPolicy.Compacts()
-            && (
-                head.Time.Value - copy.Head.Time.Value >= loop.Topic.DeleteRetentionMillis / 2
-                || parts.Sum(static one => (long)one.Part.Size) > 2 * loop.SizeBytes
-            );
+            loop.Topic.CleanupPolicy.Compacts() && (copy.Epoch != loop.LeadingEpoch || loop.Maintenance.CompactedAt >= copy.Head.Time);
         if (parts.Length == 0 || parts[0].Offsets.First > head.First || !isPrefix || isStale)
         {
             return [];
