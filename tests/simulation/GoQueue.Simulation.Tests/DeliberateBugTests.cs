@@ -109,6 +109,7 @@ public sealed class DeliberateBugTests
             { "transactions", "ForgetAborted", 60, ["T2"] },
             { "transactions", "KeepEpoch", 20, ["T2"] },
             { "transactions", "LoseMarker", 20, ["L15"] },
+            { "restore", "IgnoreCut", 60, ["T3"] },
             { "delays", "LoseDelayed", 20, ["D2"] },
             { "delays", "DeliverTwice", 20, ["D3"] },
             { "delays", "ForgetCancel", 60, ["D4"] },

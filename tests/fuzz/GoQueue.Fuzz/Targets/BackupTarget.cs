@@ -1,7 +1,9 @@
 using System.Buffers;
 using GoQueue.Broker.Backups;
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Metadata;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Storage;
@@ -27,6 +29,10 @@ internal sealed class BackupTarget : IFuzzTarget
     public IEnumerable<byte[]> Seeds { get; } =
     [
         Export(),
+        new CutManifest(MetadataImage.Empty, [PartitionCopy.Empty(Partition)]).Encode().ToArray(),
+        new CopyCall(CopyStep.Begin, "file:///b", default, 1, PartitionCopy.Empty(Partition) with { State = [default], Log = [default] })
+            .Encode()
+            .ToArray(),
         Options.Encode().ToArray(),
         new ExportPosition(LeaderEpoch.Zero, Offset.Zero, default, Offset.None, 0, [new(3, 1, 1, 100, 7)]).ToToken().ToArray(),
     ];
@@ -34,6 +40,7 @@ internal sealed class BackupTarget : IFuzzTarget
     public void Run(ReadOnlySpan<byte> input)
     {
         _ = (ExportChunk.Read(input), ExportPosition.Read(input), ImportOptions.Read(input), StagingCall.Read(input));
+        _ = (CutManifest.Read(input), CopyCall.Read(input), BackupJobRequest.Read(input), BackupReport.Read(input));
         try
         {
             using PartitionImport import = new(Partition, new VirtualDisk().Root, Options, TimeProvider.System, NullLogger.Instance);

@@ -167,9 +167,14 @@ internal sealed partial class ClientHistory(SimulationLoop loop)
         );
 
     /// <summary>What the history shows; whether it is complete is not asked, for some runs end early.</summary>
-    public Verdict Judge() =>
+    public Verdict Judge() => Check(list.Events);
+
+    /// <summary>Checks final reads that come from a cluster that was restored from a backup.</summary>
+    public Verdict CheckRestored(long backupTicks) => Check(RestoredHistory.Of(list.Events, backupTicks * NanosPerTick));
+
+    private Verdict Check(IEnumerable<HistoryEvent> events) =>
         HistoryChecker.Check(
-            list.Events,
+            events,
             new CheckOptions
             {
                 Configuration = Configuration,

@@ -1,4 +1,5 @@
 using GoQueue.Broker;
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Groups;
@@ -66,6 +67,8 @@ internal sealed record ClusterShape
     public bool RunsRedrives { get; init; }
 
     public IObjectStore? ObjectStore { get; init; }
+
+    public BackupOptions? Backup { get; init; }
 
     public TieringOptions Tiering { get; init; } = new();
 }
@@ -147,6 +150,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Quorum = metadata,
             IsMachineBusy = shape.IsMachineBusy,
             ObjectStore = shape.ObjectStore,
+            Backup = shape.Backup,
         };
         BrokerOptions options = new()
         {

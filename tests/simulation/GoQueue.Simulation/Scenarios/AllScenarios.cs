@@ -22,6 +22,7 @@ internal static class AllScenarios
         BrokerScenarios.Limits,
         BrokerScenarios.Journal,
         BrokerScenarios.Tiering,
+        RestoreRun.Scenario,
     ];
 
     /// <summary>The scenario of this name, or none.</summary>

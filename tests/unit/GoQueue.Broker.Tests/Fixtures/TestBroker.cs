@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Composition;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
@@ -47,7 +48,8 @@ internal sealed class TestBroker : IAsyncDisposable
         Func<BrokerOptions, BrokerOptions>? configure,
         MemoryBudget memory,
         DateTimeOffset? now,
-        IObjectStore? store
+        IObjectStore? store,
+        BackupOptions? backup
     )
     {
         Time.SetUtcNow(now ?? Time.Start);
@@ -77,7 +79,7 @@ internal sealed class TestBroker : IAsyncDisposable
             Groups = new GroupOptions { QuietBeforeJoin = TimeSpan.Zero },
         };
         node = BrokerNode
-            .OpenAsync(configure?.Invoke(options) ?? options, BrokerSide() with { ObjectStore = store }, root, metadata)
+            .OpenAsync(configure?.Invoke(options) ?? options, BrokerSide() with { ObjectStore = store, Backup = backup }, root, metadata)
             .GetAwaiter()
             .GetResult();
     }
@@ -186,8 +188,9 @@ internal sealed class TestBroker : IAsyncDisposable
         Func<BrokerOptions, BrokerOptions>? configure = null,
         MemoryBudget? memory = null,
         DateTimeOffset? now = null,
-        IObjectStore? store = null
-    ) => new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited, now, store);
+        IObjectStore? store = null,
+        BackupOptions? backup = null
+    ) => new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited, now, store, backup);
 
     /// <summary>The first partition of a fresh topic.</summary>
     public async Task<TopicPartition> CreateAsync(string name, TopicSettingsPatch? settings = null, int partitions = 1)

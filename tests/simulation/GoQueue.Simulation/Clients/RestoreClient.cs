@@ -1,0 +1,89 @@
+using GoQueue.Broker;
+using GoQueue.Broker.Backups.Cuts;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.History.Events;
+using GoQueue.Metadata;
+using GoQueue.Simulation.Hosts;
+
+namespace GoQueue.Simulation.Clients;
+
+/// <summary>Repeats a restore until it succeeds, and then records the restored partitions as the final reads of the original cluster.</summary>
+internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld original, string url)
+    : SimulatedClient(world, number, "restore")
+{
+    private string lastFailure = "nothing";
+
+    public BackupReport Report { get; private set; } = new();
+
+    /// <summary>The time of the restored backup in simulated ticks.</summary>
+    public long BackupTicks =>
+        World.Loop.Now - (Process.Time.GetUtcNow() - DateTimeOffset.FromUnixTimeMilliseconds(Report.Time.Value)).Ticks;
+
+    public int Messages { get; private set; }
+
+    public override string ToString() => $"the restore finishes and its partitions are readable; the last failure was {lastFailure}";
+
+    protected override async Task WorkAsync()
+    {
+        while (!Report.IsFinished)
+        {
+            Report = await RetryAsync(api =>
+                api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Restore, url) { Job = Report.Job }, CancellationToken.None)
+            );
+        }
+
+        MetadataImage image = await RetryAsync(static api => api.Backups.ReadMetadataAsync(CancellationToken.None));
+        foreach (TopicPartition partition in original.Partitions)
+        {
+            if (image.TryGetPartition(partition, out _))
+            {
+                await ReadAsync(partition);
+            }
+            else if (original.Topics.Exists(topic => topic.Id == partition.Topic && original.Ledger.IsSurelyThere(topic.Name)))
+            {
+                original.History.FinalRead(partition, Offset.Zero, Offset.Zero, []);
+            }
+        }
+    }
+
+    private async Task ReadAsync(TopicPartition partition)
+    {
+        Offset end = (await RetryAsync(api => api.Routes.OffsetsAsync(partition, CancellationToken.None))).HighWatermark;
+        List<HistoryRecord> records = [];
+        for (Offset next = Offset.Zero; next < end; )
+        {
+            FetchRequest request = new(partition, next, 1 << 20, TimeSpan.FromMilliseconds(100));
+            using FetchResult fetched = await RetryAsync<FetchResult>(async api =>
+            {
+                FetchResult result = await api.Routes.FetchAsync(request, CancellationToken.None);
+                return result.IsOk ? result : result.Error;
+            });
+            records.AddRange(ClientHistory.Records(next, fetched, isCompacted: false));
+            next = fetched.NextOffset;
+        }
+
+        Messages += records.Count;
+        original.History.FinalRead(partition, Offset.Zero, end, records);
+    }
+
+    private async Task<T> RetryAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> call)
+    {
+        while (true)
+        {
+            ClientAnswer<Result<T>> response = await World.Network.CallAsync(
+                Process,
+                AnyHost(),
+                node => call(((ClusterBroker)node).Broker!.Api),
+                TimeSpan.FromSeconds(6)
+            );
+            if (response is { IsKnown: true, Value.IsOk: true })
+            {
+                return response.Value.Value;
+            }
+
+            lastFailure = response.IsKnown ? response.Value.Error.ToString() : "a lost response";
+            await PauseAsync(100);
+        }
+    }
+}
