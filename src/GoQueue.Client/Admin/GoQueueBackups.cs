@@ -1,6 +1,6 @@
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
-using GoQueue.Core;
+using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Client;
 
