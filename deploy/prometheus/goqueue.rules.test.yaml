@@ -551,3 +551,32 @@ tests:
   - eval_time: 12m
     alertname: GoQueueCertificateRefused
     exp_alerts: []
+- name: GoQueueBackupStale fires
+  interval: 1m
+  input_series:
+  - series: goqueue_backup_age_seconds{job="goqueue",instance="n1"}
+    values: 0+60x30
+  - series: goqueue_backup_interval_seconds{job="goqueue",instance="n1"}
+    values: 60x30
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: GoQueueBackupStale
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: goqueue
+        severity: page
+      exp_annotations:
+        summary: The continuous backup is more than 15 minutes overdue
+        runbook_url: docs/runbook.md#goqueuebackupstale
+- name: GoQueueBackupStale stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_backup_age_seconds{job="goqueue",instance="n1"}
+    values: 0+60x30
+  - series: goqueue_backup_interval_seconds{job="goqueue",instance="n1"}
+    values: 600x30
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: GoQueueBackupStale
+    exp_alerts: []

@@ -131,6 +131,12 @@ groups:
         annotations:
           summary: "The uploads of {{ $labels.instance }} are more than 30 minutes overdue"
           runbook_url: docs/runbook.md#goqueueuploadslagging
+      - alert: GoQueueBackupStale
+        expr: goqueue_backup_age_seconds > goqueue_backup_interval_seconds + 900
+        labels: { severity: page }
+        annotations:
+          summary: "The continuous backup is more than 15 minutes overdue"
+          runbook_url: docs/runbook.md#goqueuebackupstale
       - alert: GoQueueObjectsDamaged
         expr: increase(goqueue_tiering_bad_reads_total[15m]) > 0
         labels: { severity: page }
