@@ -86,6 +86,16 @@ def test_declared_group_has_its_own_attempts_and_dead_letter_topic(client, topic
     assert [(one.text, one.attempts) for one in letters] == [("after", 3)]
 
 
+def test_a_filter_and_a_limit_select_the_delivered_messages(client, topic):
+    client.declare_group(topic, topic, filter='key == "a"', key_rate="1/h", concurrency=5)
+    for key in "baa":
+        client.publish(topic, key, key=key)
+    seen = []
+    with running(client, topic, lambda message: seen.append(message.text)):
+        until(lambda: any((one.throttled_by, one.lag) == ("keyRate", 1) for one in client.describe_group(topic)))
+    assert seen == ["a"]
+
+
 def test_asyncio_worker_copies_in_transactions_and_drains_when_cancelled(client, url, topic):
     output = client.create_topic(f"{topic}-out", partitions=1).name
 

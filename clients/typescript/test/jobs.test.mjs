@@ -77,6 +77,21 @@ test('a consumer waits for its topic, uses the declared visibility and reports a
   await running;
 });
 
+test('a filter and a limit select the delivered messages', async () => {
+  const { client } = broker;
+  const topic = await broker.topic();
+  await client.admin.declareGroup(topic, { topics: topic, filter: 'key == "a"', keyRate: '1/h', concurrency: 5 });
+  await client.producer().sendBatch(topic, ['b', 'a', 'a'].map((key) => ({ key, value: key })));
+  const seen = [];
+  const consumer = client.consumer({ group: topic, topics: topic });
+  const running = consumer.run((message) => void seen.push(message.text));
+  const isThrottled = async () => (await client.admin.describeGroup(topic)).some((one) => one.throttledBy === 'keyRate' && one.lag === 1n);
+  await until(isThrottled, 'the throttled key');
+  consumer.stop();
+  await running;
+  assert.deepEqual(seen, ['a']);
+});
+
 test('invalid settings are named', async () => {
   const { admin, schedules } = broker.client;
   await assert.rejects(admin.declareGroup('g', { topics: 't', retrySchedule: ['5m'] }), /retrySchedule is 5m/);

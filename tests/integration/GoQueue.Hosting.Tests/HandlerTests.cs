@@ -27,6 +27,22 @@ public sealed class HandlerTests : HostTest
         Assert.Equal(["disposed after 1", "disposed after 2", new OrderCancelled(1)], Handled.ToArray());
     }
 
+    [Fact]
+    public async Task A_configured_filter_selects_the_handled_messages()
+    {
+        IHost host = await StartAsync(
+            goqueue => goqueue.AddTopic("orders", 1).AddHandler<OrderPlaced>("orders", "billing", RecordAsync),
+            "GoQueue:Groups:billing:Filter=key in ['eu']",
+            "GoQueue:Groups:billing:GroupConcurrency=1"
+        );
+
+        await PublishAsync(host, new OrderPlaced(1), new() { Key = "us" });
+        await PublishAsync(host, new OrderPlaced(2), new() { Key = "eu" });
+
+        await HandledAsync(1);
+        Assert.Equal([new OrderPlaced(2)], Handled.ToArray());
+    }
+
     [Theory]
     [InlineData(null)]
     [InlineData("ordered")]

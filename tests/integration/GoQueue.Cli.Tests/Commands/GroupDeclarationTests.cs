@@ -31,10 +31,32 @@ public sealed class GroupDeclarationTests(RunningBroker broker) : IClassFixture<
         using JsonDocument group = JsonDocument.Parse((await broker.RunAsync("group", "describe", topic, "-o", "json")).Output);
         Assert.Equal(
             $$"""{"topics":["{{topic}}"],"visibilityMs":60000,"maxAttempts":null,"retryScheduleMs":[5000,300000,7200000],"""
-                + """ "deadLetter":null,"deadLetterTopic":null,"durableLeases":true}""".TrimStart(),
+                + """ "deadLetter":null,"deadLetterTopic":null,"durableLeases":true,""".TrimStart()
+                + """ "filter":null,"rate":null,"concurrency":null,"keyRate":null,"keyConcurrency":null}""".TrimStart(),
             JsonSerializer.Serialize(group.RootElement.GetProperty("settings"))
         );
         Assert.Contains("--or-update", (await broker.RunAsync("group", "create", topic, topic)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Explain_names_the_filter_or_the_limit()
+    {
+        string topic = await broker.CreateTopicAsync(partitions: 1);
+        foreach (string key in (string[])["b", "a", "a"])
+        {
+            await broker.RunAsync("produce", topic, "--key", key, "-m", key);
+        }
+
+        await broker.RunAsync("group", "create", topic, topic, "--filter", "key == 'a'");
+        await broker.RunAsync("group", "alter", topic, "--key-rate", "1/hour");
+        Assert.Equal(0, (await broker.RunAsync("consume", topic, "--group", topic, "--max", "1")).Code);
+
+        Assert.Contains("filtered", (await broker.RunAsync("message", "explain", topic, "0", "0")).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "the key rate limit of 1/h",
+            (await broker.RunAsync("message", "explain", topic, "0", "2")).Output,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -44,6 +66,9 @@ public sealed class GroupDeclarationTests(RunningBroker broker) : IClassFixture<
     [InlineData("use failed.dlq", "--dead-letter-topic", "failed")]
     [InlineData("does not exist", "--topic", "missing")]
     [InlineData("only to shared groups", "--type=exclusive", "--durable-leases")]
+    [InlineData("only to shared groups", "--type=exclusive", "--key-rate=1/s")]
+    [InlineData("column 5", "--filter", "key = 'a'")]
+    [InlineData("greater than zero", "--rate", "0/s")]
     public async Task An_invalid_declaration_names_the_cause(string cause, string first, string second) =>
         Assert.Contains(
             cause,

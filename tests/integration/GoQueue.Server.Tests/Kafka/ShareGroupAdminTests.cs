@@ -10,6 +10,68 @@ namespace GoQueue.Server.Tests.Kafka;
 public sealed class ShareGroupAdminTests
 {
     [Fact]
+    public async Task The_filter_and_the_limits_apply_to_a_share_consumer()
+    {
+        await using TestNode node = await StartAsync();
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        foreach (char key in "xxyz")
+        {
+            await node.PublishAsync("orders", $$"""{"key":"{{key}}","value":"v"}""");
+        }
+
+        await node.SendAsync(
+            "PUT",
+            "/v1/groups/g",
+            """{"settings":{"topics":["orders"],"filter":"key != null","keyRate":"1/h","concurrency":2}}"""
+        );
+        List<(long, long)> leased = [];
+        await GoQueue.Testing.Eventually.TrueAsync(
+            async () =>
+            {
+                leased.AddRange(
+                    (await FetchAsync(node, client, "g"))
+                        .Topics.SelectMany(topic => topic.Partitions)
+                        .SelectMany(partition => partition.Leased, (_, range) => (range.First, range.Last))
+                );
+                return leased.Count > 0;
+            },
+            "the coordinator grants permits"
+        );
+        Assert.Equal([(2L, 2L), (4L, 4L)], leased);
+    }
+
+    [Fact]
+    public async Task A_group_cannot_have_both_a_filter_and_consumers_that_would_bypass_it()
+    {
+        const string Filtered = """{"type":"exclusive","settings":{"topics":["orders"],"filter":"key != null"}}""";
+        await using TestNode node = await StartAsync();
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        await node.SendAsync("PUT", "/v1/groups/filtered", Filtered);
+        Assert.Equal(KafkaError.InconsistentGroupProtocol, (await JoinAsync("filtered")).Error);
+
+        Assert.Equal(KafkaError.None, (await JoinAsync("joined")).Error);
+        Assert.Contains(
+            "Kafka consumers",
+            (await node.SendAsync("PUT", "/v1/groups/joined", Filtered)).Json.GetRawText(),
+            StringComparison.Ordinal
+        );
+
+        Task<ConsumerGroupHeartbeatResponse> JoinAsync(string group) =>
+            client.AskAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
+                ApiKey.ConsumerGroupHeartbeat,
+                1,
+                new()
+                {
+                    Group = group,
+                    MemberId = "m",
+                    RebalanceMillis = 30_000,
+                    Topics = ["orders"],
+                    Owned = [],
+                }
+            );
+    }
+
+    [Fact]
     public async Task A_group_starts_where_its_config_says_at_the_first_fetch()
     {
         await using TestNode node = await StartAsync();

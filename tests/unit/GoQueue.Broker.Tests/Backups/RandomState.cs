@@ -160,6 +160,11 @@ internal sealed class RandomState(TestBroker broker, Random random)
                 MaxAttempts = random.Next(2, 6),
                 DeadLetterTopic = Pick(null, $"{topic.Name}-own.dlq"),
                 DurableLeases = Pick(true, false),
+                Filter = "key != 'ä'",
+                Rate = new DeliveryRate(1_000_000, 1000),
+                Concurrency = 100_000,
+                KeyRate = new DeliveryRate(500_000, 1000),
+                KeyConcurrency = 50_000,
             };
             Ok(
                 await broker.Api.GroupAdmin.DeclareAsync(

@@ -35,6 +35,7 @@ internal sealed class ModelRun : IAsyncDisposable
     private readonly bool hasPriorities;
     private readonly GroupOrder? order;
     private readonly List<(int Tick, ModelMessage Message, StoredMessage Position)> withIds = [];
+    private readonly Dictionary<string, ModelPolicy> policies = [];
     private TestBroker broker = TestBroker.Open();
     private int lastNumber;
 
@@ -62,6 +63,7 @@ internal sealed class ModelRun : IAsyncDisposable
             ToggleSchemaAsync,
             RedriveAsync,
             RestartAsync,
+            ChangePolicyAsync,
         ];
 
     private TopicImage Topic => broker.Topics.Describe(TopicName).Require();
@@ -238,6 +240,27 @@ internal sealed class ModelRun : IAsyncDisposable
         broker = TestBroker.Open(broker.Disk, now: broker.Time.GetUtcNow());
     }
 
+    private async Task ChangePolicyAsync()
+    {
+        string group = TopicModel.Groups[random.Next(TopicModel.Groups.Length)];
+        policies[group] = ModelPolicy.Draw(random, TopicName);
+        log($"  {group}: {policies[group].Settings}");
+        await broker.GroupAdmin.DeclareAsync(policies[group].Settings, order: order, name: group);
+    }
+
+    private ModelPolicy PolicyOf(string group) => policies.GetValueOrDefault(group, ModelPolicy.None);
+
+    /// <summary>Includes the filtered messages that are not settled yet, because a later filter could match them.</summary>
+    private async Task<IEnumerable<GroupPartition>> PositionsAsync(string group)
+    {
+        broker.Time.Advance(TimeSpan.FromMilliseconds(policies.ContainsKey(group) ? 200 : 0)); // refills the rate limits
+        return (await broker.Groups.DescribeAsync(group, default))
+            .Require()
+            .Partitions.Concat(
+                PolicyOf(group).Settings.Filter is null ? [] : (await broker.Groups.DescribeAsync(group, TopicName, default)).Require()
+            );
+    }
+
     private Task ConsumeAsync() => DrainAsync(TopicModel.Groups[random.Next(TopicModel.Groups.Length)]);
 
     /// <summary>Settles the group's backlog. The outcome depends only on the message, so the delivery order does not change the run.</summary>
@@ -279,11 +302,10 @@ internal sealed class ModelRun : IAsyncDisposable
                     }
                 }
 
-                GroupDescription description = (await broker.Groups.DescribeAsync(group, default)).Require();
                 string now = string.Join(
                     "; ",
-                    description
-                        .Partitions.Where(static one => one is not { Lag: 0, Error.Code: ErrorCode.None })
+                    (await PositionsAsync(group))
+                        .Where(static one => one is not { Lag: 0, Error.Code: ErrorCode.None })
                         .Select(static one => (one.Partition.Partition, one.Lag, one.InFlight, one.Error))
                 );
                 if (now != lagging)
@@ -296,7 +318,9 @@ internal sealed class ModelRun : IAsyncDisposable
             },
             $"group {group} has no lag"
         );
-        Assert.DoesNotContain(model.Backlog, one => one.Group == group && !model.IsOverwritten(one.Message));
+        Assert.DoesNotContain(model.Backlog, one =>
+            one.Group == group && !model.IsOverwritten(one.Message) && PolicyOf(group).Matches(one.Message)
+        );
         model.Backlog.RemoveAll(one => one.Group == group);
     }
 
@@ -327,7 +351,20 @@ internal sealed class ModelRun : IAsyncDisposable
             }
         }
 
-        return [.. Worker.Read(result).Select(delivered => (delivered, Take(delivered)))];
+        List<(Delivered Delivered, ModelMessage? Message)> leased =
+        [
+            .. Worker.Read(result).Select(delivered => (delivered, Take(delivered))),
+        ];
+        PolicyOf(group)
+            .Check(
+                [
+                    .. leased
+                        .Where(static one => one.Message is not null)
+                        .Select(static one => (one.Message!, one.Delivered.Partition.Partition.Value)),
+                ],
+                Topic.Settings.Partitioner == Partitioner.Murmur2
+            );
+        return leased;
 
         ModelMessage? Take(Delivered delivered)
         {

@@ -1,0 +1,229 @@
+using System.Collections.Frozen;
+using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
+using GoQueue.Testing;
+
+namespace GoQueue.Broker.Tests.Delivery;
+
+public sealed class DeliveryLimitTests
+{
+    private static readonly DeliveryRate Hourly = new(1, 3_600_000);
+    private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task The_rate_is_shared_by_all_partitions_and_waiting_costs_no_attempt()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.CreateAsync("orders", partitions: 3);
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Rate = new(100, 1000) });
+        foreach (TopicPartition partition in broker.PartitionsOf("orders"))
+        {
+            await broker.PublishAsync(partition, Batches.Of([.. Enumerable.Repeat("job", 100)]));
+        }
+
+        Worker worker = new(broker.Groups, "billing", "orders");
+        List<Delivered> jobs = [.. await worker.PollAsync()];
+        Assert.Equal(11, jobs.Count);
+        for (int step = 0; step < 40; step++)
+        {
+            broker.Time.Advance(TimeSpan.FromMilliseconds(25));
+            jobs.AddRange(await worker.PollAsync());
+        }
+
+        Assert.Equal(111, jobs.Count);
+        Assert.All(jobs, static job => Assert.Equal(1, job.Attempt));
+    }
+
+    [Theory]
+    [InlineData(DeliveryLimit.Concurrency, GroupOrder.None)]
+    [InlineData(DeliveryLimit.KeyConcurrency, GroupOrder.None)]
+    [InlineData(DeliveryLimit.KeyConcurrency, GroupOrder.Key)]
+    public async Task An_extension_keeps_a_slot_and_an_acknowledgement_wakes_a_waiting_poll(DeliveryLimit limit, GroupOrder order)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        Worker worker = new(broker.Groups, "billing", "orders");
+        bool isPerKey = limit == DeliveryLimit.KeyConcurrency;
+        await broker.GroupAdmin.DeclareAsync(
+            DeclaredGroups.OfOrders with
+            {
+                Concurrency = isPerKey ? null : 2,
+                KeyConcurrency = isPerKey ? 2 : null,
+            },
+            order: order
+        );
+        Offset first = (await broker.PublishAsync(partition, Batches.Of("1", "2", "3", "4", "5"))).BaseOffset;
+        IReadOnlyList<Delivered> jobs = await worker.PollAsync();
+        await worker.SettleAsync(Settlement.Extend, jobs, Long);
+        Assert.Empty(await worker.PollAsync());
+        Assert.Equal(
+            limit,
+            (await broker.Groups.DescribeMessagesAsync("billing", partition, first + 2, first + 3, default)).Require().Limit
+        );
+
+        Task<IReadOnlyList<Delivered>> waiting = worker.PollAsync(wait: Long);
+        await worker.AckAsync(jobs);
+        Assert.Equal([("3", 1), ("4", 1)], (await waiting.WaitAsync(Long)).Select(static job => (job.Value, job.Attempt)));
+    }
+
+    [Theory]
+    [InlineData(GroupOrder.None, PriorityLane.Normal, 150)]
+    [InlineData(GroupOrder.None, PriorityLane.Low, 150)]
+    [InlineData(GroupOrder.Key, PriorityLane.Normal, 50)]
+    public async Task A_throttled_key_does_not_block_other_keys(GroupOrder order, PriorityLane lane, int thousands)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { KeyRate = Hourly }, order: order);
+        for (int i = 0; i < thousands; i++)
+        {
+            await broker.PublishAsync(partition, Repeated("hot"u8, lane, 1000));
+        }
+
+        await broker.PublishAsync(partition, Repeated("cold"u8, lane, 1));
+        List<Delivered> jobs = [];
+        while (jobs.Count < 2)
+        {
+            jobs.AddRange(await worker.PollAsync(wait: Long).WaitAsync(Long));
+        }
+
+        Assert.Equal(["hot", "cold"], jobs.Select(static job => job.Value));
+        await worker.AckAsync(jobs);
+        Assert.Empty(await worker.PollAsync());
+        Assert.Equal(DeliveryLimit.KeyRate, (await broker.Groups.PositionOfAsync()).Limit);
+
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        Assert.Equal(Enumerable.Range(1, 100).Select(i => jobs[0].Offset + i), (await worker.PollAsync()).Select(static job => job.Offset));
+    }
+
+    [Fact]
+    public async Task The_urgent_message_of_a_throttled_key_goes_first()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { KeyConcurrency = 1 });
+        await broker.PublishAsync(partition, Repeated("k"u8, PriorityLane.Low, 5));
+        Delivered running = Assert.Single(await worker.PollAsync());
+        Offset urgent = (await broker.PublishAsync(partition, Repeated("k"u8, PriorityLane.Critical, 1))).BaseOffset;
+        Assert.Empty(await worker.PollAsync());
+        await worker.AckAsync(running);
+        Assert.Equal(urgent, Assert.Single(await worker.PollAsync()).Offset);
+    }
+
+    [Fact]
+    public async Task A_redelivery_counts_against_the_rates_but_an_expired_message_does_not()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Rate = Hourly, KeyRate = Hourly });
+        await broker.PublishAsync(partition, Batches.Of("expired", "live"));
+        await worker.SettleAsync(Settlement.Expire, await worker.PollAsync());
+        await worker.SettleAsync(Settlement.Return, [await worker.NextAsync(Long)], TimeSpan.Zero);
+        Assert.Empty(await worker.PollAsync());
+
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Rate = new(1, 1000), KeyRate = new(1, 1000) });
+        Assert.Empty(await worker.PollAsync());
+        broker.Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.True(await worker.NextAsync(Long) is { Value: "live", Attempt: 2 });
+    }
+
+    [Fact]
+    public async Task In_an_added_partition_only_the_keys_with_an_earlier_backlog_wait()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.PublishAsync(await broker.CreateAsync("orders"), Batches.Keyed("x=x1"));
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { KeyConcurrency = 1, VisibilityMillis = 3_600_000 });
+        Worker worker = new(broker.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> running = await worker.PollAsync();
+        await broker.WhileTimePassesAsync(async () =>
+        {
+            (await broker.Topics.AddPartitionsAsync("orders", 2, null, default)).Require();
+            await Eventually.TrueAsync(
+                async () => (await broker.PublishAsync(broker.PartitionsOf("orders")[1], Batches.Keyed("x=x2", "y=y1"))).IsOk,
+                "the split ends"
+            );
+            Assert.Equal("y1", (await worker.NextAsync(TimeSpan.FromHours(1))).Value);
+            await worker.AckAsync(running);
+            Assert.Equal("x2", (await worker.NextAsync(Long)).Value);
+        });
+    }
+
+    /// <summary>Each node fails in one case, so the cases include the partition leader and the coordinator.</summary>
+    [Theory]
+    [InlineData("n1", "n2")]
+    [InlineData("n2", "n3")]
+    [InlineData("n3", "n1")]
+    public async Task Concurrency_limits_hold_across_a_failover_with_durable_leases(string failing, string surviving)
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
+        await cluster["n1"].PublishAsync(Batches.Keyed("x=x1", "x=x2", "y=y1", "z=z1"));
+        await cluster["n1"]
+            .Broker.Api.GroupAdmin.DeclareAsync(
+                DeclaredGroups.OfOrders with
+                {
+                    Concurrency = 2,
+                    KeyConcurrency = 1,
+                    DurableLeases = true,
+                    VisibilityMillis = 600_000,
+                }
+            );
+        IGroupRequests groups = cluster[surviving].Broker.Api.Groups;
+        Worker worker = new(groups, "billing", "orders");
+        IReadOnlyList<Delivered> jobs = await worker.PollAsync(wait: Long);
+
+        await cluster[failing].CrashAsync();
+        await cluster.FenceAsync(failing);
+        Task<IReadOnlyList<Delivered>> waiting = worker.PollAsync(wait: Long);
+        await Eventually.TrueAsync(
+            async () => (await groups.PositionOfAsync()).Limit == DeliveryLimit.Concurrency,
+            "the poll is throttled"
+        );
+        Assert.False(waiting.IsCompleted);
+        await worker.AckAsync(jobs[1]);
+        Assert.Equal("z1", Assert.Single(await waiting).Value);
+    }
+
+    [Fact]
+    public void A_hundred_thousand_throttled_keys_fit_in_64_MiB()
+    {
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        int released = 0;
+        KeyThrottle keys = new(_ => released++);
+        GroupSettings settings = new() { KeyRate = Hourly };
+        keys.Advance(settings, FrozenSet<uint>.Empty, Offset.Zero, TimeSpan.Zero);
+        for (int i = 0; i < 300_000; i++)
+        {
+            MessageRun message = new(new Offset(i), 1, default);
+            if (!keys.TryAdmit((uint)(i % 100_000), message, TimeSpan.Zero))
+            {
+                keys.Park((uint)(i % 100_000), message);
+            }
+        }
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 64 << 20);
+        Assert.Equal((200_000, false, 0), (keys.Parked, keys.IsFull, released));
+        keys.Advance(settings, FrozenSet<uint>.Empty, Offset.Zero, TimeSpan.FromHours(1));
+        Assert.Equal(100_000, released);
+    }
+
+    private static SharedBuffer Repeated(ReadOnlySpan<byte> key, PriorityLane lane, int count)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Reset(lane: lane);
+        for (int i = 0; i < count; i++)
+        {
+            builder.TryAppend(Batches.Time, key, key, int.MaxValue);
+        }
+
+        return builder.Build();
+    }
+}
