@@ -29,6 +29,9 @@ internal sealed class DeliveryServices(
     /// <summary>Shorter than the timeout of the lease request that waits for the confirmation.</summary>
     private static readonly TimeSpan ConfirmTimeout = TimeSpan.FromMilliseconds(400);
 
+    /// <summary>Half the timeout of a forwarded poll, so that messages are not leased after the caller has stopped waiting.</summary>
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromMilliseconds(500);
+
     public TimeProvider Time => environment.Time;
 
     public OffsetRegistry Offsets => metadata.Image.Offsets;
@@ -136,7 +139,7 @@ internal sealed class DeliveryServices(
     /// <summary>Reads the messages that a group may receive, which excludes the messages that were redriven for other groups.</summary>
     public async ValueTask<FetchResult> ReadAsync(ILeaderPartition partition, GroupId group, Offset from, int maxBytes)
     {
-        FetchRequest request = new(partition.Partition, from, maxBytes, TimeSpan.Zero);
+        FetchRequest request = new(partition.Partition, from, maxBytes, TimeSpan.Zero) { StoreTimeout = StoreTimeout };
         FetchResult read = await partition.FetchAsync(request, CancellationToken.None);
         if (!TargetedBatches.AreIn(read) || options.Has(DeliberateBugs.RedriveToAllGroups))
         {

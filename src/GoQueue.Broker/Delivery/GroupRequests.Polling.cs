@@ -210,8 +210,9 @@ internal sealed partial class GroupRequests
         for (int i = 0; i < partitions.Count && messages < request.MaxMessages && bytes < request.MaxBytes; i++)
         {
             Source source = partitions[i];
-            if (unresponsive.Contains(source.Partition))
+            if (unresponsive.Contains(source.Partition, sources.Group.Id))
             {
+                failure = unresponsive.StoreFailureOf(source.Partition, sources.Group.Id) ?? failure;
                 continue;
             }
 
@@ -229,18 +230,14 @@ internal sealed partial class GroupRequests
                     reply.Error.Code != ErrorCode.None
                         ? reply.Error
                         : new Error(ErrorCode.Internal, $"the leader of {source.Partition} returned an unexpected response to a poll");
-                failure ??= reason;
+                failure = failure is null || reason.Code == ErrorCode.ObjectStoreUnavailable ? reason : failure;
                 if (MayHideLeases(reason, sources, request))
                 {
                     new PollResult(found).Dispose();
                     return reason;
                 }
 
-                if (ErrorCodes.IsRetriable(reason.Code))
-                {
-                    unresponsive.Add(source.Partition);
-                }
-
+                unresponsive.Add(source.Partition, sources.Group.Id, reason);
                 continue;
             }
 
@@ -254,8 +251,9 @@ internal sealed partial class GroupRequests
             }
         }
 
-        // A leaderless partition does not block the others. Fail only if no partition responded.
-        return hasAnswer
+        // A leaderless partition does not block the others. Fail only if no partition responded,
+        // or if a backlog in an unavailable object store would look like an empty queue.
+        return hasAnswer && (found.Count > 0 || failure?.Code != ErrorCode.ObjectStoreUnavailable)
             ? sources.ToResult(found, request.Received)
             : failure ?? new Error(ErrorCode.NotLeader, $"none of the {partitions.Count} partitions has a reachable leader");
     }
@@ -324,7 +322,7 @@ internal sealed partial class GroupRequests
             sources.MayGrow
             || limit is { IsFull: true }
             || sources.Partitions.Count > MaxListened
-            || sources.Partitions.Any(source => unresponsive.Contains(source.Partition));
+            || sources.Partitions.Any(source => unresponsive.Contains(source.Partition, sources.Group.Id));
         TimeSpan wait = looksAgain && left > RecheckInterval ? RecheckInterval : left;
         int first = Interlocked.Increment(ref turn) & int.MaxValue;
         TaskCompletionSource any = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -342,7 +340,7 @@ internal sealed partial class GroupRequests
                     }
                     : lease;
             // waiting on a partition that polls skip would cause a busy loop
-            if (lease.MaxInFlight > 0 && !unresponsive.Contains(source.Partition))
+            if (lease.MaxInFlight > 0 && !unresponsive.Contains(source.Partition, sources.Group.Id))
             {
                 listening.Add(ListenAsync(source, lease.ToWait(wait), ready, any, enough.Token));
             }

@@ -25,6 +25,9 @@ public readonly record struct FetchRequest(TopicPartition Partition, Offset From
     /// </summary>
     public bool ListsAborted { get; init; }
 
+    /// <summary>Shortens the wait for the object store; null uses the node's timeout. Applies only to local reads.</summary>
+    internal TimeSpan? StoreTimeout { get; init; }
+
     /// <summary>
     /// The leader epoch known to the reader (docs/rules.md E7); null skips the check. Errors: FencedLeaderEpoch, UnknownLeaderEpoch.
     /// </summary>

@@ -45,7 +45,7 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
         Offset from = Offset.Max(state.Manifest.End, start);
         if (from >= upTo || (state.Records.First <= from && upTo <= state.Records.End))
         {
-            leadership.IdleUpTo = Offset.Max(leadership.IdleUpTo, upTo);
+            leadership.IdleUpTo = state.Records.First <= from ? state.Records.End : leadership.IdleUpTo;
             return false;
         }
 

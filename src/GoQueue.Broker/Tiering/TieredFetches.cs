@@ -9,9 +9,9 @@ namespace GoQueue.Broker.Tiering;
 /// <summary>Serves one partition's reads from the object store. Batches and aborted transactions come from the same object.</summary>
 internal sealed class TieredFetches(TopicPartition partition, PartitionTier tier, BrokerEnvironment environment)
 {
-    public ValueTask<Result<TieredRead>> ReadAsync(Offset from, Offset upTo, int maxBytes) =>
+    public ValueTask<Result<TieredRead>> ReadAsync(Offset from, Offset upTo, int maxBytes, TimeSpan? timeout = null) =>
         environment.Tiering is { } storage
-            ? storage.ReadAsync(partition, tier.Manifest, from, upTo, maxBytes)
+            ? storage.ReadAsync(partition, tier.Manifest, from, upTo, maxBytes, timeout)
             : new(TieredStorage.NotConfigured);
 
     public ValueTask<Result<Offset>> OffsetForTimeAsync(UnixMillis instant, OffsetRange within) =>
@@ -37,7 +37,7 @@ internal sealed class TieredFetches(TopicPartition partition, PartitionTier tier
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, FetchResult validated, bool isLeader)
     {
         Offset upTo = request.MayReadUncommitted ? validated.HighWatermark : validated.LastStable;
-        if (!(await ReadAsync(request.From, upTo, request.MaxBytes)).TryGet(out TieredRead? read, out Error error))
+        if (!(await ReadAsync(request.From, upTo, request.MaxBytes, request.StoreTimeout)).TryGet(out TieredRead? read, out Error error))
         {
             return validated.With([], error);
         }

@@ -62,15 +62,24 @@ internal sealed class TieredStorage
         TierManifest manifest,
         Offset from,
         Offset upTo,
-        int maxBytes
-    ) => WithDeadlineAsync(new RangeReader(Cache, partition, manifest).ReadAsync(from, upTo, maxBytes));
+        int maxBytes,
+        TimeSpan? timeout = null
+    ) =>
+        WithDeadlineAsync(
+            new RangeReader(Cache, partition, manifest).ReadAsync(from, upTo, maxBytes),
+            timeout < options.ReadTimeout ? timeout.Value : options.ReadTimeout
+        );
 
     public ValueTask<Result<Offset>> OffsetForTimeAsync(
         TopicPartition partition,
         TierManifest manifest,
         UnixMillis instant,
         OffsetRange within
-    ) => WithDeadlineAsync(new RangeReader(Cache, partition, manifest).OffsetForTimeAsync(instant, within.First, within.End));
+    ) =>
+        WithDeadlineAsync(
+            new RangeReader(Cache, partition, manifest).OffsetForTimeAsync(instant, within.First, within.End),
+            options.ReadTimeout
+        );
 
     /// <summary>Uploads everything below the current last stable offset, and then runs the partition's maintenance.</summary>
     public async Task<Error> UploadAsync(PartitionLoop loop, CancellationToken cancellationToken)
@@ -217,16 +226,16 @@ internal sealed class TieredStorage
     private static Error NotLeader(PartitionLoop loop) =>
         new(ErrorCode.NotLeader, $"this node is not the established leader of partition {loop.Partition}");
 
-    private async ValueTask<Result<T>> WithDeadlineAsync<T>(Task<Result<T>> read)
+    private async ValueTask<Result<T>> WithDeadlineAsync<T>(Task<Result<T>> read, TimeSpan timeout)
     {
         try
         {
-            return await read.WithinAsync(options.ReadTimeout, time, CancellationToken.None);
+            return await read.WithinAsync(timeout, time, CancellationToken.None);
         }
         catch (TimeoutException)
         {
             _ = DiscardAsync(read);
-            return RangeStore.Unavailable($"the object store did not respond within {(long)options.ReadTimeout.TotalMilliseconds} ms");
+            return RangeStore.Unavailable($"the object store did not respond within {(long)timeout.TotalMilliseconds} ms");
         }
     }
 

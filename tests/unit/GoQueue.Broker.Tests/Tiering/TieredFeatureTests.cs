@@ -31,8 +31,30 @@ public sealed class TieredFeatureTests
         Assert.True(ErrorCodes.IsRetriable(failed.Error.Code), failed.Error.ToString());
 
         topic.Store.Fault = StoreFault.None;
+        topic.Broker.Time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal("urgent", (await worker.NextAsync(TimeSpan.FromHours(1))).Value);
         Assert.Equal(["retried", "normal"], await worker.ValuesAsync());
+    }
+
+    [Fact]
+    public async Task An_outage_is_reported_to_a_lagging_group_and_does_not_affect_a_group_that_reads_local_data()
+    {
+        await using TieredTopic topic = await TieredTopic.CreateAsync();
+        await topic.Broker.CreateAsync("empty");
+        Worker current = new(topic.Broker.Groups, "current", TieredTopic.Name);
+        await topic.PublishAsync(Batches.Of("old"));
+        await current.AckAsync(await current.PollAsync());
+        await topic.EvictAsync();
+        topic.Store.Fault = StoreFault.Down;
+        await topic.PublishAsync(Batches.Of("new"));
+
+        for (int poll = 0; poll < 2; poll++)
+        {
+            PollRequest lagging = new("lagging", [TieredTopic.Name, "empty"], 10, 1 << 20, TimeSpan.Zero, null);
+            Assert.Equal(ErrorCode.ObjectStoreUnavailable, (await topic.Broker.Groups.PollAsync(lagging, default)).Error.Code);
+        }
+
+        Assert.Equal(["new"], await current.ValuesAsync());
     }
 
     [Fact]

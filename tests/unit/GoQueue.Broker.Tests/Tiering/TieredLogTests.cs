@@ -52,7 +52,7 @@ public sealed class TieredLogTests
         await topic.UntilAsync(() => topic.Loop.Tier.Leadership is not null, "the uploader has seen the partition");
         topic.Broker.Time.Advance(TimeSpan.FromMinutes(10));
         await topic.UntilAsync(() => topic.Loop.Tier.SavedEnd.Value == 1, "the message is uploaded");
-        Assert.Equal(0, topic.Broker.Tiering.StatusOf(topic.Loop).PendingBytes);
+        await Eventually.TrueAsync(() => topic.Broker.Tiering.StatusOf(topic.Loop).PendingBytes == 0, "nothing is pending");
 
         Assert.Equal(default, await topic.Broker.Tiering.UploadAsync(topic.Loop, default));
         Assert.Single(topic.Store.Keys);

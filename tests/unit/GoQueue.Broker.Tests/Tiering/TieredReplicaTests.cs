@@ -105,7 +105,14 @@ public sealed class TieredReplicaTests
                 },
             store: store
         );
-        await cluster.CreateAsync(TopicSettings.Default with { Tiered = true, LocalRetentionMillis = localRetentionMillis });
+        await cluster.CreateAsync(
+            TopicSettings.Default with
+            {
+                Tiered = true,
+                UncleanLeaderElection = true,
+                LocalRetentionMillis = localRetentionMillis,
+            }
+        );
         return cluster;
     }
 
