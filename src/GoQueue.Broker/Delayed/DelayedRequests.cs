@@ -97,7 +97,9 @@ internal sealed class DelayedRequests(
         {
             Task<Error>[] cancellations =
             [
-                .. chunk.Select(one => CancelMovedAsync(topic, one.Owner, partition.Partition, one.ScheduleKey)),
+                .. chunk.Select(one =>
+                    CancelMovedAsync(topic, one.Owner, partition.Partition, one.ScheduleKey, receipt.Duplicates is not null)
+                ),
             ];
             await TaskWaiting.AllAsync(cancellations);
             foreach (Task<Error> cancellation in cancellations)
@@ -113,10 +115,23 @@ internal sealed class DelayedRequests(
     }
 
     /// <summary>Cancels the message with a schedule key, unless its own key did not move to the new owner.</summary>
-    private async Task<Error> CancelMovedAsync(TopicImage topic, PartitionIndex oldOwner, PartitionIndex newOwner, byte[] scheduleKey)
+    private async Task<Error> CancelMovedAsync(
+        TopicImage topic,
+        PartitionIndex oldOwner,
+        PartitionIndex newOwner,
+        byte[] scheduleKey,
+        bool isRetry
+    )
     {
+        // A key can move back to an earlier partition. The retried message may then be the one that was replaced.
+        ScheduleQuery byKey = new(Offset.None, 1, scheduleKey);
+        if (isRetry && await QueryAsync(new TopicPartition(topic.Id, newOwner), byKey, CancellationToken.None) is { IsOk: false } gone)
+        {
+            return gone.Error;
+        }
+
         TopicPartition partition = new(topic.Id, oldOwner);
-        Result<WaitingMessages> found = await QueryAsync(partition, new ScheduleQuery(Offset.None, 1, scheduleKey), CancellationToken.None);
+        Result<WaitingMessages> found = await QueryAsync(partition, byKey, CancellationToken.None);
         return found.IsOk && topic.PartitionOf(RoutingKeys.OfDelayed(found.Value.Messages[0].Batch.Span)) == newOwner
             ? await CancelAsync(partition, found.Value.Messages[0].Offset, CancellationToken.None)
             : found.Error;

@@ -8,7 +8,7 @@ public sealed class FeatureModelTests(ITestOutputHelper output)
 {
     /// <summary>Set <c>MODEL_SEEDS</c> to run more seeds.</summary>
     public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("MODEL_SEEDS") ?? "20", CultureInfo.InvariantCulture))];
+        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("MODEL_SEEDS") ?? "22", CultureInfo.InvariantCulture))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
