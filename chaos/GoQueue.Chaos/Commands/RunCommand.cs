@@ -153,11 +153,14 @@ internal sealed class RunCommand(ChaosOptions options)
     {
         if (IsAttached)
         {
-            return new AttachedCluster(options.Attach, folder, options.Workload.IsOverKafka) { HasStore = options.Workload.IsTiered };
+            return new AttachedCluster(options.Attach, folder, options.Workload.IsOverKafka);
         }
 
         Needs needs = trial.Kinds.Aggregate(abilities.Has(Needs.Network) ? Needs.Network : Needs.Nothing, (all, kind) => all | kind.Needs);
-        return new TestBedMaker(options.Server ?? options.Bin, folder, RunName.Own, needs, options.Settings, options.Workload.IsOverKafka);
+        return new TestBedMaker(options.Server ?? options.Bin, folder, RunName.Own, needs, options.Settings, options.Workload.IsOverKafka)
+        {
+            HasStore = options.Workload.IsTiered,
+        };
     }
 
     /// <summary>Returns the supported faults and records why the others are unsupported.</summary>
