@@ -1,0 +1,180 @@
+"""The section `tiering` of tests/benchmarks/run. Prints Markdown table rows.
+
+usage: tiering.py [publish | cold | rebuild | restore]...
+"""
+
+import contextlib
+import json
+import os
+import shutil
+import socket
+import socketserver
+import statistics
+import subprocess
+import sys
+import threading
+import time
+import urllib.request
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+from nodes import BIN, Cluster, Node, wait
+from seaweed import BUCKET, Seaweed
+
+MIB = 1 << 20
+SIZE_MIB = int(os.environ.get("BENCH_TIERED_MIB", "10240"))
+SECONDS = int(os.environ.get("BENCH_SECONDS", "10"))
+REPEATS = int(os.environ.get("BENCH_REPEATS", "3"))
+ADDED_LATENCY = 0.05
+
+
+def row(*cells: str) -> None:
+    print(f"| {' | '.join(cells)} |", flush=True)
+
+
+def goqueue(node: Node, line: str) -> Any:
+    command = [f"{BIN}/goqueue", "--server", f"127.0.0.1:{node.ports['grpc']}", "-o", "json", *line.split()]
+    return json.loads(subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout or "null")
+
+
+@contextlib.contextmanager
+def running(count: int, options: list[str]) -> Iterator[list[Node]]:
+    """Runs a single node or a cluster of three."""
+    cluster = Cluster("nodes")
+    del cluster.nodes[count:]
+    for node in cluster.nodes:
+        node.options = options + (node.options if count > 1 else [])
+    try:
+        cluster.start()
+        wait("the brokers are registered", lambda: len(cluster.nodes[0].ok("GET", "/v1/admin/brokers")["brokers"]) == count)
+        yield cluster.nodes
+    finally:
+        for node in cluster.nodes:
+            node.kill()
+        shutil.rmtree(cluster.folder)
+
+
+def usage(node: Node) -> Any:
+    return node.ok("GET", "/v1/admin/tiering")["topics"][0]["usage"]
+
+
+def fill(node: Node, mebibytes: int) -> None:
+    """Publishes to the topic `bulk` in steps that bound the disk usage, and waits for the eviction."""
+    for done in range(0, mebibytes, 1024):
+        goqueue(node, f"bench produce --topic bulk --messages {min(1024, mebibytes - done) * 1024} --warm-up 0s")
+        wait("the uploads catch up", lambda: usage(node)["pendingBytes"] < 128 * MIB)
+    wait("the messages are evicted", lambda: usage(node)["localBytes"] < MIB)
+
+
+def publish(s3: Seaweed) -> None:
+    samples: dict[str, list[float]] = {"local": [], "tiered": []}
+    with running(1, s3.node_options("publish")) as (node,):
+        goqueue(node, "topic create local --segment-bytes 16MiB")
+        goqueue(node, "topic create tiered --segment-bytes 16MiB --tiered")
+        for _ in range(1 + REPEATS):  # the first round is a warm-up
+            for topic, values in samples.items():
+                values.append(goqueue(node, f"bench produce --topic {topic} --rate 20000 --duration {SECONDS}s")["latencyMs"]["p99"])
+        uploaded = usage(node)["tieredBytes"] // MIB
+    local, tiered = (statistics.median(values[1:]) for values in samples.values())
+    conditions = f"20,000 msg/s of 1 KiB; {uploaded} MiB uploaded; the S3 server shares the CPUs and the disk"
+    row("publish p99 while uploading", f"{tiered} ms; {local} ms without tiering ({tiered / local - 1:+.0%})", "within 20 %", conditions)
+
+
+@contextlib.contextmanager
+def slow_proxy(target: int) -> Iterator[int]:
+    """Yields the port of a loopback proxy that delays every request."""
+
+    def copy(source: socket.socket, sink: socket.socket) -> None:
+        buffer = memoryview(bytearray(MIB))
+        with contextlib.suppress(OSError):
+            sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            while count := source.recv_into(buffer):
+                if bytes(buffer[:5]) in (b"GET /", b"PUT /"):
+                    time.sleep(ADDED_LATENCY)
+                sink.sendall(buffer[:count])
+            sink.shutdown(socket.SHUT_WR)
+
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self) -> None:
+            with socket.create_connection(("127.0.0.1", target)) as upstream:
+                threading.Thread(target=copy, args=(self.request, upstream), daemon=True).start()
+                copy(upstream, self.request)
+
+    class Server(socketserver.ThreadingTCPServer):
+        daemon_threads = True
+        request_queue_size = 256
+
+    with Server(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield server.server_address[1]
+        server.shutdown()
+
+
+def raw_rate(port: int, keys: list[str]) -> float:
+    """Returns the MB/s of eight concurrent downloads of whole objects."""
+
+    def download(key: str) -> int:
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/{BUCKET}/{key}") as response:
+            return len(response.read())
+
+    started = time.monotonic()
+    with ThreadPoolExecutor(8) as pool:
+        return sum(pool.map(download, keys)) / 1e6 / (time.monotonic() - started)
+
+
+def resident_mib(node: Node) -> int:
+    assert node.process is not None
+    return int(Path(f"/proc/{node.process.pid}/status").read_text().split("VmRSS:")[1].split()[0]) // 1024
+
+
+def cold(s3: Seaweed) -> None:
+    with slow_proxy(s3.port) as port, running(1, s3.node_options("cold", port=port)) as (node,):
+        goqueue(node, "topic create bulk --partitions 1 --tiered --local-retention 0")
+        fill(node, SIZE_MIB // 10)
+        before = resident_mib(node)
+        fill(node, SIZE_MIB - SIZE_MIB // 10)
+        conditions = f"resident size after {SIZE_MIB // 10} and {SIZE_MIB} MiB; one run"
+        row("memory as tiered data grows tenfold", f"{before} MiB, then {resident_mib(node)} MiB", "flat", conditions)
+        result = goqueue(node, f"bench consume --existing --topic bulk --messages {SIZE_MIB * 1024}")["result"]
+        raw = raw_rate(port, s3.keys("cold/data/")[:128])
+    conditions = f"{SIZE_MIB} MiB, one partition, 50 ms added to each request; raw rate {raw:.0f} MB/s; one run"
+    row("one cold reader", f"{result['messagesPerSecond'] * 1024 / 1e6:.0f} MB/s", f"{min(200, 0.7 * raw):.0f} MB/s", conditions)
+
+
+def rebuild(s3: Seaweed) -> None:
+    with running(3, s3.node_options("rebuild")) as (node, *_):
+        goqueue(node, "topic create bulk --partitions 1 --replication-factor 1 --tiered --local-retention 0")
+        fill(node, SIZE_MIB)
+        started = time.monotonic()
+        node.ok("PATCH", "/v1/topics/bulk", {"replicationFactor": 2})
+        wait("the new replica is in sync", lambda: len(node.ok("GET", "/v1/topics/bulk")["partitions"][0]["inSync"]) == 2)
+        conditions = f"an idle, fully uploaded partition of {SIZE_MIB} MiB; one run"
+        row("a new replica is in sync", f"{time.monotonic() - started:.1f} s", "10 s for 10 GiB", conditions)
+
+
+def restore(s3: Seaweed) -> None:
+    def ends(node: Node) -> list[int]:
+        return [partition["highWatermark"] for partition in node.ok("GET", "/v1/topics/bulk/stats")["partitions"]]
+
+    with running(3, s3.node_options("restore", "interval=10s")) as (node, *_):
+        goqueue(node, "topic create bulk --partitions 1000 --tiered")
+        wait("every partition serves", lambda: len(ends(node)) == 1000)
+        goqueue(node, f"bench produce --topic bulk --messages {SIZE_MIB // 10 * 1024} --warm-up 0s")
+        expected = ends(node)
+        goqueue(node, "backup create")
+    with running(3, s3.node_options("restore")) as (node, *_):
+        started = time.monotonic()
+        goqueue(node, f"cluster restore --from s3://{BUCKET}/restore")
+        wait("every partition has its messages", lambda: sum(now >= before for now, before in zip(ends(node), expected)) == 1000)
+        conditions = f"3 nodes, 3 replicas, {SIZE_MIB // 10} MiB; one run"
+        row("a restored cluster serves 1,000 partitions", f"{time.monotonic() - started:.1f} s", "60 s", conditions)
+
+
+if __name__ == "__main__":
+    parts = {part.__name__: part for part in (publish, cold, rebuild, restore)}
+    for name in sys.argv[1:] or parts:
+        with Seaweed() as store:
+            parts[name](store)
+        shutil.rmtree(store.folder)
