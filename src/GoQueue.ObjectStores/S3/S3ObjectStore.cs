@@ -12,8 +12,6 @@ namespace GoQueue.ObjectStores.S3;
 /// <summary>Stores objects under a prefix of an S3 bucket.</summary>
 internal sealed class S3ObjectStore : IObjectStore, IDisposable
 {
-    private const int MaxKeysPerPage = 1000;
-
     private readonly AmazonS3Client client;
     private readonly ReloadingCredentials? credentials;
     private readonly string? bucket;
@@ -153,50 +151,16 @@ internal sealed class S3ObjectStore : IObjectStore, IDisposable
 
     private async Task<Result<StoredObject[]>> ListPagesAsync(string prefix, string? startAfter, int maxKeys, CancellationToken deadline)
     {
-        ListObjectsV2Request request = new()
+        S3Listing listing = new(bucket, root, prefix, startAfter, maxKeys);
+        while (!listing.IsComplete)
         {
-            BucketName = bucket,
-            Prefix = root + prefix,
-            StartAfter = startAfter is null ? null : root + startAfter,
-        };
-        List<StoredObject> objects = [];
-        while (objects.Count < maxKeys)
-        {
-            request.MaxKeys = Math.Min(maxKeys - objects.Count, MaxKeysPerPage);
-            ListObjectsV2Response page = await client.ListObjectsV2Async(request, deadline);
-            foreach (S3Object entry in page.S3Objects ?? [])
+            if (!listing.TryAdd(await client.ListObjectsV2Async(listing.NextRequest(), deadline)))
             {
-                // Skips the objects of other tools, such as folder markers.
-                if (
-                    entry.Key.StartsWith(request.Prefix, StringComparison.Ordinal)
-                    && entry.Key[root.Length..] is var key
-                    && ObjectKey.Validate(key) is null
-                )
-                {
-                    if (string.CompareOrdinal(key, startAfter) <= 0 || entry is not { Size: { } size, LastModified: { } modified })
-                    {
-                        return NotS3("a listing with unsorted or incomplete entries");
-                    }
-
-                    objects.Add(new StoredObject(key, size, new UnixMillis(new DateTimeOffset(modified).ToUnixTimeMilliseconds())));
-                    startAfter = key;
-                }
+                return NotS3("a listing with an unsorted or incomplete page");
             }
-
-            if (page.IsTruncated == false)
-            {
-                break;
-            }
-
-            if (string.IsNullOrEmpty(page.NextContinuationToken))
-            {
-                return NotS3("a listing with neither an end nor a continuation token");
-            }
-
-            request.ContinuationToken = page.NextContinuationToken;
         }
 
-        return objects.Take(maxKeys).ToArray();
+        return listing.ToArray();
     }
 
     private Error NotS3(string response) =>

@@ -26,7 +26,7 @@ public sealed class S3StoreTests : ObjectStoreContract, IDisposable
     public async Task A_listing_spans_several_pages()
     {
         string[] keys = [.. Enumerable.Range(0, 1005).Select(static number => $"a/{number:D4}")];
-        await Parallel.ForEachAsync(keys, async (key, _) => await PutAsync(key));
+        await Parallel.ForEachAsync(keys, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (key, _) => await PutAsync(key));
 
         Assert.Equal(keys[1..], await KeysAsync("a/", keys[0], 2000));
     }
