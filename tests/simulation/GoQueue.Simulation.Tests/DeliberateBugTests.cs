@@ -18,6 +18,8 @@ public sealed class DeliberateBugTests
             { "raft", "SkipReadIndexCheckAfterPause", 300 },
             { "raft", "VoteWithoutFlushing", 800 },
             { "lone", "AckBeforeFlush", 40 },
+            { "journal", "AckBeforeFrameFlush", 20 },
+            { "journal", "ReuseBeforeSegmentFlush", 40 },
             { "cluster", "AckBeforeReplication", 20 },
             { "cluster", "ServeAboveHighWatermark", 20 },
             { "cluster", "TruncateToHighWatermark", 60 },
