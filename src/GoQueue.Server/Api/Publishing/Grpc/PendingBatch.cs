@@ -13,7 +13,7 @@ internal sealed class PendingBatch : PublishCallback
     /// <summary>Longer names are truncated. They remain invalid, so the broker still rejects them.</summary>
     private const int MaxTopicBytes = (TopicName.MaxLength + 1) * 4;
 
-    private readonly byte[] topic = new byte[MaxTopicBytes];
+    private byte[] topic = []; // grows on demand, because most requests omit the name
     private int topicBytes;
     private SharedBuffer? batch;
     private int knownPartitions;
@@ -73,6 +73,7 @@ internal sealed class PendingBatch : PublishCallback
         RequestedAcks = request.Acks;
         knownPartitions = request.KnownPartitions;
         topicBytes = (int)Math.Min(request.Topic.Length, MaxTopicBytes);
+        topic = topic.Length < topicBytes ? new byte[topicBytes] : topic;
         request.Topic.Slice(0, topicBytes).CopyTo(topic);
         Bytes = (int)request.Batch.Length;
         batch = SharedBuffer.Rent(Bytes); // the only copy: from the pipe to the buffer that the log writes
