@@ -13,6 +13,9 @@ namespace GoQueue.Core;
 /// </remarks>
 public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
 {
+    /// <summary>Small enough that the buffer pool keeps the evicted arrays for the next batches.</summary>
+    private const long MaxEvictionStep = 2 << 20;
+
     private readonly Lock evictionLock = new();
     private readonly Lock cacheListLock = new();
     private readonly LinkedList<IYieldingCache> caches = new(); // The non-empty caches, in eviction order.
@@ -39,14 +42,26 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     /// <summary>Invoked, from any thread, each time the budget is insufficient. It must return quickly.</summary>
     public Action? OnShortage { get; set; }
 
-    private long MaxCachedBytes => maxBytes / 2;
+    /// <summary>The limit on all caches together. Half of the budget by default, and at most.</summary>
+    public long MaxCachedBytes
+    {
+        get => Math.Min(field, maxBytes / 2);
+        init;
+    } = long.MaxValue;
 
     /// <summary>
     /// Creates a budget of half the memory available to the runtime, which is the machine's memory or a lower container or runtime limit.
     /// The other half is left for other objects, the buffer pool's idle arrays and garbage collector overhead.
     /// </summary>
+    /// <remarks>
+    /// The caches get 64 MiB per CPU, a fraction of a second of writes at full speed. While they grow, every batch takes new memory, whose
+    /// page faults cost as much as the rest of a publish.
+    /// </remarks>
     public static MemoryBudget OfThisProcess() =>
-        new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2, static () => SharedBuffer.HeldBytes);
+        new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 2, static () => SharedBuffer.HeldBytes)
+        {
+            MaxCachedBytes = (long)Environment.ProcessorCount << 26,
+        };
 
     /// <summary>
     /// Returns whether the budget allows more bytes, after evicting from caches if necessary. If it returns false, respond with
@@ -116,12 +131,13 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
         }
     }
 
-    /// <summary>Evicts until usage is an eighth below the limits, so that not every addition triggers an eviction.</summary>
+    /// <summary>Evicts until usage is up to an eighth below the limits, so that not every addition triggers an eviction.</summary>
     private void Evict(long bytes)
     {
         lock (evictionLock)
         {
-            while ((CachedBytes > MaxCachedBytes / 8 * 7 || HeldBytes + bytes > maxBytes / 8 * 7) && Next() is { } cache)
+            long target = MaxCachedBytes - Math.Min(MaxCachedBytes / 8, MaxEvictionStep);
+            while ((CachedBytes > target || HeldBytes + bytes > maxBytes / 8 * 7) && Next() is { } cache)
             {
                 cache.Yield();
             }

@@ -379,7 +379,7 @@ internal static class OptionCatalog
         "0",
         "4GiB",
         "Maximum size of the in-memory cache of recent batches, for each partition that the node leads. 0 serves all reads from "
-            + "disk. The caches of all partitions together are limited to a share of the node's memory."
+            + "disk. The caches of all partitions together are limited to 64 MiB per CPU and to a share of the node's memory."
     );
 
     public static readonly Option<int> StorageCommitterThreads = OptionKinds.Number(
