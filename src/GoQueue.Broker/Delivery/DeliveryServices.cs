@@ -141,6 +141,17 @@ internal sealed class DeliveryServices(
     {
         FetchRequest request = new(partition.Partition, from, maxBytes, TimeSpan.Zero) { StoreTimeout = StoreTimeout };
         FetchResult read = await partition.FetchAsync(request, CancellationToken.None);
+        if (read.Error.Code == ErrorCode.ObjectStoreUnavailable && !SettingsOf(group).ReadUncommitted)
+        {
+            // A group without a backlog may be positioned at evicted state records, which it can skip without the store.
+            Offset last = new(partition.StableEnd.Value - 1);
+            Result<Offset> next = await partition.InspectAsync(state => state.Cursors.FirstUnsettled(GroupCursor.At(from), from, last));
+            read =
+                next.IsOk && next.Value > from
+                    ? await partition.FetchAsync(request with { From = next.Value }, CancellationToken.None)
+                    : read;
+        }
+
         if (!TargetedBatches.AreIn(read) || options.Has(DeliberateBugs.RedriveToAllGroups))
         {
             return read;

@@ -111,7 +111,7 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
         }
 
         SharedBuffer record = TierPart.Record(manifest, UnixMillis.From(environment.Time));
-        PublishReceipt receipt = await loop.AppendStateAsync(record, leadership.Epoch).AsTask().UnlessCancelledAsync(cancellationToken);
+        PublishReceipt receipt = await AppendAsync(loop, record, leadership.Epoch).UnlessCancelledAsync(cancellationToken);
         if (!receipt.IsOk)
         {
             return receipt.Error;
@@ -120,6 +120,10 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
         leadership.Oldest = manifest.Last!.First <= manifest.Start ? manifest.Last : leadership.Oldest;
         return true;
     }
+
+    /// <summary>Awaits the response on the caller's context. <c>AsTask</c> would resume on the thread pool, outside the simulator.</summary>
+    private static async Task<PublishReceipt> AppendAsync(PartitionLoop loop, SharedBuffer record, LeaderEpoch epoch) =>
+        await loop.AppendStateAsync(record, epoch);
 
     /// <summary>Returns how long an upload must wait to keep the node within its upload rate.</summary>
     private TimeSpan Reserve(int bytes)
