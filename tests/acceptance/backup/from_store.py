@@ -38,7 +38,7 @@ def publish_once(node: Node) -> tuple[int, int]:
 def describe(node: Node) -> list[Any]:
     """Returns state that the load does not change."""
     delayed = node.ok("GET", "/v1/topics/archive/delayed")["messages"]
-    return [publish_once(node), read(node, "archive"), [message["id"] for message in delayed], node.ok("GET", "/schemas/ids/1")]
+    return [publish_once(node), read(node, "archive"), delayed, node.ok("GET", "/schemas/ids/1")]
 
 
 def lose(cluster: Cluster) -> tuple[list[Any], set[str], set[str]]:
@@ -126,7 +126,7 @@ def check_one_off(cluster: Cluster) -> None:
     assert not outside.exists()
     cluster.shell(source, f"{admin} backup create {location}/monday")
     cluster.shell(target, f"{admin} cluster restore --from {location}/monday")
-    assert "hello" in cluster.shell(target, "goqueue --key-file ann.key consume plain --from earliest -n 1")
+    assert "hello" in cluster.shell(target, "goqueue --key-file ann.key consume plain --from-beginning --max 1")
 
 
 def main() -> None:

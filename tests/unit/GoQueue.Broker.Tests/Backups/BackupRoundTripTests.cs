@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Globalization;
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
@@ -49,6 +50,36 @@ public sealed class BackupRoundTripTests
             }
         }
 
+        await CompareAsync(originalDisk, restoredDisk);
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task A_broker_restored_from_incremental_cuts_behaves_like_the_original(int seed)
+    {
+        Random random = new(seed);
+        BackupSite site = new();
+        (VirtualDisk originalDisk, VirtualDisk restoredDisk) = (new(), new());
+        await using (TestBroker source = site.Open(tier: null, originalDisk))
+        {
+            Func<Task> backUp = async () =>
+                Ok(await source.Api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Create, BackupSite.OneOff), default));
+            await new RandomState(source, random).BuildAsync(random.Next(20, 250), () =>
+                random.Next(20) == 0 ? backUp() : Task.CompletedTask
+            );
+            await backUp();
+        }
+
+        await using (TestBroker target = site.Open(tier: null, restoredDisk))
+        {
+            Ok(await target.Api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Restore, BackupSite.OneOff), default));
+        }
+
+        await CompareAsync(originalDisk, restoredDisk);
+    }
+
+    private static async Task CompareAsync(VirtualDisk originalDisk, VirtualDisk restoredDisk)
+    {
         List<string> original = await ObserveAsync(originalDisk);
         List<string> restored = await ObserveAsync(restoredDisk);
         Assert.All(original.Zip(restored), static pair => Assert.Equal(pair.First, pair.Second));

@@ -33,7 +33,7 @@ internal sealed class RandomState(TestBroker broker, Random random)
 
     private UnixMillis Now => UnixMillis.From(broker.Time);
 
-    public async Task BuildAsync(int steps)
+    public async Task BuildAsync(int steps, Func<Task>? afterStep = null)
     {
         await ProposeAsync(new AlterTenantCommand(new TenantChange.Create("acme", Now)));
         foreach (string name in Topics)
@@ -73,6 +73,7 @@ internal sealed class RandomState(TestBroker broker, Random random)
             TopicImage topic = Ok(broker.Topics.Describe(Pick(Topics)));
             await Pick(operations)(topic, Pick([.. PartitionsOf(topic)]));
             broker.Time.Advance(TimeSpan.FromMilliseconds(random.Next(2)));
+            await (afterStep?.Invoke() ?? Task.CompletedTask);
         }
 
         await broker.WhileTimePassesAsync(() =>
