@@ -127,6 +127,7 @@ internal sealed class BrokerServices
         if (Tiering is { } tiering)
         {
             background.Start("uploading ranges", new UploadLoop(tiering, options, environment, partitions).RunAsync);
+            background.Start("checking ranges", new EvictionChecks(tiering, options, environment, partitions).RunAsync);
             background.Start("deleting ranges", new RangeCollector(tiering, options, environment, partitions, metadata).RunAsync);
         }
     }

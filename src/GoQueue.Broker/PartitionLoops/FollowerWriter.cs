@@ -107,7 +107,7 @@ internal sealed class FollowerWriter(
         }
 
         fold.Restore();
-        fold.Tier.CheckAfterTruncation(loop.Status.LogStart);
+        fold.Tier.CheckAfterTruncation(loop.Status.LogStart, step.IsBelowHighWatermark);
         loop.Synchronized.EndTruncation(partitionLog.EndOffset);
         Log.Truncated(environment.Logger, loop.Partition, before, partitionLog.EndOffset);
         if (partitionLog.EndOffset < before)

@@ -285,6 +285,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             // What recovery found may be in the page cache only; it counts as durable after this flush (rule 1, flush then count).
             partitionLog.Flush();
             PartitionFold fold = new(partition, partitionLog, environment.Logger);
+            fold.Tier.Open(options.Topic);
             partitionLog.Opened();
             PartitionReplica replica = new(self, options.Replica);
             replica.Open(

@@ -18,6 +18,8 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
 
     private readonly List<(Offset At, Offset TieredEnd)> snapshots = []; // the first snapshot with each tiered end
     private long savedEnd;
+    private long checkedEnd;
+    private long evictableEnd;
 
     public PartitionLog Log => log;
 
@@ -31,6 +33,31 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
 
     /// <summary>Created when this replica first leads a tiered partition.</summary>
     public TierLeadership? Leadership { get; set; }
+
+    /// <summary>This node has read the footers of the ranges between the first local offset and this offset.</summary>
+    public Offset CheckedEnd => Offset.Max(log.StartOffset, new Offset(Volatile.Read(ref checkedEnd)));
+
+    /// <summary>Whether an eviction waits for <see cref="EvictionChecks"/>.</summary>
+    public bool WantsCheck => Volatile.Read(ref evictableEnd) > CheckedEnd.Value;
+
+    /// <summary>Advances <see cref="CheckedEnd"/> if the range continues it. Thread-safe; a race only repeats a check.</summary>
+    public void MarkReadable(OffsetRange range)
+    {
+        if (range.First <= CheckedEnd && CheckedEnd < range.End)
+        {
+            Volatile.Write(ref checkedEnd, range.End.Value);
+        }
+    }
+
+    /// <summary>Leaves the next check to the next maintenance pass. Thread-safe.</summary>
+    public void PostponeCheck() => Volatile.Write(ref evictableEnd, 0);
+
+    /// <summary>
+    /// Call before the log start offset is read. If a tiered log has lost its manifest, the log start offset must not rise to the first
+    /// local offset, because retention would then delete the objects.
+    /// </summary>
+    public void Open(TopicSettings topic) =>
+        log.TieredStart = topic.Tiered && log.TieredStart.Value == long.MaxValue ? Offset.Zero : log.TieredStart;
 
     /// <summary>Returns the lowest offset from which a follower may continue. Thread-safe.</summary>
     public Offset FirstServed(Offset followerEnd) =>
@@ -46,6 +73,8 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
     {
         snapshots.Clear();
         Volatile.Write(ref savedEnd, 0);
+        Volatile.Write(ref checkedEnd, 0);
+        PostponeCheck();
         Saved(at, manifest);
     }
 
@@ -87,6 +116,8 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
             return;
         }
 
+        log.TieredStart = Offset.Zero; // the first segment no longer implies a start offset, so every promise must be stored
+        log.PersistStart(status.PromisedStart, status.LogStart);
         log.SealAged(now);
         if (Manifest.End > SavedEnd)
         {
@@ -98,17 +129,18 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
                 ? Offset.Min(leadership.UploadingEnd, fold.PrepareDeletableEnd(status.HighWatermark))
                 : SavedEnd;
         Offset end = options.Disk.IsFull ? limit : log.FindExpired(topic.LocalRetentionMillis, topic.LocalRetentionBytes, limit, now);
+        Volatile.Write(ref evictableEnd, end.Value);
+        end = options.Replica.Has(DeliberateBugs.EvictBeforeCommit) ? end : Offset.Min(end, CheckedEnd);
         if (log.HasSegmentsBelow(end))
         {
-            log.PersistStart(status.PromisedStart, status.LogStart);
             log.DeleteBelow(end);
         }
     }
 
     /// <summary>Requests a rebuild if an unclean election removed the upload records of evicted segments.</summary>
-    public void CheckAfterTruncation(Offset logStart)
+    public void CheckAfterTruncation(Offset logStart, bool isUnclean)
     {
-        if (fold.IsComplete && log.TieredStart < log.StartOffset && Offset.Max(logStart, Manifest.End) < log.StartOffset)
+        if (isUnclean && fold.IsComplete && log.TieredStart < log.StartOffset && Offset.Max(logStart, Manifest.End) < log.StartOffset)
         {
             log.RecordCorruption(log.StartOffset);
         }

@@ -70,9 +70,7 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
             error = await storage.Ranges.PutAsync(loop.Partition, built, cancellationToken);
         }
 
-        return error.Code == ErrorCode.None
-            ? await CommitAsync(loop, leadership, state.Manifest.With(built.Range, start), cancellationToken)
-            : error;
+        return error.Code == ErrorCode.None ? await CommitAsync(loop, leadership, state.Manifest.With(built.Range, start)) : error;
     }
 
     private Result<RangeObject> Build(PartitionLoop loop, TierManifest manifest, OffsetRange offsets, int generation, LeaderEpoch epoch)
@@ -98,12 +96,8 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
         );
     }
 
-    private async Task<Result<bool>> CommitAsync(
-        PartitionLoop loop,
-        TierLeadership leadership,
-        TierManifest manifest,
-        CancellationToken cancellationToken
-    )
+    /// <summary>Not cancellable: the next upload must not read the manifest while this record is queued.</summary>
+    private async Task<Result<bool>> CommitAsync(PartitionLoop loop, TierLeadership leadership, TierManifest manifest)
     {
         if (loop.State.Transactions.Aborted.Count >= MaxAborted)
         {
@@ -111,19 +105,16 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
         }
 
         SharedBuffer record = TierPart.Record(manifest, UnixMillis.From(environment.Time));
-        PublishReceipt receipt = await AppendAsync(loop, record, leadership.Epoch).UnlessCancelledAsync(cancellationToken);
+        PublishReceipt receipt = await loop.AppendStateAsync(record, leadership.Epoch);
         if (!receipt.IsOk)
         {
             return receipt.Error;
         }
 
-        leadership.Oldest = manifest.Last!.First <= manifest.Start ? manifest.Last : leadership.Oldest;
+        loop.Tier.MarkReadable(new OffsetRange(manifest.Last!.First, manifest.End));
+        leadership.Oldest = manifest.Last.First <= manifest.Start ? manifest.Last : leadership.Oldest;
         return true;
     }
-
-    /// <summary>Awaits the response on the caller's context. <c>AsTask</c> would resume on the thread pool, outside the simulator.</summary>
-    private static async Task<PublishReceipt> AppendAsync(PartitionLoop loop, SharedBuffer record, LeaderEpoch epoch) =>
-        await loop.AppendStateAsync(record, epoch);
 
     /// <summary>Returns how long an upload must wait to keep the node within its upload rate.</summary>
     private TimeSpan Reserve(int bytes)

@@ -113,13 +113,18 @@ internal sealed class TieredStorage
             await Task.Delay(UploadPoll, time, cancellationToken);
         }
 
-        try
+        return await RunAsync().UnlessCancelledAsync(cancellationToken);
+
+        async Task<Result<bool>> RunAsync()
         {
-            return await uploader.UploadNextAsync(loop, leadership, upTo, cancellationToken);
-        }
-        finally
-        {
-            leadership.EndUpload();
+            try
+            {
+                return await uploader.UploadNextAsync(loop, leadership, upTo, cancellationToken);
+            }
+            finally
+            {
+                leadership.EndUpload();
+            }
         }
     }
 

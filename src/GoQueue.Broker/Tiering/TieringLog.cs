@@ -17,4 +17,11 @@ internal static partial class TieringLog
 
     [LoggerMessage(2303, LogLevel.Information, "Deleted the objects of removed topic {Topic}")]
     public static partial void TopicCollected(ILogger logger, TopicId topic);
+
+    [LoggerMessage(
+        2304,
+        LogLevel.Warning,
+        "Partition {Partition} keeps its local segments, because this node cannot read them from the object store: {Reason}"
+    )]
+    public static partial void EvictionBlocked(ILogger logger, TopicPartition partition, string reason);
 }

@@ -18,9 +18,12 @@ internal sealed class UploadLoop(TieredStorage storage, BrokerOptions options, B
     private readonly Lock gate = new();
     private readonly Queue<Upload> waiting = new();
     private readonly HashSet<PartitionLoop> active = [];
-    private readonly TimeSpan tick = options.MaintenanceInterval < LongestTick ? options.MaintenanceInterval : LongestTick;
+    private readonly TimeSpan tick = TickOf(options);
 
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
+
+    public static TimeSpan TickOf(BrokerOptions options) =>
+        options.MaintenanceInterval < LongestTick ? options.MaintenanceInterval : LongestTick;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -57,7 +60,7 @@ internal sealed class UploadLoop(TieredStorage storage, BrokerOptions options, B
 
             Offset done = Offset.Max(Offset.Max(loop.Tier.Manifest.End, loop.LogStart), leadership.IdleUpTo);
             Offset stable = loop.StableEnd;
-            if (stable <= done)
+            if (loop.LogEnd <= done)
             {
                 (leadership.CaughtUpAt, leadership.Failure) = (Now, null);
             }

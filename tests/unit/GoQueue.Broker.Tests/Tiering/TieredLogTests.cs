@@ -5,6 +5,7 @@ using GoQueue.Core.Records;
 using GoQueue.Core.Tiering;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Tiering;
 using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Tiering;
@@ -150,6 +151,39 @@ public sealed class TieredLogTests
                 (await topic.Broker.Tiering.VerifyAsync(topic.Loop, new Offset(offset), default)).Require()!.Problem is null
             );
         }
+    }
+
+    [Fact]
+    public async Task A_node_does_not_evict_what_it_cannot_find_in_the_store()
+    {
+        await using TieredTopic topic = await TieredTopic.CreateAsync(TieredTopic.Settings with { LocalRetentionMillis = -1 });
+        List<string> published = await topic.FillAsync(5);
+        Assert.Equal(default, await topic.Broker.Tiering.UploadAsync(topic.Loop, default));
+        topic.Store.Objects.TryRemove(topic.Store.Keys[2], out _);
+        await topic.RestartAsync();
+        (await topic.Broker.Topics.AlterAsync(TieredTopic.Name, TieredTopic.Settings, null, default)).Require();
+
+        await topic.UntilAsync(() => topic.Broker.Tiering.Ranges.BadReads >= 2, "the check has failed twice");
+        Assert.Equal(2, topic.Loop.FirstKept.Value);
+        Assert.Equal(published, await topic.Broker.ReadAllAsync(topic.Partition));
+    }
+
+    [Fact]
+    public async Task The_last_upload_record_recovers_a_lost_manifest_and_the_log_start_does_not_depend_on_it()
+    {
+        await using TieredTopic topic = await TieredTopic.CreateAsync();
+        List<string> published = await topic.FillAsync(20);
+        await topic.EvictAsync();
+        Assert.Equal(default, await topic.Broker.Tiering.UploadAsync(topic.Loop, default));
+        (TierManifest manifest, UnixMillis now) = (topic.Loop.Tier.Manifest, UnixMillis.From(topic.Broker.Time));
+        Assert.True((await topic.Loop.AppendStateAsync(TierPart.Record(TierManifest.Empty, now), topic.Loop.LeadingEpoch)).IsOk);
+        await topic.RestartAsync();
+        await topic.Loop.MaintainAsync();
+        using FetchResult lost = await topic.FetchAsync(0);
+        Assert.Equal((ErrorCode.CorruptLog, Offset.Zero), (lost.Error.Code, lost.LogStartOffset));
+
+        Assert.True((await topic.Loop.AppendStateAsync(TierPart.Record(manifest, now), topic.Loop.LeadingEpoch)).IsOk);
+        Assert.Equal(published, await topic.Broker.ReadAllAsync(topic.Partition));
     }
 
     [Fact]
