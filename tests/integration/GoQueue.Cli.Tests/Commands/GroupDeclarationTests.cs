@@ -41,7 +41,7 @@ public sealed class GroupDeclarationTests(RunningBroker broker) : IClassFixture<
     [Fact]
     public async Task Explain_names_the_filter_or_the_limit()
     {
-        string topic = await broker.CreateTopicAsync(partitions: 1);
+        string topic = await broker.CreateTopicAsync("--partitions", "1");
         foreach (string key in (string[])["b", "a", "a"])
         {
             await broker.RunAsync("produce", topic, "--key", key, "-m", key);
@@ -51,10 +51,10 @@ public sealed class GroupDeclarationTests(RunningBroker broker) : IClassFixture<
         await broker.RunAsync("group", "alter", topic, "--key-rate", "1/hour");
         Assert.Equal(0, (await broker.RunAsync("consume", topic, "--group", topic, "--max", "1")).Code);
 
-        Assert.Contains("filtered", (await broker.RunAsync("message", "explain", topic, "0", "0")).Output, StringComparison.Ordinal);
+        Assert.Contains("filtered", (await broker.RunAsync("message", "explain", topic, "0", "0")).Text, StringComparison.Ordinal);
         Assert.Contains(
             "the key rate limit of 1/h",
-            (await broker.RunAsync("message", "explain", topic, "0", "2")).Output,
+            (await broker.RunAsync("message", "explain", topic, "0", "2")).Text,
             StringComparison.Ordinal
         );
     }

@@ -1,3 +1,4 @@
+using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Shares;
 using GoQueue.Kafka.Topics;

@@ -91,7 +91,11 @@ public sealed class GroupFilterTests
             [
                 .. fields
                     .Where(static one => one.Key != "key")
-                    .Select(static one => new RecordHeader(one.Key[^1..], Encoding.UTF8.GetBytes(one.Value ?? ""), one.Value is null)),
+                    .Select(static one => new RecordHeader(
+                        one.Key[^1..],
+                        System.Text.Encoding.UTF8.GetBytes(one.Value ?? ""),
+                        one.Value is null
+                    )),
             ];
             (string filter, bool? expected) = Expression(random, fields, random.Next(4));
             Assert.Equal(
@@ -164,7 +168,7 @@ public sealed class GroupFilterTests
     private static bool Matches(string filter, string? key, RecordHeader[] headers)
     {
         using RecordBatchBuilder builder = new();
-        builder.TryAppend(default, Encoding.UTF8.GetBytes(key ?? ""), key is null, default, true, headers, int.MaxValue);
+        builder.TryAppend(default, System.Text.Encoding.UTF8.GetBytes(key ?? ""), key is null, default, true, headers, int.MaxValue);
         using SharedBuffer batch = builder.Build();
         Assert.True(GroupFilter.Parse(filter).TryGet(out GroupFilter? parsed, out Error error), error.ToString());
         return parsed.Matches(RecordBatchReader.RecordAt(batch.Span, 0), PriorityLane.High);
