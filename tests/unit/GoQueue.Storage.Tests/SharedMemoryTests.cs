@@ -11,6 +11,16 @@ public sealed class SharedMemoryTests
     private readonly VirtualDisk disk = new();
 
     [Fact]
+    public void The_caches_stay_within_their_own_limit_in_a_large_budget()
+    {
+        MemoryBudget memory = new(1L << 40, static () => 0) { MaxCachedBytes = 1 << 20 };
+        PartitionLog[] logs = [.. Enumerable.Range(0, 30).Select(i => Open($"p{i}", memory))];
+        Assert.All(logs, log => log.AppendOne(valueBytes: Bytes));
+        Assert.InRange(memory.CachedBytes, 1 << 19, 1 << 20);
+        Assert.All(logs, log => log.Dispose());
+    }
+
+    [Fact]
     public void Any_number_of_logs_keeps_no_more_in_memory_than_the_node_may_hold()
     {
         MemoryBudget memory = new(2 << 20, static () => 0);
