@@ -11,6 +11,9 @@ public sealed record BackupOptions
     /// <summary>Whether continuous backups also copy the messages of topics that are not tiered.</summary>
     public bool IncludesAllTopics { get; init; }
 
+    /// <summary>The number of partitions that are copied concurrently, if the memory budget allows it.</summary>
+    public int MaxConcurrency { get; init; } = 32;
+
     /// <summary>The stores that a request may name, including any path below them.</summary>
     public IReadOnlyList<IObjectStore> Locations { get; init; } = [];
 }

@@ -23,7 +23,7 @@ internal sealed record BackupServices(
     public TimeProvider Time => Environment.Time;
 
     /// <summary>The number of partitions that are copied concurrently.</summary>
-    public int Concurrency => (int)Math.Clamp(Environment.Memory.MaxBytes / BudgetPerCopy, 2, 32);
+    public int Concurrency => (int)Math.Clamp(Environment.Memory.MaxBytes / BudgetPerCopy, 1, Environment.Backup?.MaxConcurrency ?? 1);
 
     public bool IsController => Environment.Quorum is not { Status.IsLeader: false };
 

@@ -22,9 +22,11 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     /// <summary>After a slower pass, step 1 is repeated, so that step 3 has little to copy and few acknowledgements are omitted.</summary>
     private static readonly TimeSpan ShortPass = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(10);
-
     private readonly ConcurrentDictionary<TopicPartition, PartitionCopy> copies = new();
+
+    /// <summary>Doubles after a timeout: an unresponsive leader delays the backup briefly, but a large snapshot gets enough time.</summary>
+    private TimeSpan callTimeout = 4 * PartitionCopier.TargetCallTime;
+    private bool hasTimedOut;
     private Generation generation;
     private long number;
     private UnixMillis passStarted;
@@ -83,6 +85,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
 
     private async Task<CutManifest> CutAsync()
     {
+        (callTimeout, hasTimedOut) = (hasTimedOut ? 2 * callTimeout : callTimeout, false);
         MetadataImage image;
         int passes = 0;
         long started;
@@ -154,8 +157,14 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
             number,
             copies.GetOrAdd(partition, PartitionCopy.Empty)
         );
-        PartitionOperation operation = new(OperationKind.CopyPartition, call.Encode()) { Timeout = CallTimeout };
+        PartitionOperation operation = new(OperationKind.CopyPartition, call.Encode()) { Timeout = callTimeout };
+        long started = services.Time.GetTimestamp();
         using OperationReply reply = await services.Routes.OperateAsync(partition, operation, cancellationToken);
+        if (reply.Error.Code != ErrorCode.None && services.Time.GetElapsedTime(started) > callTimeout / 2)
+        {
+            hasTimedOut = true;
+        }
+
         CopyCall response =
             reply.Error.Code == ErrorCode.None ? CopyCall.Read(reply.Body.Span).OrThrow() : throw Failure(partition, reply.Error);
         copies[partition] = response.Copy;

@@ -33,7 +33,8 @@ internal sealed class PartitionCopier(
     /// <summary>Smaller parts at the end of a copy are merged with the next batches.</summary>
     private const int SmallPartBytes = 64 << 10;
 
-    private const int ObjectsPerCall = 16;
+    /// <summary>A call that has run for this long starts no further upload before the mark.</summary>
+    public static readonly TimeSpan TargetCallTime = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);
 
@@ -53,6 +54,7 @@ internal sealed class PartitionCopier(
 
     private async Task<CopyCall> RunAsync()
     {
+        long started = environment.Time.GetTimestamp();
         if (call.Step == CopyStep.Begin)
         {
             await BeginAsync();
@@ -69,7 +71,7 @@ internal sealed class PartitionCopier(
         }
         else
         {
-            for (int i = 0; i < ObjectsPerCall && !copy.HasReachedMark; i++)
+            while (!copy.HasReachedMark && environment.Time.GetElapsedTime(started) < TargetCallTime)
             {
                 await (copy.End < copy.Mark ? CopyBatchesAsync(copy.Mark) : CopyRangeAsync());
             }
