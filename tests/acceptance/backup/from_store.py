@@ -38,7 +38,7 @@ def publish_once(node: Node) -> tuple[int, int]:
 def describe(node: Node) -> list[Any]:
     """Returns state that the load does not change."""
     delayed = node.ok("GET", "/v1/topics/archive/delayed")["messages"]
-    return [publish_once(node), read(node, "archive"), delayed, node.ok("GET", "/schemas/ids/1")]
+    return [publish_once(node), read(node, "archive"), delayed, node.ok("GET", "/schemas/schemas/ids/1")]
 
 
 def lose(cluster: Cluster) -> tuple[list[Any], set[str], set[str]]:

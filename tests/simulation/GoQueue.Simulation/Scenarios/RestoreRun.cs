@@ -41,7 +41,8 @@ internal sealed class RestoreRun
 
     private const int Nodes = 3;
 
-    private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StoreLatency = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
 
     private readonly SimulationLoop loop;
     private readonly RunOptions options;
@@ -60,6 +61,9 @@ internal sealed class RestoreRun
 
     private string Run()
     {
+        // Latency and low concurrency let transactions commit between the copies of two partitions.
+        FaultyObjectStore store = storeFaults.Store;
+        loop.AfterStep = _ => store.MaxDelay = store.MaxDelay > StoreLatency ? store.MaxDelay : StoreLatency;
         storeFaults.Start();
         RunOriginal();
         RestoreClient restore = new(restored.World, 21, original.World, storeFaults.Store.Url);
@@ -100,11 +104,14 @@ internal sealed class RestoreRun
         clients.ForEach(static client => client.Start());
         loop.Run(long.MaxValue, options.Steps);
 
-        // The backup that completes next has often started under faults.
-        original.Nemesis.Heal();
-        Liveness.Until(loop, Bound, () => transactions.Any(static client => client.Committed > 0), static () => "a transaction commits");
+        // Some runs keep a backup that was taken under faults. The others wait for one that has more transactions.
         string? before = NewestCut();
-        Liveness.Until(loop, Bound, () => loop.Steps % 64 == 0 && NewestCut() != before, static () => "a backup completes");
+        original.Nemesis.Heal();
+        if (before is null || loop.Seed % 3 > 0)
+        {
+            Liveness.Until(loop, Bound, () => loop.Steps % 64 == 0 && NewestCut() != before, static () => "a backup completes");
+        }
+
         clients.ForEach(static client => client.Process.Kill());
         foreach (SimulatedHost host in original.Hosts)
         {
@@ -184,7 +191,12 @@ internal sealed class RestoreRun
             IsMachineBusy = static () => false,
             ObjectStore = storeFaults.Store,
             Tiering = new TieringOptions { DeleteDelay = TimeSpan.FromMilliseconds(500) },
-            Backup = new BackupOptions { Interval = TimeSpan.FromMilliseconds(200), IncludesAllTopics = true },
+            Backup = new BackupOptions
+            {
+                Interval = TimeSpan.FromMilliseconds(200),
+                IncludesAllTopics = true,
+                MaxConcurrency = 1 + (int)(loop.Seed % 2),
+            },
         };
 
     private sealed record Cluster(List<SimulatedHost> Hosts, ClientWorld World, Nemesis Nemesis);

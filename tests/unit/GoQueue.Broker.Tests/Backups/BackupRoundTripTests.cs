@@ -5,6 +5,8 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Backups;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
@@ -68,6 +70,10 @@ public sealed class BackupRoundTripTests
                 random.Next(20) == 0 ? backUp() : Task.CompletedTask
             );
             await backUp();
+
+            // A restore skips producer ids. The original does the same, so that all other metadata can be compared.
+            MetadataImage skip = CutMetadata.ProgressEntry(source.Metadata.Image, source.Metadata.Image.Backup!);
+            Ok(await source.Metadata.ProposeAsync(new ImportCommand([BackupEntries.Encode(skip)]), default));
         }
 
         await using (TestBroker target = site.Open(tier: null, restoredDisk))
