@@ -46,11 +46,10 @@ internal static class CredentialsFile
         }
 
         text = text.Replace("\uFEFF", string.Empty, StringComparison.Ordinal);
+        bool isJson = Array.Exists(text.Split(['\r', '\n'], StringSplitOptions.TrimEntries), static line => line.StartsWith('{'));
         Entry[] entries =
         [
-            .. (text.TrimStart().StartsWith('{') ? JsonEntries(text) : LineEntries(text)).Where(static entry =>
-                entry is { Name: not null, Value.Length: > 0 }
-            ),
+            .. (isJson ? JsonEntries(text) : LineEntries(text)).Where(static entry => entry is { Name: not null, Value.Length: > 0 }),
         ];
         if (entries.DistinctBy(static entry => entry.Profile).Skip(1).Any())
         {

@@ -28,6 +28,7 @@ public sealed class StoreInputTests
     [InlineData("export AWS_ACCESS_KEY_ID=\"ID\"\nexport AWS_SECRET_ACCESS_KEY='s/+#='\nexport AWS_SESSION_TOKEN=t", "t")]
     [InlineData("""{"Credentials":{"AccessKeyId":"ID","SecretAccessKey":"s/+#=","SessionToken":"t"}}""", "t")]
     [InlineData("""{"Version":1,"AccessKeyId":"ID","SecretAccessKey":"s/+#=","SessionToken":null}""", null)]
+    [InlineData("// note\n{\"accessKey\":\"ID\",\"secretKey\":\"s/+#=\"}", null)]
     public void A_credentials_file_is_read_in_each_format_and_encoding(string text, string? token) =>
         Assert.All([Encoding.ASCII, Encoding.UTF8, Encoding.Unicode], encoding =>
             Assert.Equal(new AccessKey("ID", "s/+#=", token), Read(text, encoding).Value)
