@@ -109,7 +109,7 @@ def run_contract(s3: Seaweed) -> None:
 def run_cluster(s3: Seaweed) -> None:
     cluster = Cluster("cluster")
     for node in cluster.nodes:
-        node.options += s3.node_options("main", "interval=1s", "delete-delay=1s", "request-timeout=5s")
+        node.options += s3.node_options("main", "interval=1s", "delete-delay=1s", "request-timeout=10s")
     try:
         cluster.start()
         wait("all brokers are registered", lambda: len(cluster.nodes[0].ok("GET", "/v1/admin/brokers")["brokers"]) == 3)

@@ -11,7 +11,7 @@ namespace GoQueue.Server.Api.Tiering;
 internal sealed class TieringService(BrokerPorts broker, TieringNodes nodes)
 {
     /// <summary>Keeps a whole check within a client's default timeout of 30 seconds.</summary>
-    private static readonly TimeSpan MarkerTimeout = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan MarkerTimeout = TimeSpan.FromSeconds(8);
 
     public async ValueTask<Result<V1.TieringGetStatusResponse>> GetStatusAsync(CancellationToken cancellationToken)
     {
