@@ -19,7 +19,13 @@ namespace GoQueue.Broker.Journaling;
 internal sealed class JournalLoop : ITurn, ITurnScheduler, IDisposable
 {
     /// <summary>Bounds the requested segment flushes in flight, which compete with the frames for the disk.</summary>
-    private const int MaxSegmentFlushes = 8;
+    private const int BaseSegmentFlushes = 4;
+
+    /// <summary>
+    /// Each such part of the last frame allows one more. Under heavy load, a request waits for its partition's next frame, and a fixed
+    /// number of requests would release less than the frames add.
+    /// </summary>
+    private const int FrameBytesPerSegmentFlush = 8 << 10;
 
     private static readonly Action<ILogger, Exception> LogStopped = LoggerMessage.Define(
         LogLevel.Error,
@@ -43,6 +49,7 @@ internal sealed class JournalLoop : ITurn, ITurnScheduler, IDisposable
     private bool isTickDue;
     private volatile ITimer? timer; // null while the journal is idle
     private int segmentFlushes;
+    private volatile int maxSegmentFlushes = BaseSegmentFlushes;
 
     public JournalLoop(
         BrokerOptions options,
@@ -185,6 +192,7 @@ internal sealed class JournalLoop : ITurn, ITurnScheduler, IDisposable
     {
         long started = environment.Time.GetTimestamp();
         int bytes = Journal.WriteFrame(ended);
+        maxSegmentFlushes = BaseSegmentFlushes + (bytes / FrameBytesPerSegmentFlush);
         if (bytes > 0)
         {
             environment.Metrics.Flushed(environment.Time.GetElapsedTime(started));
@@ -215,7 +223,7 @@ internal sealed class JournalLoop : ITurn, ITurnScheduler, IDisposable
 
     private void RequestSegmentFlushes()
     {
-        while (Volatile.Read(ref segmentFlushes) < MaxSegmentFlushes && Journal.TakeDueFlush() is { } due)
+        while (Volatile.Read(ref segmentFlushes) < maxSegmentFlushes && Journal.TakeDueFlush() is { } due)
         {
             Interlocked.Increment(ref segmentFlushes);
             environment.Metrics.Journal.FlushRequested(due.Cause);

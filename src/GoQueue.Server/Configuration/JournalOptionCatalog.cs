@@ -14,7 +14,7 @@ internal static class JournalOptionCatalog
 
     public static readonly Option<long> MaxBytes = OptionKinds.Bytes(
         "storage.journal-bytes",
-        "256MiB",
+        "512MiB",
         "1MiB",
         "16GiB",
         "Maximum disk space of the journal, which bounds the replay after a crash. Files are created as needed."

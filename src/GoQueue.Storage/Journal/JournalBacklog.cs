@@ -9,6 +9,7 @@ internal sealed class JournalBacklog(JournalOptions options)
     private readonly Queue<JournalLink> submitted = new();
     private readonly LinkedList<JournalLink> unflushed = new(); // ordered by their oldest entry
     private long bufferedBytes;
+    private long requestedBytes; // the part of bufferedBytes that requested flushes will release
     private long ticks;
 
     public long BufferedBytes => Volatile.Read(ref bufferedBytes);
@@ -49,7 +50,7 @@ internal sealed class JournalBacklog(JournalOptions options)
             if (link.Node.List is null)
             {
                 // Reading the sequence under the lock keeps the list ordered.
-                (link.UnflushedSince, link.IsFlushRequested) = ((files.NextSequence, ticks), false);
+                link.UnflushedSince = (files.NextSequence, ticks);
                 unflushed.AddLast(link.Node);
             }
 
@@ -79,7 +80,7 @@ internal sealed class JournalBacklog(JournalOptions options)
         lock (gate)
         {
             LinkedListNode<JournalLink>? node = unflushed.First;
-            while (node is { Value.IsFlushRequested: true })
+            while (node is { Value.RequestedBytes: not null })
             {
                 node = node.Next;
             }
@@ -91,19 +92,22 @@ internal sealed class JournalBacklog(JournalOptions options)
 
             JournalFlushCause? cause =
                 link.UnflushedSince.Sequence < reclaimBelow ? JournalFlushCause.Space
-                : BufferedBytes > options.BufferBytes / 4 * 3 ? JournalFlushCause.Memory
+                : BufferedBytes - requestedBytes > options.BufferBytes / 4 * 3 ? JournalFlushCause.Memory
                 : ticks - link.UnflushedSince.Tick >= MaxAgeTicks ? JournalFlushCause.Age
                 : null;
-            link.IsFlushRequested = cause is not null;
+            link.RequestedBytes = cause is null ? null : link.ChargedBytes;
+            requestedBytes += link.RequestedBytes ?? 0;
             return cause is { } due ? (link, due) : null;
         }
     }
 
-    public void Remove(JournalLink link, long chargedBytes)
+    public void Remove(JournalLink link)
     {
-        Charge(-chargedBytes);
         lock (gate)
         {
+            Charge(-link.ChargedBytes);
+            requestedBytes -= link.RequestedBytes ?? 0;
+            link.RequestedBytes = null;
             link.Node.List?.Remove(link.Node);
         }
     }

@@ -52,7 +52,11 @@ public sealed class JournalLink
 
     internal (long Sequence, long Tick) UnflushedSince { get; set; }
 
-    internal bool IsFlushRequested { get; set; }
+    /// <summary>The log's buffered memory when its flush was requested; null if there is no request.</summary>
+    internal long? RequestedBytes { get; set; }
+
+    /// <summary>The memory of the log's buffered batches. Thread-safe.</summary>
+    internal long ChargedBytes => Volatile.Read(ref chargedBytes);
 
     /// <summary>Queues the pending appends for the next frame. Returns false if the log must be flushed instead.</summary>
     public bool TrySubmit()
@@ -184,7 +188,7 @@ public sealed class JournalLink
     {
         if (chargedBytes > 0)
         {
-            journal.Backlog.Remove(this, chargedBytes);
+            journal.Backlog.Remove(this);
             pending.Clear();
             (tailBytes, chargedBytes) = (0, 0);
         }

@@ -5,8 +5,8 @@ namespace GoQueue.Storage.Journal;
 /// <summary>The sizes of a node's <see cref="SharedJournal"/>.</summary>
 public sealed record JournalOptions
 {
-    /// <summary>The maximum size of all journal files, which bounds the replay after a crash. Default 256 MiB; at least 64 KiB.</summary>
-    public long MaxBytes { get; init; } = 256L << 20;
+    /// <summary>The maximum size of all journal files, which bounds the replay after a crash. Default 512 MiB; at least 64 KiB.</summary>
+    public long MaxBytes { get; init; } = 512L << 20;
 
     /// <summary>
     /// The memory for journaled batches that are not yet in their segments. Default 128 MiB. More memory makes segment writes larger.
