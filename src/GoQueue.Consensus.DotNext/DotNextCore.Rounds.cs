@@ -29,16 +29,17 @@ internal sealed partial class DotNextCore
 
     public void Begin()
     {
-        // DotNext steps down after a single round without a majority, so the request timeout must be long enough for a busy machine. A
-        // paused or unresponsive peer delays an election by that same timeout. A member withholds its vote until its own election timeout
-        // expires, so the latest timeout matters, not the earliest. The timeouts are drawn from the upper half of the usual range.
+        // A leader steps down after a single round without a majority, so its requests must outlast a stall of a busy machine. A candidate
+        // waits for every response, so its requests must fail within the election timeout. A member withholds its vote until its own
+        // timeout expires, so the latest timeout matters, not the earliest. The timeouts are drawn from the upper half of the usual range.
         TimeSpan lower = (options.ElectionTimeoutMin + options.ElectionTimeoutMax) / 2;
+        streams.ResponseTimeout = () => IsElected() ? System.Threading.Timeout.InfiniteTimeSpan : lower * 0.9;
         RaftCluster.CustomTransportConfiguration configuration = new(MemberNames.EndPointOf(Self), streams, streams)
         {
             ConfigurationStorage = null!, // In memory only: the log stores the membership.
             LowerElectionTimeout = (int)lower.TotalMilliseconds,
             UpperElectionTimeout = (int)options.ElectionTimeoutMax.TotalMilliseconds,
-            RequestTimeout = lower * 0.9,
+            RequestTimeout = options.ElectionTimeoutMax * 2,
             ColdStart = false,
             Standby = !mayVote,
             IsLeaderLeaseEnabled = true,

@@ -27,6 +27,7 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
     private readonly Pipe incoming = new(Buffers);
     private readonly Pipe outgoing = new(Buffers);
     private readonly CancellationTokenSource closed = new();
+    private readonly CancellationTokenSource responseOverdue = new();
     private int isClosed;
 
     public PeerStream(PeerStreams owner, MemberId self, MemberId peer, long number, bool isOurs)
@@ -40,6 +41,7 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
         ConnectionClosed = closed.Token;
         ConnectionId = $"{peer.Node}/{number}";
         Transport = this;
+        responseOverdue.Token.Register(Abort);
     }
 
     /// <summary>The timeout for one chunk. It exceeds DotNext's own request timeout, which closes the stream.</summary>
@@ -80,6 +82,7 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
             return false;
         }
 
+        responseOverdue.CancelAfter(Timeout.InfiniteTimeSpan);
         try
         {
             FlushResult taken = piece.Length > 0 ? await incoming.Writer.WriteAsync(piece, cancellationToken) : default;
@@ -132,6 +135,11 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
                 SharedBuffer bytes = SharedBuffer.Rent(PeerStreams.HeaderSize + (int)piece.Length);
                 piece.CopyTo(bytes.Span[PeerStreams.HeaderSize..]);
                 outgoing.Reader.AdvanceTo(piece.End);
+                if (IsOurs)
+                {
+                    responseOverdue.CancelAfter(owner.ResponseTimeout());
+                }
+
                 if (await owner.SendAsync(this, flags, bytes, closed.Token) is not null)
                 {
                     break; // DotNext will reconnect.

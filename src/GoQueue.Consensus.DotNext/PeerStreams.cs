@@ -40,6 +40,9 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
 
     public EndPoint EndPoint => MemberNames.EndPointOf(self);
 
+    /// <summary>Returns how long a request that is sent now may wait for a response. DotNext's own timeout also applies.</summary>
+    public Func<TimeSpan> ResponseTimeout { get; set; } = static () => Timeout.InfiniteTimeSpan;
+
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         peers?.OnCall(PeerMessageKind.RaftStream, OnPieceAsync);

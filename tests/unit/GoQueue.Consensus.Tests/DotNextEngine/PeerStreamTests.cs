@@ -1,15 +1,40 @@
+using GoQueue.Consensus.Core;
 using GoQueue.Consensus.DotNext;
 using GoQueue.Consensus.Tests.Cluster;
 using GoQueue.Consensus.Tests.Contract;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
+using GoQueue.Testing;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging.Abstractions;
 using static GoQueue.Consensus.Tests.Contract.MetadataCommands;
 
 namespace GoQueue.Consensus.Tests.DotNextEngine;
 
 public sealed class PeerStreamTests
 {
+    [Fact]
+    public async Task A_request_without_a_response_closes_its_stream_only_if_it_was_sent_with_a_timeout()
+    {
+        MemoryNetwork network = new();
+        MemberId from = MemberId.Of(TestCluster.MemberOf(1));
+        MemberId to = MemberId.Of(TestCluster.MemberOf(2));
+        await using PeerStreams client = new(network.Join(from.Node, from.Incarnation), from, NullLogger.Instance);
+        await using PeerStreams server = new(network.Join(to.Node, to.Incarnation), to, NullLogger.Instance);
+        await server.BindAsync(server.EndPoint);
+        await using ConnectionContext unlimited = await client.ConnectAsync(server.EndPoint);
+        await unlimited.Transport.Output.WriteAsync(new byte[1]);
+        await using ConnectionContext? accepted = await server.AcceptAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+
+        client.ResponseTimeout = static () => TimeSpan.FromMilliseconds(20);
+        await using ConnectionContext limited = await client.ConnectAsync(server.EndPoint);
+        await limited.Transport.Output.WriteAsync(new byte[1]);
+
+        await Eventually.TrueAsync(() => limited.ConnectionClosed.IsCancellationRequested, "the request has timed out");
+        Assert.False(unlimited.ConnectionClosed.IsCancellationRequested);
+    }
+
     [Fact]
     public async Task A_node_with_another_version_of_the_protocol_is_told_so_and_disturbs_nobody()
     {
