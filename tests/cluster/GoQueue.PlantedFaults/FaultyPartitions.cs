@@ -59,8 +59,13 @@ internal sealed class FaultyPartitions(IPartitionRequests partitions, FaultSourc
             other.Dispose();
         }
 
+        if (source.Fault == PlantedFault.ReadOpen)
+        {
+            return await partitions.FetchAsync(request with { MayReadUncommitted = true }, cancellationToken);
+        }
+
         FetchResult result = await partitions.FetchAsync(request, cancellationToken);
-        if (result.IsOk && source.Fault is PlantedFault.ReadAborted or PlantedFault.ReadOpen && source.Shows())
+        if (result.IsOk && source.Fault == PlantedFault.ReadAborted && source.Shows())
         {
             return await ReadUncommittedAsync(request, result, cancellationToken);
         }
@@ -110,9 +115,7 @@ internal sealed class FaultyPartitions(IPartitionRequests partitions, FaultSourc
         CancellationToken cancellationToken
     ) => partitions.OperateAsync(partition, operation, cancellationToken);
 
-    /// <summary>
-    /// What the same read gives to those who may see everything: as far as the first went, or behind it where that found nothing.
-    /// </summary>
+    /// <summary>Repeats a read without isolation, unless that would pass the end of the committed read.</summary>
     private async ValueTask<FetchResult> ReadUncommittedAsync(
         FetchRequest request,
         FetchResult committed,
@@ -127,13 +130,7 @@ internal sealed class FaultyPartitions(IPartitionRequests partitions, FaultSourc
             },
             cancellationToken
         );
-        bool isWanted =
-            all.IsOk
-            && (
-                source.Fault == PlantedFault.ReadOpen
-                    ? committed.Slices.Count == 0 && all.Slices.Count > 0
-                    : all.NextOffset <= committed.NextOffset
-            );
+        bool isWanted = all.IsOk && all.NextOffset <= committed.NextOffset;
         (isWanted ? committed : all).Dispose();
         return isWanted ? all : committed;
     }

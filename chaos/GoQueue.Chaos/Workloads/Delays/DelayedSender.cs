@@ -22,6 +22,10 @@ internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWri
     private const int LongestMoveMillis = 1_000;
     private const int OneInChanged = 3;
 
+    // During a clock fault, the checker excuses messages that are up to 6 s early. Only a longer delay can reveal an error.
+    private const int DistantMillis = 10_000;
+    private const int OneInDistant = 3;
+
     private readonly List<Waiting> waiting = [];
 
     public async Task RunAsync(CancellationToken stop)
@@ -39,11 +43,14 @@ internal sealed class DelayedSender(AnyNode nodes, WorkloadPlan plan, HistoryWri
             },
             stop
         );
+
+        // The final reads allow only for the ordinary delays.
+        await Task.Delay(DistantMillis - LongestMillis, CancellationToken.None);
     }
 
     private async Task ScheduleAsync(ClientProcess process)
     {
-        int delay = random.Next(LongestMillis);
+        int delay = random.Next(OneInDistant) == 0 ? DistantMillis : random.Next(LongestMillis);
         // Uses the harness's clock, because node clocks may be skewed.
         long deliverAt = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() + delay;
         MessageId message = process.NextMessage();
