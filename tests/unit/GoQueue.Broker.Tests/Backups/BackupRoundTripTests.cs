@@ -72,7 +72,7 @@ public sealed class BackupRoundTripTests
             await backUp();
 
             // A restore skips producer ids. The original does the same, so that all other metadata can be compared.
-            MetadataImage skip = CutMetadata.ProgressEntry(source.Metadata.Image, source.Metadata.Image.Backup!);
+            MetadataImage skip = GoQueue.Metadata.Backups.CutMetadata.ProgressEntry(source.Metadata.Image, source.Metadata.Image.Backup!);
             Ok(await source.Metadata.ProposeAsync(new ImportCommand([BackupEntries.Encode(skip)]), default));
         }
 
