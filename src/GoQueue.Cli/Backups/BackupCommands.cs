@@ -75,7 +75,7 @@ internal static class BackupCommands
             session =>
                 session.WithClientAsync(async client =>
                 {
-                    BackupsCreateRequest request = new() { Url = session.Get(url) ?? string.Empty };
+                    BackupsCreateRequest request = new() { Url = session.Find(url) ?? string.Empty };
                     Write(session, await client.Backups.CreateAsync(request, job => ShowProgress(session, job), session.Cancel));
                     return ExitCode.Ok;
                 })
@@ -89,7 +89,7 @@ internal static class BackupCommands
             session.WithClientAsync(async client =>
             {
                 BackupsListResponse listing = await client.Backups.ListAsync(
-                    new BackupsListRequest { Url = session.Get(url) ?? string.Empty },
+                    new BackupsListRequest { Url = session.Find(url) ?? string.Empty },
                     session.Cancel
                 );
                 session.Results.Write(
