@@ -217,6 +217,36 @@ public sealed class StoredBackupTests
         Assert.Equal(["0=kept"], await target.ReadAllAsync(idle));
     }
 
+    [Fact]
+    public async Task Deleted_ranges_are_kept_until_a_newer_backup_exists()
+    {
+        await using TestBroker source = site.Open(options: new BackupOptions());
+        TopicPartition orders = await FillAsync(source);
+        await BackUpAsync(source);
+        string range = site.Keys("tier/data/")[0];
+        string failing = "/cuts/";
+        site.Intercept = key =>
+            Task.FromResult<Error?>(key.Contains(failing, StringComparison.Ordinal) ? new Error(ErrorCode.Internal, "denied") : null);
+        (await source.Partitions.DeleteMessagesAsync(orders, (await source.OffsetsAsync(orders)).HighWatermark, default)).Require();
+        for (int i = 0; i < 15; i++)
+        {
+            source.Time.Advance(TimeSpan.FromMinutes(10));
+            await FailsAsync(source, BackupJobKind.Create, string.Empty, "denied");
+        }
+
+        Assert.Equal("denied", (await source.Api.BackupJobs.ListAsync(Tier, default)).Require().Failure);
+        Assert.NotEmpty(site.Keys(range));
+        failing = "nothing";
+        await Eventually.TrueAsync(
+            () =>
+            {
+                source.Time.Advance(TimeSpan.FromMinutes(5));
+                return site.Keys(range).Length == 0;
+            },
+            "the range is deleted"
+        );
+    }
+
     [Theory]
     [InlineData("memory://other/saved")]
     [InlineData("memory://store/saved-not")]
