@@ -96,8 +96,8 @@ public sealed record BrokerOptions
     /// </summary>
     public TimeSpan StrayReplicaDelay { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>When small writes share an fsync. Off unless the host sets it; the server's default is Auto.</summary>
-    public JournalMode JournalMode { get; init; }
+    /// <summary>When small writes share an fsync. Default Auto.</summary>
+    public JournalMode JournalMode { get; init; } = JournalMode.Auto;
 
     public JournalOptions Journal { get; init; } = new();
 

@@ -6,6 +6,7 @@ using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
@@ -75,6 +76,7 @@ internal sealed class TestBroker : IAsyncDisposable
         // on a clock that stands still
         BrokerOptions options = new()
         {
+            JournalMode = JournalMode.Off, // with Auto, the target of an injected disk fault would depend on timing
             Node = new NodeId("n1"),
             Groups = new GroupOptions { QuietBeforeJoin = TimeSpan.Zero },
         };

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Consensus;
@@ -260,6 +261,7 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
         };
         BrokerOptions options = new()
         {
+            JournalMode = JournalMode.Off, // with Auto, the target of an injected disk fault would depend on timing
             Node = Id,
             Replication = new ReplicationOptions
             {
