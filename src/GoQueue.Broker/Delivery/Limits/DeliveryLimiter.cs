@@ -214,7 +214,12 @@ internal sealed class DeliveryLimiter(
                 }
 
                 sequence = services.Permits.NextSequence();
-                request = NewRequest(new PermitUsage(leadership, sequence, Held)) with { Wanted = wanted, Unused = unused };
+                request = NewRequest(new PermitUsage(leadership, sequence, Held)) with
+                {
+                    Wanted = wanted,
+                    Unused = unused,
+                    HasOpenGrant = reserved > 0,
+                };
                 (reported, unused) = (Held, 0);
                 reserved += wanted;
             }

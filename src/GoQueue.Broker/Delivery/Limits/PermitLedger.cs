@@ -21,7 +21,7 @@ internal sealed class PermitLedger(TimeProvider time)
     private readonly Dictionary<TopicPartition, Entry> entries = [];
     private readonly List<TaskCompletionSource> waiters = [];
     private readonly Dictionary<TopicPartition, (long Turn, TimeSpan Until)> turns = []; // of partitions that waited and were not served
-    private RateBucket bucket = RateBucket.Full;
+    private readonly SharedRateBucket bucket = new();
     private long held;
     private long grants;
     private bool wasFull;
@@ -47,11 +47,15 @@ internal sealed class PermitLedger(TimeProvider time)
                 return PermitGrant.Unavailable;
             }
 
-            bucket = bucket.Adjust(settings.Rate, now).Refund(settings.Rate, request.Unused, now);
+            bucket.Refund(request, settings.Rate, now);
             int granted = Math.Min(request.Wanted, Available(settings, now));
             if (granted > 0)
             {
-                bucket = bucket.Take(settings.Rate, granted, now);
+                if (settings.Rate is { } rate)
+                {
+                    bucket.Take(request, rate, granted, now);
+                }
+
                 entries[request.Partition] = new Entry(
                     request.Usage with
                     {

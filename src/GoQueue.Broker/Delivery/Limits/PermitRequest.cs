@@ -14,6 +14,9 @@ internal sealed record PermitRequest(GroupId Group, TopicPartition Partition, lo
     /// <summary>Rate tokens of earlier grants that were not used.</summary>
     public int Unused { get; init; }
 
+    /// <summary>Whether a running poll still holds permits of an earlier grant, which it may return later.</summary>
+    public bool HasOpenGrant { get; init; }
+
     /// <summary>Whether the call only waits until permits may be available.</summary>
     public bool IsWait { get; init; }
 
@@ -32,6 +35,7 @@ internal sealed record PermitRequest(GroupId Group, TopicPartition Partition, lo
         {
             Wanted = from.ReadInt32(),
             Unused = from.ReadInt32(),
+            HasOpenGrant = from.ReadBoolean(),
             IsWait = from.ReadBoolean(),
             Rank = from.ReadByte(),
         };
@@ -48,6 +52,7 @@ internal sealed record PermitRequest(GroupId Group, TopicPartition Partition, lo
         Usage.Write(to);
         to.WriteInt32(Wanted);
         to.WriteInt32(Unused);
+        to.WriteBoolean(HasOpenGrant);
         to.WriteBoolean(IsWait);
         to.WriteByte((byte)Rank);
         return SharedBuffer.CopyOf(to.WrittenSpan);

@@ -193,6 +193,19 @@ public sealed class DeliveryLimitTests
     }
 
     [Fact]
+    public void A_late_refund_does_not_add_to_the_burst()
+    {
+        SharedRateBucket bucket = new();
+        (DeliveryRate rate, TimeSpan later) = (new(100, 1000), TimeSpan.FromSeconds(1));
+        PermitRequest slow = new(default, default, 0, default);
+        bucket.Take(slow, rate, 11, TimeSpan.Zero);
+        bucket.Take(slow with { Partition = new(default, new PartitionIndex(1)) }, rate, 11, later);
+
+        bucket.Refund(slow with { Unused = 11 }, rate, later);
+        Assert.Equal(0, bucket.Available(rate, later));
+    }
+
+    [Fact]
     public void A_hundred_thousand_throttled_keys_fit_in_64_MiB()
     {
         long before = GC.GetAllocatedBytesForCurrentThread();
