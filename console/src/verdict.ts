@@ -1,3 +1,4 @@
+import { describeLimit } from './limits';
 import { duration, several, time } from './format';
 import type { MessageInGroup, MessageState, Trace, TraceEvent } from './model';
 
@@ -27,7 +28,7 @@ export function verdictOf(state: MessageState, trace: Trace | undefined, offset:
         return `Delivered at ${time(trace?.events.find((event) => event.step === 'due')?.timeMs ?? last.timeMs)} as ${last.topic}/${last.partition}/${last.offset}.`;
       return 'No message at this offset: it holds an internal record, or compaction removed the message.';
     default:
-      return [...state.groups.filter((group) => group.skippedAt !== undefined).map(skip), readable(state.groups, trace)].filter(Boolean).join(' ');
+      return [...state.groups.filter((group) => group.skippedAt !== undefined).map(skip), ...selected(state.groups, trace)].filter(Boolean).join(' ');
   }
 }
 
@@ -35,6 +36,17 @@ const hasFinished = (group: MessageInGroup): boolean => group.state === 'done' &
 
 const skip = (group: MessageInGroup): string =>
   `Skipped by ${group.skippedBy ? `${group.skippedBy}’s` : 'an'} offset reset of ${group.group} at ${time(group.skippedAt ?? 0)}.`;
+
+/** Names the groups whose filter or limit withholds the message, and then describes its state in the other groups. */
+function selected(groups: MessageInGroup[], trace: Trace | undefined): string[] {
+  const filtered = groups.filter((group) => group.filtered);
+  const others = groups.filter((group) => !group.filtered && !group.throttledBy);
+  return [
+    filtered.length > 0 ? `Filtered: it does not match the filter of ${names(filtered)}.` : '',
+    ...groups.map((group) => (group.throttledBy ? `Throttled by ${describeLimit(group.throttledBy)} of ${group.group}.` : '')),
+    others.length > 0 || groups.length === 0 ? readable(others, trace) : '',
+  ];
+}
 
 /** For the groups that did not skip it; empty when there are only those. */
 function readable(groups: MessageInGroup[], trace: Trace | undefined): string {

@@ -15,11 +15,19 @@ const labels = {
   deadLetter: 'Dead-lettering',
   deadLetterTopic: 'Dead-letter topic',
   durableLeases: 'Durable leases',
+  filter: 'Filter',
+  rate: 'Rate limit',
+  concurrency: 'Concurrency limit',
+  keyRate: 'Key rate limit',
+  keyConcurrency: 'Key concurrency limit',
 };
 
 type Name = keyof typeof labels;
 
 const names = Object.keys(labels) as Name[];
+const wholeNumbers: Name[] = ['maxAttempts', 'concurrency', 'keyConcurrency'];
+const withoutDefault: Name[] = ['topics', 'filter', 'rate', 'concurrency', 'keyRate', 'keyConcurrency'];
+const unsetText = (name: Name) => (withoutDefault.includes(name) ? 'none' : 'default');
 const switchOptions = ['default', 'on', 'off'];
 const switchText = (value?: boolean | null) => (value === true ? 'on' : value === false ? 'off' : 'default');
 
@@ -31,6 +39,11 @@ const toText = (settings?: Proto<'GroupSettings'> | null): Record<Name, string> 
   deadLetter: switchText(settings?.deadLetter),
   deadLetterTopic: settings?.deadLetterTopic ?? '',
   durableLeases: switchText(settings?.durableLeases),
+  filter: settings?.filter?.trim() ?? '',
+  rate: settings?.rate ?? '',
+  concurrency: String(settings?.concurrency ?? ''),
+  keyRate: settings?.keyRate ?? '',
+  keyConcurrency: String(settings?.keyConcurrency ?? ''),
 });
 
 /** Returns null for a setting to unset, and undefined for invalid text. */
@@ -42,12 +55,17 @@ function parse(name: Name, text: string): unknown {
     case 'visibilityMs':
       return parseDuration(text);
     case 'maxAttempts':
+    case 'concurrency':
+    case 'keyConcurrency':
       return /^\d+$/.test(text) ? Number(text) : undefined;
     case 'retryScheduleMs': {
       const delays = listOf(text).map(parseDuration);
       return delays.includes(undefined) ? undefined : delays;
     }
     case 'deadLetterTopic':
+    case 'filter':
+    case 'rate':
+    case 'keyRate':
       return text;
     default:
       return text === 'default' ? null : text === 'on';
@@ -58,7 +76,7 @@ function parse(name: Name, text: string): unknown {
 export function GroupSettings({ group }: { group: Group }) {
   if (!group.settings) return null;
   const text = toText(group.settings);
-  const facts = names.map((name): [string, string] => [labels[name], text[name] || (name === 'topics' ? 'none' : 'default')]);
+  const facts = names.map((name): [string, string] => [labels[name], text[name] || unsetText(name)]);
   return (
     <>
       <h2>Settings</h2>
@@ -96,17 +114,22 @@ export function GroupDialog({ group, close }: { group?: Group; close: () => void
         {select('deadLetter', labels.deadLetter, switchOptions, 'Off discards failed messages')}
         {select('durableLeases', labels.durableLeases, switchOptions, 'Leases survive a leader failover')}
         {!group && select('order', 'Ordering', ['none', 'key'])}
+        {input('filter', labels.filter, 'Such as headers.region in ["de", "fr"]')}
+        {input('rate', labels.rate, 'Across all consumers, such as 100/s')}
+        {input('concurrency', labels.concurrency, 'In-flight messages across all consumers')}
+        {input('keyRate', labels.keyRate, 'For each message key, such as 2/s')}
+        {input('keyConcurrency', labels.keyConcurrency, 'In-flight messages for each key')}
       </div>
       {group && (
         <ul class="changes" aria-label="Changes">
           {changes.map(({ name, text }) => (
-            <li key={name}>{labels[name]}: from <del>{initial[name] || 'default'}</del> to <ins>{text || 'default'}</ins></li>
+            <li key={name}>{labels[name]}: from <del>{initial[name] || unsetText(name)}</del> to <ins>{text || unsetText(name)}</ins></li>
           ))}
         </ul>
       )}
       {invalid && (
         <Notice mood="warn" title={`${labels[invalid.name]} is not valid.`}>
-          {invalid.name === 'maxAttempts' ? 'Enter a whole number.' : 'A duration is a number with the unit ms, s, m, h or d.'}
+          {wholeNumbers.includes(invalid.name) ? 'Enter a whole number.' : 'A duration is a number with the unit ms, s, m, h or d.'}
         </Notice>
       )}
       <div class="actions">

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import { call, part } from '../api';
+import { describeLimit } from '../limits';
 import { count, duration, several } from '../format';
 import { useLive } from '../live';
 import type { Group, GroupPartition, Json, Lease, Proto, Session } from '../model';
@@ -36,6 +37,7 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
           const isPaused = group.state === 'paused';
           const topics = [...new Set(group.partitions.map((partition) => partition.topic))];
           const lost = sum(known, (partition) => partition.lost);
+          const limits = [...new Set(known.flatMap((partition) => partition.throttledBy ?? []))];
           return (
             <>
               <Facts
@@ -54,6 +56,10 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
               {lost > 0 && <Notice mood="bad" title={`Retention deleted ${several(lost, 'message')} that this group had not processed.`}>
                 Increase the retention of the topic, or set <code>keepUnsettled</code>.
               </Notice>}
+              {limits.length > 0 && <p class="muted">Delivery is throttled by {limits.map(describeLimit).join(' and ')}.</p>}
+              {known.some((partition) => partition.lagIsEstimate) && (
+                <p class="muted">The lag is an upper bound until the broker has evaluated the filter for the whole backlog.</p>
+              )}
               {group.lastRebalance && <p class="muted">
                 Last rebalance {group.lastRebalanceMs && <Time at={group.lastRebalanceMs} />}: <Said text={group.lastRebalance} />
               </p>}

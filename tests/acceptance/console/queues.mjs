@@ -27,6 +27,24 @@ export async function queues({ check, open, see, shoot, publish, poll, until, to
     assert.deepEqual([topics, maxAttempts, retryScheduleMs, durableLeases], [['parcels'], null, [5000, 300_000, 7_200_000], true]);
   });
 
+  await check('a filter and a limit are set, and the group shows what holds messages back', async () => {
+    await topic('crawls');
+    await open('groups');
+    await button('New group').click();
+    await page.getByLabel(/^Name/).fill('crawlers');
+    await page.getByLabel(/^Topics/).fill('crawls');
+    await page.locator('dialog').getByLabel(/^Filter/).fill('key = "a"');
+    await button('Create group').click();
+    await see('use == to compare');
+    await page.locator('dialog').getByLabel(/^Filter/).fill('key == "a"');
+    await page.getByLabel(/^Key concurrency limit/).fill('1');
+    await confirm('Create group');
+    for (const key of ['b', 'a', 'a']) await publish('crawls', { key, value: key });
+    assert.deepEqual((await poll('crawlers', 'crawls', { waitMs: 30_000 })).map((message) => message.value), ['a']);
+    assert.deepEqual(await poll('crawlers', 'crawls', { waitMs: 0 }), []);
+    await see('throttled by the key concurrency limit');
+  });
+
   await check('a purge of a group or a topic removes only the previewed messages', async () => {
     const purge = async (name, preview) => {
       await see(preview);
