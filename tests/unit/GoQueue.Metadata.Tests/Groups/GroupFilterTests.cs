@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
