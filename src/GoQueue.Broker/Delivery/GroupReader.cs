@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delivery.Filtering;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Groups.Filters;
 
@@ -61,7 +62,7 @@ internal sealed class GroupReader(GroupId group, ILeaderPartition partition, Del
         }
 
         double bytes = isScan ? read.Slices.Sum(static slice => (long)slice.Length) : 0;
-        bytesPerMessage = isScan ? bytes / (read.NextOffset - from) : bytesPerMessage;
+        bytesPerMessage = isScan ? bytes / (read.NextOffset - new RecordBatchHeader(read.Slices[0].Span).BaseOffset) : bytesPerMessage;
         if (poll.Filter is not { } filter || services.IgnoresFilters(partition.LeadingEpoch))
         {
             return read;
