@@ -142,7 +142,7 @@ internal readonly record struct ProducedBatch(string Topic, int Partition, Share
     public bool IsTransactional => Records.Length >= RecordBatchLayout.HeaderSize && new RecordBatchHeader(Records.Span).IsTransactional;
 }
 
-internal sealed class ProduceApi(IKafkaBroker broker, TimeProvider time)
+internal sealed class ProduceApi(IKafkaBroker broker, SequenceGaps gaps, TimeProvider time)
 {
     /// <summary>Handles a Produce request. Submits all batches before the first await.</summary>
     public async ValueTask HandleAsync(ProduceRequest request, ResponseWriter to, ClientNames names)
@@ -178,8 +178,10 @@ internal sealed class ProduceApi(IKafkaBroker broker, TimeProvider time)
 
             TopicPartition partition = new(topic!.Id, new PartitionIndex(batch.Partition));
             PublishRequest publish = new(partition, batch.Records, acks!.Value) { Since = batch.Since };
+            BatchSequence sequence = batch.Records.Length >= RecordBatchLayout.HeaderSize ? BatchSequence.Of(new RecordBatchHeader(batch.Records.Span)) : default;
             stored[i] = Submit(publish, topic.Settings, to.Version) with
             {
+                Sequence = sequence,
                 HasAppendTime = topic.Settings.TimestampType == TimestampType.Append,
             };
         }
@@ -244,12 +246,13 @@ internal sealed class ProduceApi(IKafkaBroker broker, TimeProvider time)
             for (int j = 0; j < partitions.Length; j++, at++)
             {
                 PublishReceipt receipt = stored[at].Error == KafkaError.None ? await stored[at].Receipt : default;
+                ErrorCode code = gaps.Report(stored[at].Partition, stored[at].Sequence, receipt.Error.Code);
                 stored[at] = stored[at] with
                 {
                     Error =
                         stored[at].Error != KafkaError.None ? stored[at].Error
-                        : to.Version >= TransactionProtocolV2.FirstProduce ? receipt.Error.Code.ToV2Error()
-                        : receipt.Error.Code.ToKafka(),
+                        : to.Version >= TransactionProtocolV2.FirstProduce ? code.ToV2Error()
+                        : code.ToKafka(),
                 };
                 partitions[j] = await ShowAsync(request.Batches[at].Partition, stored[at], receipt, to.Version, names);
             }
@@ -291,6 +294,8 @@ internal sealed class ProduceApi(IKafkaBroker broker, TimeProvider time)
     {
         /// <summary>Whether the messages use LogAppendTime, which the response reports.</summary>
         public bool HasAppendTime { get; init; }
+
+        public BatchSequence Sequence { get; init; }
 
         public BatchRejection? Rejection { get; init; }
     }

@@ -18,6 +18,7 @@ namespace GoQueue.Kafka.Serving;
 /// </summary>
 public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMeterFactory meters, TimeProvider time, ILogger log)
 {
+    private readonly SequenceGaps sequenceGaps = new();
     private readonly ClusterNodes nodes = new(broker);
 
     internal KafkaMetrics Metrics { get; } = new(meters);
@@ -53,7 +54,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             case MetadataRequest metadata:
                 return new MetadataApi(broker, client, nodes, time).HandleAsync(metadata, to, names);
             case ProduceRequest produce:
-                return new ProduceApi(broker, time).HandleAsync(produce, to, names);
+                return new ProduceApi(broker, sequenceGaps, time).HandleAsync(produce, to, names);
             case InitProducerIdRequest init:
                 return init.HandleAsync(to, broker, names, client, transactions, gone);
             case AddPartitionsToTxnRequest partitions:
