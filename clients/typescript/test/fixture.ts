@@ -30,9 +30,9 @@ export async function readAll(client: GoQueue, topic: string, partitions = 1): P
   return all;
 }
 
-export async function until(condition: () => boolean, what: string): Promise<void> {
+export async function until(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
   const end = Date.now() + 30_000;
-  while (!condition()) {
+  while (!(await condition())) {
     if (Date.now() > end) throw new Error(`never became true: ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
