@@ -4,7 +4,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery.Filtering;
 
-/// <summary>The offsets that match a filter, as sparse bitmaps by priority. Offsets are added in ascending order. Not thread-safe.</summary>
+/// <summary>The offsets that match a filter, as sparse bitmaps by priority. Add offsets in ascending order. Not thread-safe.</summary>
 internal sealed class MatchIndex
 {
     private const int PageOffsets = 4096;
