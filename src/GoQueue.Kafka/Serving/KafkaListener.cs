@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace GoQueue.Kafka.Serving;
 
 /// <summary>
-/// Translates the Kafka protocol into broker operations. It keeps no state: responses derive from the broker's logs, so any node can
+/// Translates the Kafka protocol into broker operations. Responses derive from the broker's logs, so any node can
 /// respond and all protocols show the same data.
 /// </summary>
 public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMeterFactory meters, TimeProvider time, ILogger log)
