@@ -64,7 +64,12 @@ public sealed record TierManifest
             }
         }
 
-        return new TierManifest { Ranges = ranges, Start = start, LocalFrom = localFrom };
+        return new TierManifest
+        {
+            Ranges = ranges,
+            Start = start,
+            LocalFrom = localFrom,
+        };
     }
 
     private static bool Precedes(TieredRange one, TieredRange other) => one.Number < other.Number && one.End <= other.First;

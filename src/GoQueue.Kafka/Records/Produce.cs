@@ -178,7 +178,10 @@ internal sealed class ProduceApi(IKafkaBroker broker, SequenceGaps gaps, TimePro
 
             TopicPartition partition = new(topic!.Id, new PartitionIndex(batch.Partition));
             PublishRequest publish = new(partition, batch.Records, acks!.Value) { Since = batch.Since };
-            BatchSequence sequence = batch.Records.Length >= RecordBatchLayout.HeaderSize ? BatchSequence.Of(new RecordBatchHeader(batch.Records.Span)) : default;
+            BatchSequence sequence =
+                batch.Records.Length >= RecordBatchLayout.HeaderSize
+                    ? BatchSequence.Of(new RecordBatchHeader(batch.Records.Span))
+                    : default;
             stored[i] = Submit(publish, topic.Settings, to.Version) with
             {
                 Sequence = sequence,

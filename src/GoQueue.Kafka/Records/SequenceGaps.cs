@@ -7,7 +7,12 @@ namespace GoQueue.Kafka.Records;
 internal readonly record struct BatchSequence(ProducerId Producer, short Epoch, int First, int Next)
 {
     public static BatchSequence Of(in RecordBatchHeader batch) =>
-        new(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, (int)((batch.BaseSequence + 1L + batch.LastOffsetDelta) & int.MaxValue));
+        new(
+            batch.ProducerId,
+            batch.ProducerEpoch,
+            batch.BaseSequence,
+            (int)((batch.BaseSequence + 1L + batch.LastOffsetDelta) & int.MaxValue)
+        );
 }
 
 /// <summary>
@@ -31,7 +36,10 @@ internal sealed class SequenceGaps
 
         lock (gate)
         {
-            if (rejected.Remove((partition, batch.Producer, batch.Epoch, batch.First), out ErrorCode cause) && error == ErrorCode.OutOfOrderSequence)
+            if (
+                rejected.Remove((partition, batch.Producer, batch.Epoch, batch.First), out ErrorCode cause)
+                && error == ErrorCode.OutOfOrderSequence
+            )
             {
                 error = cause;
             }

@@ -46,7 +46,11 @@ public sealed class TierDetachment(bool isTiered)
     /// <summary>Returns the records that clear the manifest and restore the aborted transactions. The caller owns the buffers.</summary>
     public IReadOnlyList<SharedBuffer> FinalRecords(UnixMillis now) =>
         isTiered
-            ? [TierPart.Record(TierManifest.Empty, now), .. transactions.Transactions.Aborted.Chunk(AbortedPerRecord).Reverse().Select(some => AbortedRestored(some, now))]
+            ?
+            [
+                TierPart.Record(TierManifest.Empty, now),
+                .. transactions.Transactions.Aborted.Chunk(AbortedPerRecord).Reverse().Select(some => AbortedRestored(some, now)),
+            ]
             : [];
 
     private static bool IsUploadRecord(ReadOnlySpan<byte> batch)

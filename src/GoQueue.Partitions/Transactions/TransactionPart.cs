@@ -323,7 +323,15 @@ public sealed class TransactionPart : IStatePart
     /// <summary>Adds the listed transactions that precede the known ones.</summary>
     private bool TryRestore(in StateRecord record)
     {
-        if (!TransactionSection.TryRead(TransactionSection.WithoutMessages, record.Value, out _, out ImmutableList<AbortedTransaction>? listed, []))
+        if (
+            !TransactionSection.TryRead(
+                TransactionSection.WithoutMessages,
+                record.Value,
+                out _,
+                out ImmutableList<AbortedTransaction>? listed,
+                []
+            )
+        )
         {
             return false;
         }

@@ -89,7 +89,13 @@ public sealed record RangeFooter(
         for (int i = 0; i < chunks.Length && !from.IsBroken; i++)
         {
             int position = previous.Position + previous.Length;
-            RangeChunk chunk = new(new Offset(from.ReadNumber()), new UnixMillis(from.ReadInt64()), position, from.ReadInt32(), from.ReadUInt32());
+            RangeChunk chunk = new(
+                new Offset(from.ReadNumber()),
+                new UnixMillis(from.ReadInt64()),
+                position,
+                from.ReadInt32(),
+                from.ReadUInt32()
+            );
             if (chunk.End <= previous.End || chunk.Length < RecordBatchLayout.HeaderSize || chunk.Length > int.MaxValue - position)
             {
                 from.Break();
@@ -118,7 +124,12 @@ public sealed record RangeFooter(
         for (int i = 0; i < aborted.Length; i++)
         {
             ProducerId producer = new(from.ReadInt64());
-            aborted[i] = new AbortedRange(producer, new Offset(from.ReadNumber()), new Offset(from.ReadNumber()), new Offset(from.ReadNumber()));
+            aborted[i] = new AbortedRange(
+                producer,
+                new Offset(from.ReadNumber()),
+                new Offset(from.ReadNumber()),
+                new Offset(from.ReadNumber())
+            );
         }
 
         return aborted;

@@ -53,11 +53,16 @@ internal sealed class CutModel(Random random, CutRule without)
             }
         }
 
-        Dictionary<(int, int), int> writes = visible.Where(static one => one.Kind == Kind.Write).CountBy(static one => (one.Producer, one.Number)).ToDictionary();
+        Dictionary<(int, int), int> writes = visible
+            .Where(static one => one.Kind == Kind.Write)
+            .CountBy(static one => (one.Producer, one.Number))
+            .ToDictionary();
         return writes.Any(one => committedWrites.GetValueOrDefault(one.Key) != one.Value) ? "a partial or aborted transaction is visible"
-            : committedWrites.Keys.Any(one => writes.ContainsKey(one) != one.Epoch < decided[one.Producer].Epoch) ? "the logs disagree with the metadata"
+            : committedWrites.Keys.Any(one => writes.ContainsKey(one) != one.Epoch < decided[one.Producer].Epoch)
+                ? "the logs disagree with the metadata"
             : acknowledgedBefore.Except(visible).Any() ? "a write from before the backup is missing"
-            : visible.Exists(one => one.Kind == Kind.Acknowledgement && !visible.Contains(one with { Kind = Kind.Output })) ? "an acknowledged input has no output"
+            : visible.Exists(one => one.Kind == Kind.Acknowledgement && !visible.Contains(one with { Kind = Kind.Output }))
+                ? "an acknowledged input has no output"
             : null;
     }
 
@@ -93,7 +98,9 @@ internal sealed class CutModel(Random random, CutRule without)
             }
 
             // Two nodes can complete a transaction, so duplicate markers can arrive late.
-            actors.AddRange(Enumerable.Range(0, random.Next(1, 3)).Select(_ => WriteMarkers(new Entry(outcome, producer, epoch + 1), written)));
+            actors.AddRange(
+                Enumerable.Range(0, random.Next(1, 3)).Select(_ => WriteMarkers(new Entry(outcome, producer, epoch + 1), written))
+            );
         }
     }
 
@@ -155,7 +162,8 @@ internal sealed class CutModel(Random random, CutRule without)
 
         isRestored = true;
 
-        IEnumerable<Action> ReadInto(int[] offsets) => Enumerable.Range(0, Partitions).Select(i => (Action)(() => offsets[i] = highWatermarks[i]));
+        IEnumerable<Action> ReadInto(int[] offsets) =>
+            Enumerable.Range(0, Partitions).Select(i => (Action)(() => offsets[i] = highWatermarks[i]));
     }
 
     private void Restore(List<Entry> copy, int mark)
@@ -166,17 +174,23 @@ internal sealed class CutModel(Random random, CutRule without)
         {
             if (OpenIn(log, producer).FirstOrDefault() is { } open)
             {
-                bool isCommit = without != CutRule.FinishDecidedCommits && decided[producer] == new Coordinated(open.Number + 1, Kind.Commit);
+                bool isCommit =
+                    without != CutRule.FinishDecidedCommits && decided[producer] == new Coordinated(open.Number + 1, Kind.Commit);
                 log.Add(new Entry(isCommit ? Kind.Commit : Kind.Abort, producer, open.Number + 1));
             }
         }
 
-        visible.AddRange(log.Where((entry, offset) => entry.Kind switch
-        {
-            Kind.Write => log.Skip(offset).First(entry.IsEndedBy).Kind == Kind.Commit,
-            Kind.Acknowledgement => offset < mark || without == CutRule.OmitLateAcknowledgements,
-            _ => true,
-        }));
+        visible.AddRange(
+            log.Where(
+                (entry, offset) =>
+                    entry.Kind switch
+                    {
+                        Kind.Write => log.Skip(offset).First(entry.IsEndedBy).Kind == Kind.Commit,
+                        Kind.Acknowledgement => offset < mark || without == CutRule.OmitLateAcknowledgements,
+                        _ => true,
+                    }
+            )
+        );
     }
 
     private static IEnumerable<Entry> OpenIn(List<Entry> log, int producer) =>
@@ -185,7 +199,8 @@ internal sealed class CutModel(Random random, CutRule without)
     /// <param name="Number">The producer epoch, or the number of the consumer's message.</param>
     private sealed record Entry(Kind Kind, int Producer, int Number)
     {
-        public bool IsEndedBy(Entry marker) => marker.Kind is Kind.Commit or Kind.Abort && marker.Producer == Producer && marker.Number > Number;
+        public bool IsEndedBy(Entry marker) =>
+            marker.Kind is Kind.Commit or Kind.Abort && marker.Producer == Producer && marker.Number > Number;
     }
 
     private readonly record struct Coordinated(int Epoch, Kind? Ending);
