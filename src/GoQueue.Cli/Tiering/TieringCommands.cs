@@ -39,7 +39,7 @@ internal static class TieringCommands
             ),
             session =>
                 session.WithClientAsync(client =>
-                    session.Get(shown) is { } topic ? ShowPartitionsAsync(session, client, topic) : ShowTopicsAsync(session, client)
+                    session.Find(shown) is { } topic ? ShowPartitionsAsync(session, client, topic) : ShowTopicsAsync(session, client)
                 )
         );
 
@@ -51,7 +51,7 @@ internal static class TieringCommands
                 "The leaders download every retained object, which the store may charge for. The exit code is 5 if an object is "
                     + "missing, corrupt or unreadable."
             ),
-            session => session.WithClientAsync(client => ObjectVerification.RunAsync(session, client, session.Get(verified)))
+            session => session.WithClientAsync(client => ObjectVerification.RunAsync(session, client, session.Find(verified)))
         );
     }
 
