@@ -8,7 +8,7 @@ namespace GoQueue.Chaos.Commands;
 /// </summary>
 internal sealed class Arguments
 {
-    private static readonly string[] Switches = ["--soak", "--plain", "--json", "--log-only", "--dry-run"];
+    private static readonly string[] Switches = ["--soak", "--plain", "--tiered", "--json", "--log-only", "--dry-run"];
     private readonly List<(string Name, string Value)> given = [];
 
     public Arguments(IReadOnlyList<string> arguments)

@@ -26,6 +26,7 @@ public sealed class ChaosOptionsTests
             "9",
             "--seconds",
             "180",
+            "--tiered",
             "--plain",
             "--workloads",
             "log,offsets",
@@ -36,6 +37,7 @@ public sealed class ChaosOptionsTests
         Assert.Equal((3, 0, 9, true), (options.Pairs, options.Mixtures, options.Seed, options.IsPlain));
         Assert.Equal(TimeSpan.FromMinutes(3), options.Length);
         Assert.Equal(["log", "offsets"], options.Workload.Chosen);
+        Assert.True(options.Workload.IsTiered);
         Assert.Equal(1, options.Workload.MinInSync);
     }
 
