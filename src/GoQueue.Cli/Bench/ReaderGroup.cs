@@ -13,6 +13,7 @@ internal sealed class ReaderGroup : IAsyncDisposable
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
 
     private readonly BenchReader[] readers;
+    private readonly bool allowsGaps;
 
     /// <param name="session">The CLI session.</param>
     /// <param name="readers">Readers that share the partitions, at most one per partition.</param>
@@ -35,6 +36,7 @@ internal sealed class ReaderGroup : IAsyncDisposable
     {
         int count = Math.Min(readers, topic.Partitions);
         Copies = copies;
+        allowsGaps = topic.Description.Configuration.Tiered == true; // upload records take offsets
         this.readers =
         [
             .. Enumerable
@@ -102,7 +104,7 @@ internal sealed class ReaderGroup : IAsyncDisposable
         long lost = checks.Sum(check => check.Lost);
         long repeated = checks.Sum(check => check.RepeatedOrLate);
         long gaps = checks.Sum(check => check.OffsetGaps);
-        bool right = lost == 0 && repeated == 0 && gaps == 0 && (expected is null || Messages == expected);
+        bool right = lost == 0 && repeated == 0 && (gaps == 0 || allowsGaps) && (expected is null || Messages == expected);
         report
             .Add("verification")
             .Flag("complete", right)

@@ -76,6 +76,7 @@ class Scenario:
         assert "the secret access key is wrong" in self.unhealthy("goqueue tiering check")
         self.s3.write_credentials(SECRET)
         self.wait_evicted(end)
+        self.shell("goqueue bench consume --existing --topic events >/dev/null")  # accepts the offsets of upload records
 
     def lost_leader(self) -> None:
         name = self.node.ok("GET", "/v1/topics/events")["partitions"][0]["leader"]
