@@ -11,14 +11,14 @@ import { type Column, Table } from '../ui/table';
 type Check = Proto<'TieringCheckResponse'>;
 
 const usageColumns: Column<Pick<Proto<'TieredTopic'>, 'usage'>>[] = [
-  { name: 'In the store', isFigure: true, cell: ({ usage }) => usage && bytes(usage.tieredBytes) },
-  { name: 'Local', isFigure: true, cell: ({ usage }) => usage && bytes(usage.localBytes) },
-  { name: 'Pending', isFigure: true, cell: ({ usage }) => usage && bytes(usage.pendingBytes) },
-  { name: 'Upload lag', isFigure: true, cell: ({ usage }) => usage && duration(usage.uploadLagMs) },
+  { name: 'In the store', isFigure: true, cell: ({ usage }) => bytes(usage.tieredBytes) },
+  { name: 'Local', isFigure: true, cell: ({ usage }) => bytes(usage.localBytes) },
+  { name: 'Pending', isFigure: true, cell: ({ usage }) => bytes(usage.pendingBytes) },
+  { name: 'Upload lag', isFigure: true, cell: ({ usage }) => duration(usage.uploadLagMs) },
 ];
 
 function UploadFailure({ rows }: { rows: Pick<Proto<'TieredTopic'>, 'usage'>[] }) {
-  const failure = rows.map(({ usage }) => usage?.failure).find(Boolean);
+  const failure = rows.map(({ usage }) => usage.failure).find(Boolean);
   return failure ? <Notice mood="bad" title="Uploads are failing">{failure}</Notice> : null;
 }
 
