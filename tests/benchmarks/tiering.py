@@ -56,16 +56,16 @@ def running(count: int, options: list[str]) -> Iterator[list[Node]]:
         shutil.rmtree(cluster.folder)
 
 
-def usage(node: Node) -> Any:
-    return node.ok("GET", "/v1/admin/tiering")["topics"][0]["usage"]
+def usage(node: Node, field: str) -> int:
+    return sum(int(topic["usage"][field]) for topic in node.ok("GET", "/v1/admin/tiering")["topics"])
 
 
-def fill(node: Node, mebibytes: int) -> None:
-    """Publishes to the topic `bulk` in steps that bound the disk usage, and waits for the eviction."""
-    for done in range(0, mebibytes, 1024):
-        goqueue(node, f"bench produce --topic bulk --messages {min(1024, mebibytes - done) * 1024} --warm-up 0s")
-        wait("the uploads catch up", lambda: usage(node)["pendingBytes"] < 128 * MIB)
-    wait("the messages are evicted", lambda: usage(node)["localBytes"] < MIB)
+def fill(node: Node, topic: str, mebibytes: int) -> None:
+    """Creates a partition with one replica, publishes to it and waits for the eviction."""
+    goqueue(node, f"topic create {topic} --partitions 1 --replication-factor 1 --tiered --local-retention 0")
+    goqueue(node, f"bench produce --topic {topic} --messages {mebibytes * 1024} --warm-up 0s")
+    while (local := usage(node, "localBytes")) >= MIB:
+        wait("more segments are evicted", lambda: usage(node, "localBytes") < local)
 
 
 def publish(s3: Seaweed) -> None:
@@ -76,7 +76,7 @@ def publish(s3: Seaweed) -> None:
         for _ in range(1 + REPEATS):  # the first round is a warm-up
             for topic, values in samples.items():
                 values.append(goqueue(node, f"bench produce --topic {topic} --rate 20000 --duration {SECONDS}s")["latencyMs"]["p99"])
-        uploaded = usage(node)["tieredBytes"] // MIB
+        uploaded = usage(node, "tieredBytes") // MIB
     local, tiered = (statistics.median(values[1:]) for values in samples.values())
     conditions = f"20,000 msg/s of 1 KiB; {uploaded} MiB uploaded; the S3 server shares the CPUs and the disk"
     row("publish p99 while uploading", f"{tiered} ms; {local} ms without tiering ({tiered / local - 1:+.0%})", "within 20 %", conditions)
@@ -131,22 +131,20 @@ def resident_mib(node: Node) -> int:
 
 def cold(s3: Seaweed) -> None:
     with slow_proxy(s3.port) as port, running(1, s3.node_options("cold", port=port)) as (node,):
-        goqueue(node, "topic create bulk --partitions 1 --tiered --local-retention 0")
-        fill(node, SIZE_MIB // 10)
+        fill(node, "first", SIZE_MIB // 10)
         before = resident_mib(node)
-        fill(node, SIZE_MIB - SIZE_MIB // 10)
+        fill(node, "bulk", SIZE_MIB - SIZE_MIB // 10)
         conditions = f"resident size after {SIZE_MIB // 10} and {SIZE_MIB} MiB; one run"
         row("memory as tiered data grows tenfold", f"{before} MiB, then {resident_mib(node)} MiB", "flat", conditions)
-        result = goqueue(node, f"bench consume --existing --topic bulk --messages {SIZE_MIB * 1024}")["result"]
+        result = goqueue(node, "bench consume --existing --topic bulk")["result"]
         raw = raw_rate(port, s3.keys("cold/data/")[:128])
-    conditions = f"{SIZE_MIB} MiB, one partition, 50 ms added to each request; raw rate {raw:.0f} MB/s; one run"
-    row("one cold reader", f"{result['messagesPerSecond'] * 1024 / 1e6:.0f} MB/s", f"{min(200, 0.7 * raw):.0f} MB/s", conditions)
+    conditions = f"{result['messages'] // 1024} MiB, one partition, 50 ms added to each request; raw rate {raw:.0f} MB/s; one run"
+    row("one cold reader", f"{result['megabytesPerSecond']:.0f} MB/s", f"{min(200, 0.7 * raw):.0f} MB/s", conditions)
 
 
 def rebuild(s3: Seaweed) -> None:
     with running(3, s3.node_options("rebuild")) as (node, *_):
-        goqueue(node, "topic create bulk --partitions 1 --replication-factor 1 --tiered --local-retention 0")
-        fill(node, SIZE_MIB)
+        fill(node, "bulk", SIZE_MIB)
         started = time.monotonic()
         node.ok("PATCH", "/v1/topics/bulk", {"replicationFactor": 2})
         wait("the new replica is in sync", lambda: len(node.ok("GET", "/v1/topics/bulk")["partitions"][0]["inSync"]) == 2)
