@@ -6,10 +6,10 @@ using GoQueue.Storage.Tiering;
 
 namespace GoQueue.Broker.Tiering;
 
-/// <summary>Reads one partition's ranges through the cache. No error is OffsetOutOfRange, which callers take for deleted messages.</summary>
+/// <summary>Reads one partition's ranges through the cache. No error is OffsetOutOfRange, which means deleted messages.</summary>
 internal sealed class RangeReader(RangeCache cache, TopicPartition partition, TierManifest manifest)
 {
-    /// <summary>The read-ahead doubles with each sequential chunk up to this number, which sustains 640 MiB/s at a latency of 50 ms.</summary>
+    /// <summary>The read-ahead doubles with each sequential chunk up to this number, to hide the latency of the store.</summary>
     private const int MaxReadAhead = 32;
 
     /// <summary>Reads at least one batch and at most one chunk, starting with the batch that contains the offset.</summary>

@@ -8,7 +8,7 @@ using GoQueue.Storage.Tiering;
 
 namespace GoQueue.Broker.Tiering;
 
-/// <summary>A node's access to the ranges of its partitions (ADR 0065). Exists only if an object store is configured. Thread-safe.</summary>
+/// <summary>A node's access to the ranges of its partitions (ADR 0065). Exists only if a store is configured. Thread-safe.</summary>
 internal sealed class TieredStorage
 {
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);

@@ -12,7 +12,7 @@ public sealed record TieringOptions
     /// <summary>How long records in an unsealed segment wait for their upload. Default 10 minutes.</summary>
     public TimeSpan Interval { get; set; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>How long expired and orphaned objects are kept at least, for reads and backups that still use them. Default 1 hour.</summary>
+    /// <summary>How long expired and orphaned objects are kept at least, for reads and backups that use them. Default 1 hour.</summary>
     public TimeSpan DeleteDelay { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>How long a fetch waits for the store before it fails with a retriable error. Default 5 seconds.</summary>
