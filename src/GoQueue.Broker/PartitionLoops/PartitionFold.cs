@@ -329,7 +329,7 @@ internal sealed class PartitionFold
         bool isThere = partitionLog.TryLoadState(committed, out Offset at, out byte[] saved) && at >= partitionLog.StartOffset;
         if (isThere && (wanted.IsNone || wanted == at))
         {
-            Offset first = Offset.Max(partitionLog.StartOffset, Tier.EndIn(at)); // the follower need not copy what is in the store
+            Offset first = Tier.Offer(at); // the follower need not copy what is in the store
             return new LeaderSnapshot(first, partitionLog.Epochs.Before(first), at, saved);
         }
 

@@ -16,10 +16,15 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
     /// <summary>A follower that lags the tiered end by less than this keeps its log, and copies the difference from the leader.</summary>
     public const long MaxCatchUpBytes = 256 << 20;
 
+    /// <summary>How long eviction waits for a follower that restarts its log.</summary>
+    private const long MaxHoldMillis = 60_000;
+
     private readonly List<(Offset At, Offset TieredEnd)> snapshots = []; // the first snapshot with each tiered end
     private long savedEnd;
     private long checkedEnd;
     private long evictableEnd;
+    private Offset? offered; // the lowest start that a follower was given during the current hold
+    private UnixMillis? heldSince;
 
     public PartitionLog Log => log;
 
@@ -92,6 +97,14 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
     public void KeepStart(TierManifest manifest) =>
         log.TieredStart = manifest.Last is null ? log.TieredStart : Offset.Min(log.TieredStart, manifest.Start);
 
+    /// <summary>Returns where a follower with this snapshot starts its log, and delays the eviction of later segments.</summary>
+    public Offset Offer(Offset snapshot)
+    {
+        Offset first = Offset.Max(log.StartOffset, EndIn(snapshot));
+        offered ??= first;
+        return first;
+    }
+
     /// <summary>Returns the tiered end offset in the snapshot at an offset.</summary>
     public Offset EndIn(Offset snapshot)
     {
@@ -128,7 +141,9 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
             options.Replica.Has(DeliberateBugs.EvictBeforeCommit) && Leadership is { } leadership
                 ? Offset.Min(leadership.UploadingEnd, fold.PrepareDeletableEnd(status.HighWatermark))
                 : SavedEnd;
-        Offset end = options.Disk.IsFull ? limit : log.FindExpired(topic.LocalRetentionMillis, topic.LocalRetentionBytes, limit, now);
+        Offset end = options.Disk.IsFull
+            ? limit
+            : log.FindExpired(topic.LocalRetentionMillis, topic.LocalRetentionBytes, HoldForFollower(limit, status, now), now);
         Volatile.Write(ref evictableEnd, end.Value);
         end = options.Replica.Has(DeliberateBugs.EvictBeforeCommit) ? end : Offset.Min(end, CheckedEnd);
         if (log.HasSegmentsBelow(end))
@@ -144,6 +159,24 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
         {
             log.RecordCorruption(log.StartOffset);
         }
+    }
+
+    /// <summary>Without a hold, a slow follower would find its start evicted after every restart of its log.</summary>
+    private Offset HoldForFollower(Offset limit, in ReplicaStatus status, UnixMillis now)
+    {
+        heldSince ??= now;
+        if (
+            offered is { } first
+            && status.View.InSyncCount < status.View.Replicas.Count
+            && Math.Abs(now.Value - heldSince.Value.Value) < MaxHoldMillis
+        )
+        {
+            return Offset.Min(limit, first);
+        }
+
+        offered = null;
+        heldSince = null;
+        return limit;
     }
 
     private void AdvanceSavedEnd(Offset highWatermark)

@@ -37,6 +37,26 @@ public sealed class TieredReplicaTests
     }
 
     [Fact]
+    public async Task The_leader_keeps_the_start_that_it_gave_to_a_follower_until_all_replicas_are_in_sync()
+    {
+        await using TestCluster cluster = await StartAsync(localRetentionMillis: 0);
+        await cluster["n3"].StopAsync();
+        await cluster.FenceAsync("n3");
+        PartitionLoop leader = LoopOf(cluster.Leader);
+        await PublishAsync(cluster, 4);
+        await Eventually.TrueAsync(() => leader.FirstKept.Value >= 3, "the leader evicts");
+        Offset start = (await leader.StateForFollowerAsync(leader.LeadingEpoch, Offset.None)).Require().LogStart;
+
+        await PublishAsync(cluster, 6);
+        await Eventually.TrueAsync(() => LoopOf(cluster["n2"]).FirstKept > start + 3, "the other follower evicts");
+        await leader.MaintainAsync();
+        Assert.True(leader.FirstKept <= start);
+
+        await cluster["n3"].StartAsync();
+        await Eventually.TrueAsync(() => leader.FirstKept > start, "the leader evicts again");
+    }
+
+    [Fact]
     public async Task The_next_leader_repeats_an_uncommitted_upload_and_deletes_the_orphan()
     {
         await using TestCluster cluster = await StartAsync(localRetentionMillis: 0);
