@@ -147,7 +147,7 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
         lock (gate)
         {
             Dispose();
-            if (!isFrozen && Volatile.Read(ref attached) == 0)
+            if (files is not null && !isFrozen && Volatile.Read(ref attached) == 0)
             {
                 Attempt(DeleteFiles);
             }
