@@ -245,8 +245,9 @@ public sealed class DamagedReplicaTests
     {
         await Eventually.TrueAsync(() => Partitions(node).Exists(cluster.Partition + ".damaged"), "it begins anew");
         await cluster.InSyncAsync("n1", "n2", "n3");
-        Assert.Equal(Everything, await node.ReadAllAsync(fromFollower: true));
         PartitionLoop loop = node.Broker.Replicas.Single();
+        await Eventually.TrueAsync(() => loop.HighWatermark >= loop.LogEnd, "the follower learns the high watermark");
+        Assert.Equal(Everything, await node.ReadAllAsync(fromFollower: true));
         Assert.False(loop.IsDamaged);
         await Eventually.TrueAsync(
             async () => (await cluster.Leader.PublishAsync(Batches.Of("d"))).Replicas == 3,
