@@ -43,6 +43,9 @@ internal sealed class KafkaMember(
 
     /// <summary>The partitions revoked during the current poll. Kafka would accept a commit for them and rewind their next owner.</summary>
     private readonly HashSet<int> revoked = [];
+
+    /// <summary>The partitions revoked in earlier polls and not read since. They resume where their next owner stopped.</summary>
+    private readonly HashSet<int> released = [];
     private int times;
 
     public Task RunAsync(CancellationToken stop) =>
@@ -72,6 +75,9 @@ internal sealed class KafkaMember(
     private void RecordRevoked(List<TopicPartitionOffset> partitions) =>
         revoked.UnionWith(partitions.Select(static one => one.Partition.Value));
 
+    private PolledPartition RecordResumption(PolledPartition polled) =>
+        polled.Records.Count > 0 && released.Remove(polled.Partition) ? polled with { From = polled.Records[0].Offset } : polled;
+
     /// <summary>False when the member is to leave.</summary>
     private bool Work(ClientProcess process, IConsumer<Ignore, byte[]> consumer, string member)
     {
@@ -83,11 +89,12 @@ internal sealed class KafkaMember(
             ReadsAhead = true,
         };
         process.Invoke(Operation.Poll, asked);
+        released.UnionWith(revoked);
         revoked.Clear();
         PolledPartition[] polled;
         try
         {
-            polled = [.. KafkaPoller.Take(consumer, plan.Topic, WaitTimeout, MaxMessages)];
+            polled = [.. KafkaPoller.Take(consumer, plan.Topic, WaitTimeout, MaxMessages).Select(RecordResumption)];
             process.Ok(Operation.Poll, asked with { Partitions = polled });
         }
         catch (KafkaException failure)
