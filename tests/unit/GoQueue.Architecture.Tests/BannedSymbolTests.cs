@@ -55,6 +55,7 @@ public sealed class BannedSymbolTests
             "fsync",
             "getppid",
             "kill",
+            "lseek",
             "madvise",
             "nanosleep",
             "open",
