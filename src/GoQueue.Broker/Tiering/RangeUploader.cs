@@ -43,8 +43,9 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
 
         Offset start = loop.LogStart;
         Offset from = Offset.Max(state.Manifest.End, start);
-        if (from >= upTo || (state.Records.First <= from && upTo <= state.Records.End))
+        if (from >= upTo || (state.Records.First <= from && upTo <= state.Records.End && !leadership.Trailing.IsDue))
         {
+            leadership.Trailing.Skipped(state.Records.First);
             leadership.IdleUpTo = state.Records.First <= from ? state.Records.End : leadership.IdleUpTo;
             return false;
         }
@@ -112,6 +113,7 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
         }
 
         loop.Tier.MarkReadable(new OffsetRange(manifest.Last!.First, manifest.End));
+        leadership.Trailing.Uploaded();
         leadership.Oldest = manifest.Last.First <= manifest.Start ? manifest.Last : leadership.Oldest;
         return true;
     }

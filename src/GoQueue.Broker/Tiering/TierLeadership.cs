@@ -41,6 +41,8 @@ internal sealed class TierLeadership(LeaderEpoch epoch, TimeSpan since)
     public long TieredBytes(TierManifest manifest) =>
         Oldest is { } oldest && manifest.Last is { } last ? last.TotalBytes - oldest.TotalBytes + oldest.DataBytes : 0;
 
+    public TrailingRecords Trailing { get; } = new();
+
     public bool TryBeginUpload() => !Interlocked.Exchange(ref isUploading, true);
 
     public void EndUpload() => Volatile.Write(ref isUploading, false);

@@ -58,7 +58,14 @@ internal sealed class UploadLoop(TieredStorage storage, BrokerOptions options, B
                 continue;
             }
 
-            Offset done = Offset.Max(Offset.Max(loop.Tier.Manifest.End, loop.LogStart), leadership.IdleUpTo);
+            Offset uploaded = Offset.Max(loop.Tier.Manifest.End, loop.LogStart);
+            bool hasSealedRecords = uploaded < Offset.Min(leadership.IdleUpTo, loop.Tier.Log.ActiveSegmentStart);
+            if (hasSealedRecords && leadership.Trailing.TryRequest(loop.FirstKept, Now, options.MaintenanceInterval * 2))
+            {
+                leadership.IdleUpTo = Offset.Zero;
+            }
+
+            Offset done = Offset.Max(uploaded, leadership.IdleUpTo);
             Offset stable = loop.StableEnd;
             if (loop.LogEnd <= done)
             {

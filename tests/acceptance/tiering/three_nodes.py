@@ -32,10 +32,10 @@ class Scenario:
         return next(iter(self.node.ok("GET", "/v1/topics/events/tiering")["partitions"]), None)
 
     def publish(self, count: int) -> int:
-        """Returns the new end offset."""
-        self.shell(f"seq -f %01000.0f {self.published + 1} {self.published + count} | goqueue produce events >/dev/null")
+        """Returns the offset after the last message."""
+        summary = self.shell(f"seq -f %01000.0f {self.published + 1} {self.published + count} | goqueue produce events >/dev/null")
         self.published += count
-        return int(self.node.ok("GET", "/v1/topics/events/partitions/0/offsets")["highWatermark"])
+        return int(re.findall(r"offsets \d+ to (\d+)", summary)[0]) + 1
 
     def wait_evicted(self, offset: int) -> None:
         wait(f"the offsets below {offset} are evicted", lambda: (status := self.status()) and status["localStart"] >= offset)
@@ -67,7 +67,7 @@ class Scenario:
 
     def outage_and_wrong_credentials(self) -> None:
         self.s3.process.send_signal(signal.SIGSTOP)
-        first = self.publish(1) - 1
+        first = self.publish(10) - 1
         end = self.publish(3000)
         self.s3.write_credentials("wrong")
         wait("an upload fails", lambda: (status := self.status()) and status["usage"]["failure"])

@@ -61,6 +61,19 @@ public sealed class TieredLogTests
     }
 
     [Fact]
+    public async Task An_idle_partition_evicts_a_segment_that_ends_with_an_upload_record()
+    {
+        await using TieredTopic topic = await TieredTopic.CreateAsync();
+        await topic.PublishAsync(Batches.Of("a"));
+        Assert.Equal(default, await topic.Broker.Tiering.UploadAsync(topic.Loop, default));
+
+        await topic.EvictAsync();
+
+        Assert.Equal(default, await topic.Broker.Tiering.UploadAsync(topic.Loop, default));
+        Assert.Equal(2, topic.Store.Keys.Length);
+    }
+
+    [Fact]
     public async Task A_lookup_by_time_finds_the_first_match_in_the_store_or_on_disk()
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync();
