@@ -58,7 +58,8 @@ internal sealed class PolicyCheck(CheckContext context) : Check(context)
             TopicConfiguration topic = Context.Topic(queue.Key.Topic)!;
 
             // The history does not show which node coordinates the group, so each node is allowed one burst.
-            CheckRate([.. queue], topic.Policy!.RatePerSecond, Context.Configuration.Nodes, queue.Key.Group);
+            int nodes = Math.Max(Context.Configuration.Nodes, topic.ReplicationFactor); // a history need not state its node count
+            CheckRate([.. queue], topic.Policy!.RatePerSecond, nodes, queue.Key.Group);
             CheckConcurrency(queue, topic.Policy.Concurrency, topic, queue.Key.Group);
             foreach (IGrouping<int, Grant> key in queue.Where(static one => one.Key >= 0).GroupBy(static one => one.Key))
             {
