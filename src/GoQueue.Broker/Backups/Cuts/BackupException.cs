@@ -3,7 +3,7 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Backups.Cuts;
 
 /// <summary>Ends a backup or a restore. It is caught where the job or the peer request started.</summary>
-internal sealed class BackupException(Error error) : Exception(error.Detail)
+internal sealed class BackupException(Error error) : IOException(error.Detail)
 {
     public BackupException(ErrorCode code, string detail)
         : this(new Error(code, detail)) { }
