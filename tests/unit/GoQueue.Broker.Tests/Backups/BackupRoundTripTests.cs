@@ -5,8 +5,6 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata;
-using GoQueue.Metadata.Backups;
-using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
@@ -52,7 +50,7 @@ public sealed class BackupRoundTripTests
             }
         }
 
-        await CompareAsync(originalDisk, restoredDisk);
+        Compare(await ObserveAsync(originalDisk), await ObserveAsync(restoredDisk));
     }
 
     [Theory]
@@ -70,10 +68,6 @@ public sealed class BackupRoundTripTests
                 random.Next(20) == 0 ? backUp() : Task.CompletedTask
             );
             await backUp();
-
-            // A restore skips producer ids. The original does the same, so that all other metadata can be compared.
-            MetadataImage skip = GoQueue.Metadata.Backups.CutMetadata.ProgressEntry(source.Metadata.Image, source.Metadata.Image.Backup!);
-            Ok(await source.Metadata.ProposeAsync(new ImportCommand([BackupEntries.Encode(skip)]), default));
         }
 
         await using (TestBroker target = site.Open(tier: null, restoredDisk))
@@ -81,13 +75,26 @@ public sealed class BackupRoundTripTests
             Ok(await target.Api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Restore, BackupSite.OneOff), default));
         }
 
-        await CompareAsync(originalDisk, restoredDisk);
+        List<string> expected = await ObserveAsync(originalDisk);
+        expected[0] = string.Join(' ', expected[0].Split(' ').Select(SkipAhead));
+        Compare(expected, await ObserveAsync(restoredDisk));
     }
 
-    private static async Task CompareAsync(VirtualDisk originalDisk, VirtualDisk restoredDisk)
+    /// <summary>Adds the gap by which a restore from a cut fences the clients of the original cluster.</summary>
+    private static string SkipAhead(string formatted)
     {
-        List<string> original = await ObserveAsync(originalDisk);
-        List<string> restored = await ObserveAsync(restoredDisk);
+        int valueAt = formatted.LastIndexOf('=') + 1;
+        long gap = formatted[..valueAt] switch
+        {
+            "GroupImage.Epoch=" or "GroupImage.NextMember=" => 1_000_000,
+            "MetadataImage.NextProducerId=ProducerId.Value=" => 1_000_000_000,
+            _ => 0,
+        };
+        return gap == 0 ? formatted : $"{formatted[..valueAt]}{long.Parse(formatted.AsSpan(valueAt), CultureInfo.InvariantCulture) + gap}";
+    }
+
+    private static void Compare(List<string> original, List<string> restored)
+    {
         Assert.All(original.Zip(restored), static pair => Assert.Equal(pair.First, pair.Second));
         Assert.Equal(original.Count, restored.Count);
     }
