@@ -10,8 +10,8 @@ public sealed class TaskTests
     private static readonly Exemption[] MayBlock =
     [
         new(
-            "GoQueue.Server",
-            "GoQueue.Server.Api.Publishing.Grpc.PendingBatch",
+            "GoQueue.Broker",
+            "GoQueue.Broker.Operations.PublishCallback",
             ["M:System.Runtime.CompilerServices.ValueTaskAwaiter`1.GetResult"],
             "called by the awaiter when the answer is there: an await without a state machine for each batch"
         ),
