@@ -34,6 +34,7 @@ internal sealed partial class ClientHistory
             HasDurableLeases = true,
             HasOrderedKeys = hasOrderedKeys,
             Policy = policy,
+            ReplicationFactor = topic.Settings.ReplicationFactor,
         };
         Created(topic, hasOrderedKeys);
     }
