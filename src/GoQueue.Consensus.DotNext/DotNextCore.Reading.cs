@@ -130,7 +130,7 @@ internal sealed partial class DotNextCore
         }
 
         Snapshot = taken;
-        Log.CompactTo(compactTo);
+        Log.CompactTo(CompactionLimit.Find(Log, compactTo, peers.Values, options.PromoteLagEntries));
         int covering = configurations.FindLastIndex(entry => entry.Index <= Log.BaseIndex);
         if (covering > 0)
         {
