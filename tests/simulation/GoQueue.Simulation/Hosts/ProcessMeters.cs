@@ -2,17 +2,18 @@ using System.Diagnostics.Metrics;
 
 namespace GoQueue.Simulation.Hosts;
 
-/// <summary>Meters of one process of a node. Nobody listens; they are only freed.</summary>
+/// <summary>
+/// The meters of a simulated process, which nothing reads. They are disposed at creation, because the runtime holds every live meter, and
+/// its gauges would keep the whole cluster in memory after the run.
+/// </summary>
 internal sealed class ProcessMeters : IMeterFactory
 {
-    private readonly List<Meter> meters = [];
-
     public Meter Create(MeterOptions options)
     {
         Meter meter = new(options);
-        meters.Add(meter);
+        meter.Dispose();
         return meter;
     }
 
-    public void Dispose() => meters.ForEach(static meter => meter.Dispose());
+    public void Dispose() { }
 }
