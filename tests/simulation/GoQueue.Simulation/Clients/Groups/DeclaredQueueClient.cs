@@ -46,6 +46,7 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
     {
         TopicSettingsPatch settings = new()
         {
+            SegmentBytes = 1 << 20, // the virtual disk holds each spare segment in memory
             RetentionMillis = 1000,
             KeepUnsettled = true,
             DeleteSettledAfterMillis = Random.Coin() ? 0 : -1,
