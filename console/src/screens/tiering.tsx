@@ -33,7 +33,9 @@ export function TopicTiering({ topic }: { topic: string }) {
         {({ partitions, unavailablePartitions }) => (
           <>
             <UploadFailure rows={partitions} />
-            {unavailablePartitions.length > 0 && <Notice mood="warn" title={`${several(unavailablePartitions.length, 'partition')} unavailable`} />}
+            {unavailablePartitions.length > 0 && (
+              <Notice mood="warn" title={`${several(unavailablePartitions.length, 'partition')} unavailable`} />
+            )}
             <Table<Proto<'TieredPartition'>>
               label="Tiered partitions"
               rows={partitions}
@@ -73,7 +75,9 @@ export function ClusterTiering({ session }: { session: Session }) {
                 columns={[
                   { name: 'Topic', cell: (row) => <>
                     <a href={link(['topics', row.topic, 'partitions'])}>{row.topic}</a>{' '}
-                    {row.unavailablePartitions > 0 && <State mood="warn">{several(row.unavailablePartitions, 'partition')} unavailable</State>}
+                    {row.unavailablePartitions > 0 && (
+                      <State mood="warn">{several(row.unavailablePartitions, 'partition')} unavailable</State>
+                    )}
                   </> },
                   ...usageColumns,
                 ]}
