@@ -292,7 +292,8 @@ public sealed partial class PartitionLog
             // Delete durably one at a time, oldest first, so that a crash leaves no hole.
             Segment oldest = segments[0];
             Volatile.Write(ref segments, segments[1..]);
-            oldest.DeleteFiles(spare.KeepIf(options.MayKeepSpare()) ? spare : null);
+            bool isWorthRecycling = oldest.Size >= options.SegmentBytes / 4; // A spare always has the full segment size.
+            oldest.DeleteFiles(spare.KeepIf(options.MayKeepSpare()) && isWorthRecycling ? spare : null);
             oldest.Release();
         }
 

@@ -46,6 +46,18 @@ public sealed class SpareSegmentTests
     }
 
     [Fact]
+    public void A_small_expired_segment_is_deleted_instead_of_being_extended_to_a_spare()
+    {
+        VirtualDisk disk = new();
+        using PartitionLog log = PartitionLog.Open(disk.Root, Batches.Log, Options with { SegmentBytes = 1 << 20 }, Now);
+        AppendUntil(log, () => log.EndOffset > Offset.Zero);
+        log.ApplyRetention(1000, -1, log.EndOffset, new UnixMillis(Now.Value + 3_600_000));
+        log.PrepareSpare();
+        Assert.Equal(log.EndOffset, log.StartOffset);
+        Assert.DoesNotContain(disk.Root.List(), entry => entry.Name.StartsWith("spare.zero", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_disk_that_fails_makes_no_spare_and_the_log_goes_on_without()
     {
         VirtualDisk disk = new();
