@@ -144,7 +144,7 @@ public sealed partial class PartitionLog
     /// Zero-fills a retired segment for reuse as the next one, concurrently with the writer (ADR 0006). Blocks on disk I/O. A failure is
     /// harmless.
     /// </summary>
-    public void PrepareSpare() => spare.Prepare(options.SegmentBytes + SegmentHeader.Size, () => PieceBytes);
+    public void PrepareSpare() => spare.Prepare(options.SegmentBytes + SegmentHeader.Size, () => PieceBytes, options.Disk);
 
     /// <summary>Flushes what was appended; then <see cref="FlushedOffset"/> equals <see cref="EndOffset"/>.</summary>
     /// <exception cref="FlushFailedException">The log has failed, and the content on disk is unknown.</exception>

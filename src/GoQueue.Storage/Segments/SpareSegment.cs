@@ -84,7 +84,8 @@ internal sealed class SpareSegment(ILogDirectory directory)
     /// Zero-fills the offered file, if any, to <paramref name="length"/> bytes. Blocks on disk I/O. An error or a stop leaves no spare.
     /// </summary>
     /// <param name="most">Returns the current limit on bytes written between flushes.</param>
-    public void Prepare(long length, Func<int> most)
+    /// <param name="disk">Checked at each step, because other partitions can extend their spares at the same time.</param>
+    public void Prepare(long length, Func<int> most, DiskSpace disk)
     {
         lock (gate)
         {
@@ -101,7 +102,7 @@ internal sealed class SpareSegment(ILogDirectory directory)
             bool isDone = false;
             try
             {
-                isDone = WriteZeros(length, most);
+                isDone = WriteZeros(length, most, disk);
             }
             catch (IOException)
             {
@@ -139,7 +140,7 @@ internal sealed class SpareSegment(ILogDirectory directory)
         }
     }
 
-    private bool WriteZeros(long length, Func<int> most)
+    private bool WriteZeros(long length, Func<int> most, DiskSpace disk)
     {
         using ILogFile file = directory.Open(Unfinished, writable: true);
         if (file.Length > length)
@@ -157,6 +158,12 @@ internal sealed class SpareSegment(ILogDirectory directory)
 
             int bound = Math.Min(FlushEveryBytes, most());
             int step = (int)Math.Min(Math.Min(StepBytes, bound), length - position);
+            if (!disk.AllowsPreallocation(step))
+            {
+                file.SetLength(0);
+                return false;
+            }
+
             file.Write(position, Zeros.AsSpan(0, step));
             position += step;
             unflushed += step;

@@ -58,6 +58,21 @@ public sealed class SpareSegmentTests
     }
 
     [Fact]
+    public void A_spare_releases_its_space_if_the_disk_fills_after_it_was_scheduled()
+    {
+        VirtualDisk disk = new();
+        long free = 1 << 30;
+        DiskSpace space = new(() => free, () => 1 << 20);
+        using PartitionLog log = PartitionLog.Open(disk.Root, Batches.Log, Options with { Disk = space }, Now);
+        Retire(log);
+        Assert.True(log.WantsSpare);
+        free = 2 << 20;
+        log.PrepareSpare();
+        Assert.DoesNotContain(disk.Root.List(), entry => entry.Name.StartsWith("spare.zero", StringComparison.Ordinal) && entry.Length > 0);
+        CheckContent(log);
+    }
+
+    [Fact]
     public void A_disk_that_fails_makes_no_spare_and_the_log_goes_on_without()
     {
         VirtualDisk disk = new();
