@@ -62,8 +62,12 @@ internal sealed class KafkaSender(
 
         try
         {
-            DeliveryResult<Null, byte[]> stored = await sending;
+            DeliveryResult<Null, byte[]> stored = await sending.WaitAsync(TimeSpan.FromMilliseconds(DeliveryMillis));
             process.Ok(Operation.Send, value with { Records = [new HistoryRecord(stored.Offset.Value, message)] });
+        }
+        catch (TimeoutException)
+        {
+            process.Unknown(Operation.Send, value, "timeout"); // The producer keeps retrying.
         }
         catch (KafkaException failure)
         {
@@ -90,7 +94,8 @@ internal sealed class KafkaSender(
                 ClientId = $"chaos-{name}",
                 EnableIdempotence = true,
                 LingerMs = 1,
-                MessageTimeoutMs = DeliveryMillis,
+                // After a message expires, librdkafka resends the later ones in a new epoch, which no broker can deduplicate.
+                MessageTimeoutMs = 0,
                 SocketTimeoutMs = RequestMillis,
             }
         ).SetLogHandler(static (_, _) => { }).Build();
