@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Confluent.Kafka;
 using GoQueue.Chaos.Workloads.Groups;
@@ -29,7 +30,10 @@ internal sealed class KafkaMember(
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Errors that guarantee that the committed offsets are unchanged.</summary>
+    /// <summary>librdkafka's <c>retry.backoff.ms</c> minus its jitter. A slower commit may have had an earlier attempt.</summary>
+    private static readonly TimeSpan EarliestRetry = TimeSpan.FromMilliseconds(80);
+
+    /// <summary>Errors that guarantee that the last attempt did not change the committed offsets.</summary>
     private static readonly HashSet<ErrorCode> DefiniteFailures =
     [
         ErrorCode.IllegalGeneration,
@@ -141,6 +145,7 @@ internal sealed class KafkaMember(
             ],
         };
         process.Invoke(Operation.Commit, asked);
+        long started = Stopwatch.GetTimestamp();
         try
         {
             consumer.Commit([new TopicPartitionOffset(plan.Topic, partition, next)]);
@@ -150,7 +155,8 @@ internal sealed class KafkaMember(
         catch (KafkaException failure)
         {
             ErrorCode code = failure is TopicPartitionOffsetException { Results: [var only, ..] } ? only.Error.Code : failure.Error.Code;
-            process.Settled(DefiniteFailures.Contains(code) ? EventType.Fail : EventType.Info, Operation.Commit, asked, code.ToString());
+            bool isDefinite = DefiniteFailures.Contains(code) && Stopwatch.GetElapsedTime(started) < EarliestRetry;
+            process.Settled(isDefinite ? EventType.Fail : EventType.Info, Operation.Commit, asked, code.ToString());
             return false;
         }
     }
