@@ -45,6 +45,11 @@ internal sealed class LocalReplicas(PartitionTable partitions, IMetadataLog meta
     public LeaderEpoch EpochAt(TopicPartition partition, Offset offset) =>
         partitions.TryGet(partition, out PartitionLoop? loop, out _) ? loop.Reader.EpochAt(offset) : LeaderEpoch.None;
 
+    public bool HasOpenTransaction(TopicPartition partition, ProducerIdentity transaction) =>
+        partitions.TryGet(partition, out PartitionLoop? loop, out _)
+        && loop.LeadingEpoch != LeaderEpoch.None
+        && loop.State.Transactions.IsOpen(transaction.Id, transaction.Epoch);
+
     public async ValueTask<Result<ActiveProducer[]>> ListProducersAsync(TopicPartition partition) =>
         partitions.TryGet(partition, out PartitionLoop? loop, out Error error) ? await loop.InspectAsync(ProducersOf) : error;
 

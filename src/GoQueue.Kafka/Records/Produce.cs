@@ -84,6 +84,7 @@ internal sealed partial class ProduceRequest
 
             Result<ProducerIdentity> open = await KeptTransactions.FindOpenAsync(
                 broker.Transactions,
+                broker.LocalReplicas,
                 broker.Image.Transactions,
                 new TransactionReference(id, client),
                 partition,

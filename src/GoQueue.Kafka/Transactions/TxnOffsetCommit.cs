@@ -52,16 +52,10 @@ internal sealed partial class TxnOffsetCommitRequest
         CancellationToken gone
     )
     {
-        // The client ends transactions through another node, so a stale image could resolve its identity to the previous transaction.
-        if (!isRaised && await broker.Offsets.CatchUpAsync(gone) is { } unavailable)
-        {
-            return unavailable.Code.ToCommitError();
-        }
-
         TransactionReference named = new(id, new ProducerIdentity(new ProducerId(Producer), Epoch));
         Result<ProducerIdentity> open = isRaised
             ? await OpenAsync(named, broker, gone)
-            : await KeptTransactions.FindOpenAsync(broker.Transactions, broker.Image.Transactions, named, null, gone);
+            : await KeptTransactions.FindOpenAsync(broker.Transactions, broker.LocalReplicas, broker.Image.Transactions, named, null, gone);
         ErrorCode code = (open.IsOk ? await broker.Offsets.CommitAsync(commit with { Transaction = open.Value }, gone) : open.Error).Code;
 
         return isRaised && code == ErrorCode.TransactionEnded ? KafkaError.InvalidProducerEpoch : code.ToCommitError();

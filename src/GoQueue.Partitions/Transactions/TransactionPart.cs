@@ -28,6 +28,7 @@ public sealed class TransactionPart : IStatePart
     /// </summary>
     private const int MaxRanges = 8192;
 
+    private readonly Lock gate = new(); // Orders changes of the open transactions with IsOpen on other threads.
     private readonly SortedDictionary<ProducerId, OpenTransaction> open = [];
     private readonly SortedSet<Offset> firsts = [];
     private readonly List<EnlistedRecord> committed = []; // committed by the marker being applied; not part of the state
@@ -69,7 +70,14 @@ public sealed class TransactionPart : IStatePart
 
     public bool TryGet(ProducerId producer, out OpenTransaction transaction) => open.TryGetValue(producer, out transaction);
 
-    public bool IsOpen(ProducerId producer, short epoch) => open.TryGetValue(producer, out OpenTransaction known) && known.Epoch == epoch;
+    /// <summary>Thread-safe.</summary>
+    public bool IsOpen(ProducerId producer, short epoch)
+    {
+        lock (gate)
+        {
+            return open.TryGetValue(producer, out OpenTransaction known) && known.Epoch == epoch;
+        }
+    }
 
     /// <summary>Returns the open transactions that affect a group's cursor.</summary>
     public IEnumerable<OpenTransaction> Of(GroupId group) =>
@@ -161,12 +169,16 @@ public sealed class TransactionPart : IStatePart
             known = known with { First = header.BaseOffset };
         }
 
-        open[header.ProducerId] = known with
+        lock (gate)
         {
-            Epoch = header.ProducerEpoch,
-            Messages = Add(known.Messages, new OffsetRange(header.BaseOffset, header.NextOffset)),
-            Ids = header.HasMessageIds ? AddIds(known.Ids, header, batch) : known.Ids,
-        };
+            open[header.ProducerId] = known with
+            {
+                Epoch = header.ProducerEpoch,
+                Messages = Add(known.Messages, new OffsetRange(header.BaseOffset, header.NextOffset)),
+                Ids = header.HasMessageIds ? AddIds(known.Ids, header, batch) : known.Ids,
+            };
+        }
+
         Changed(header.BaseOffset.Next);
     }
 
@@ -266,7 +278,11 @@ public sealed class TransactionPart : IStatePart
             record.Time,
             record.Value[sizeof(short)..].ToArray()
         );
-        open[record.Producer] = known with { Epoch = record.ProducerEpoch, Records = Add(known.Records, enlisted) };
+        lock (gate)
+        {
+            open[record.Producer] = known with { Epoch = record.ProducerEpoch, Records = Add(known.Records, enlisted) };
+        }
+
         return true;
     }
 
@@ -358,7 +374,10 @@ public sealed class TransactionPart : IStatePart
             return true; // a marker ends only a transaction with a lower epoch
         }
 
-        open.Remove(record.Producer);
+        lock (gate)
+        {
+            open.Remove(record.Producer);
+        }
 
         firsts.Remove(transaction.First);
         Changed(record.Offset.Next);

@@ -115,16 +115,20 @@ public sealed class KeptTransactions(ITransactionRequests transactions, Func<Met
     /// Resolves a client's identity to its open transaction. A given partition must already be registered, so that a delayed write cannot
     /// open a transaction. Errors: UnknownTransaction, InvalidProducerEpoch, TransactionEnded, and those of the metadata log.
     /// </summary>
-    /// <param name="here">The local registry. A quorum read precedes any rejection.</param>
+    /// <param name="here">
+    /// The local registry, which can still show the client's previous transaction as open. It is used only if the partition confirms that
+    /// the transaction has no marker. Otherwise a quorum read decides.
+    /// </param>
     public static async ValueTask<Result<ProducerIdentity>> FindOpenAsync(
         ITransactionRequests transactions,
+        ILocalReplicas replicas,
         TransactionRegistry here,
         TransactionReference client,
         TopicPartition? partition,
         CancellationToken cancellationToken
     )
     {
-        if (FindOpen(here, client, partition) is { } known)
+        if (partition is { } written && FindOpen(here, client, written) is { } known && replicas.HasOpenTransaction(written, known))
         {
             return known;
         }

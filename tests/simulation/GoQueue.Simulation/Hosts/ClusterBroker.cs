@@ -102,6 +102,8 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
 
     public ITransactionRequests Transactions => node!.Api.Transactions;
 
+    public ILocalReplicas LocalReplicas => node!.Api.LocalReplicas;
+
     public IClusterRequests Cluster => member!.Requests;
 
     public IMetadataQuorum? Quorum => metadata;

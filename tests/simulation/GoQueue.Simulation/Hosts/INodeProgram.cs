@@ -50,6 +50,8 @@ internal interface INodeProgram
 
     ITransactionRequests Transactions { get; }
 
+    ILocalReplicas LocalReplicas { get; }
+
     IClusterRequests Cluster { get; }
 
     /// <summary>What this node knows of the cluster; null before it is open.</summary>

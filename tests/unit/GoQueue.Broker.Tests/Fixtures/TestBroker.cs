@@ -185,6 +185,8 @@ internal sealed class TestBroker : IAsyncDisposable
 
     public ITransactionRequests Transactions => node.Api.Transactions;
 
+    public ILocalReplicas LocalReplicas => node.Api.LocalReplicas;
+
     public static TestBroker Open(
         VirtualDisk? disk = null,
         Func<BrokerOptions, BrokerOptions>? configure = null,

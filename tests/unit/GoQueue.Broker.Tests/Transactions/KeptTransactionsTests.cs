@@ -3,6 +3,7 @@ using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Broker.Tests.Transactions;
 
@@ -54,6 +55,27 @@ public sealed class KeptTransactionsTests
         Assert.Equal(ErrorCode.None, (await connection.EndAsync(Id, client, isCommit: true, default)).Code);
         Assert.Equal(ErrorCode.None, (await late.EndAsync(Id, client, isCommit: true, default)).Code); // the same once more
         Assert.Equal(["2=next"], await broker.ReadAllAsync(partition));
+    }
+
+    [Fact]
+    public async Task A_leader_with_outdated_metadata_fences_only_a_replaced_producer()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        KeptTransactions connection = Connect(broker);
+        ProducerIdentity client = await BeginAsync(connection);
+        await connection.RegisterAsync(Id, client, [partition], default);
+        await PublishAsync(broker, partition, client, 0, "a");
+        TransactionRegistry outdated = (await broker.Transactions.ListAsync(default)).Value;
+        await connection.EndAsync(Id, client, isCommit: true, default);
+        await connection.RegisterAsync(Id, client, [partition], default);
+
+        Assert.Equal(ErrorCode.None, (await PublishAsync(broker, partition, client, 1, "b", outdated)).Error.Code);
+        await connection.EndAsync(Id, client, isCommit: true, default);
+
+        await BeginAsync(Connect(broker));
+        Assert.Equal(ErrorCode.InvalidProducerEpoch, (await PublishAsync(broker, partition, client, 2, "c", outdated)).Error.Code);
+        Assert.Equal(["0=a", "2=b"], await broker.ReadAllAsync(partition));
     }
 
     [Fact]
@@ -117,12 +139,14 @@ public sealed class KeptTransactionsTests
         TopicPartition partition,
         ProducerIdentity client,
         int sequence,
-        string value
+        string value,
+        TransactionRegistry? outdated = null
     )
     {
         Result<ProducerIdentity> open = await KeptTransactions.FindOpenAsync(
             broker.Transactions,
-            (await broker.Transactions.ListAsync(default)).Value,
+            broker.LocalReplicas,
+            outdated ?? (await broker.Transactions.ListAsync(default)).Value,
             new TransactionReference(Id, client),
             partition,
             default

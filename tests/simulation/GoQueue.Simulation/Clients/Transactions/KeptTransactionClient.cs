@@ -136,6 +136,7 @@ internal sealed class KeptTransactionClient(ClientWorld world, int number) : Tra
     {
         Result<ProducerIdentity> open = await KeptTransactions.FindOpenAsync(
             node.Transactions,
+            node.LocalReplicas,
             node.Image!.Transactions,
             new TransactionReference(Process.Name, producer),
             batch.Partition,
