@@ -1,6 +1,6 @@
 """The section `tiering` of tests/benchmarks/run. Prints Markdown table rows.
 
-usage: tiering.py [publish | cold | rebuild | restore]...
+usage: tiering.py [publish | memory | cold | rebuild | restore]...
 """
 
 import contextlib
@@ -60,10 +60,13 @@ def usage(node: Node, field: str) -> int:
     return sum(int(topic["usage"][field]) for topic in node.ok("GET", "/v1/admin/tiering")["topics"])
 
 
-def fill(node: Node, topic: str, mebibytes: int) -> None:
-    """Creates a partition with one replica, publishes to it and waits for the eviction."""
-    goqueue(node, f"topic create {topic} --partitions 1 --replication-factor 1 --tiered --local-retention 0")
-    goqueue(node, f"bench produce --topic {topic} --messages {mebibytes * 1024} --warm-up 0s")
+def create_partition(node: Node) -> None:
+    goqueue(node, "topic create bulk --partitions 1 --replication-factor 1 --tiered --local-retention 0")
+
+
+def fill(node: Node, mebibytes: int) -> None:
+    """Publishes to the partition and waits for the eviction."""
+    goqueue(node, f"bench produce --topic bulk --messages {mebibytes * 1024} --warm-up 0s")
     while (local := usage(node, "localBytes")) >= MIB:
         wait("more segments are evicted", lambda: usage(node, "localBytes") < local)
 
@@ -129,13 +132,21 @@ def resident_mib(node: Node) -> int:
     return int(Path(f"/proc/{node.process.pid}/status").read_text().split("VmRSS:")[1].split()[0]) // 1024
 
 
+def memory(s3: Seaweed) -> None:
+    """Takes ten samples, because the resident size also depends on the time since the last garbage collection."""
+    samples: list[str] = []
+    with running(1, s3.node_options("memory")) as (node,):
+        create_partition(node)
+        for _ in range(10):
+            fill(node, SIZE_MIB // 10)
+            samples.append(str(resident_mib(node)))
+    row("memory as tiered data grows tenfold", f"{', '.join(samples)} MiB", "flat", f"resident size after each {SIZE_MIB // 10} MiB")
+
+
 def cold(s3: Seaweed) -> None:
     with slow_proxy(s3.port) as port, running(1, s3.node_options("cold", port=port)) as (node,):
-        fill(node, "first", SIZE_MIB // 10)
-        before = resident_mib(node)
-        fill(node, "bulk", SIZE_MIB - SIZE_MIB // 10)
-        conditions = f"resident size after {SIZE_MIB // 10} and {SIZE_MIB} MiB; one run"
-        row("memory as tiered data grows tenfold", f"{before} MiB, then {resident_mib(node)} MiB", "flat", conditions)
+        create_partition(node)
+        fill(node, SIZE_MIB // 4)
         result = goqueue(node, "bench consume --existing --topic bulk")["result"]
         raw = raw_rate(port, s3.keys("cold/data/")[:128])
     conditions = f"{result['messages'] // 1024} MiB, one partition, 50 ms added to each request; raw rate {raw:.0f} MB/s; one run"
@@ -144,7 +155,8 @@ def cold(s3: Seaweed) -> None:
 
 def rebuild(s3: Seaweed) -> None:
     with running(3, s3.node_options("rebuild")) as (node, *_):
-        fill(node, "bulk", SIZE_MIB)
+        create_partition(node)
+        fill(node, SIZE_MIB)
         started = time.monotonic()
         node.ok("PATCH", "/v1/topics/bulk", {"replicationFactor": 2})
         wait("the new replica is in sync", lambda: len(node.ok("GET", "/v1/topics/bulk")["partitions"][0]["inSync"]) == 2)
@@ -171,7 +183,7 @@ def restore(s3: Seaweed) -> None:
 
 
 if __name__ == "__main__":
-    parts = {part.__name__: part for part in (publish, cold, rebuild, restore)}
+    parts = {part.__name__: part for part in (publish, memory, cold, rebuild, restore)}
     for name in sys.argv[1:] or parts:
         with Seaweed() as store:
             parts[name](store)
