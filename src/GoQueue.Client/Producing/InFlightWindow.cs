@@ -44,6 +44,7 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
     private bool needsNextEpoch;
     private bool hasUnknownGap;
     private bool isJoined;
+    private bool hasAttemptFailed;
 
     /// <summary>Unsettled batches, oldest first.</summary>
     public IReadOnlyList<ProducerBatch> Batches => batches;
@@ -54,7 +55,7 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
     /// <summary>Whether retries are pending, which blocks new batches.</summary>
     public bool IsRecovering { get; private set; }
 
-    /// <summary>The number of consecutive retriable errors.</summary>
+    /// <summary>The number of consecutive failed attempts. Batches that are in flight together count as one attempt.</summary>
     public int Failures { get; private set; }
 
     /// <summary>Whether an identity must be given before anything can be sent.</summary>
@@ -198,6 +199,7 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
     public void Recover(List<ProducerBatch> resend)
     {
         Invariant.Check(Outstanding == 0, "nothing is sent again while answers are awaited", 0, Outstanding);
+        hasAttemptFailed = false;
         if (isIdempotent && batches.Count > 0 && batches[0].IsRestampable)
         {
             if (!identity.HasNextEpoch && !isJoined)
@@ -316,7 +318,8 @@ internal sealed class InFlightWindow(bool isIdempotent, int limit)
 
     private BatchDisposition KeepForRetry()
     {
-        Failures++;
+        Failures += hasAttemptFailed ? 0 : 1;
+        hasAttemptFailed = true;
         IsRecovering = true;
         return BatchDisposition.Kept;
     }
