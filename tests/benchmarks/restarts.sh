@@ -5,7 +5,7 @@ each_build() { # Runs the command for each build, with the build's name as the l
   "$@" goqueue && { [ -z "${BASELINE_BIN:-}" ] || bin=$BASELINE_BIN "$@" baseline; }
 }
 
-failover() { fact seconds 5 && repeated each_build kill_node controller; }
+failover() { fact seconds 5 && headline_failover; }
 
 startup() { fact seconds "$seconds" && repeated each_build measure_startup; }
 
