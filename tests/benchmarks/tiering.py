@@ -146,7 +146,7 @@ def memory(s3: Seaweed) -> None:
 def cold(s3: Seaweed) -> None:
     with slow_proxy(s3.port) as port, running(1, s3.node_options("cold", port=port)) as (node,):
         create_partition(node)
-        fill(node, SIZE_MIB // 4)
+        fill(node, SIZE_MIB * 9 // 10)
         result = goqueue(node, "bench consume --existing --topic bulk")["result"]
         raw = raw_rate(port, s3.keys("cold/data/")[:128])
     conditions = f"{result['messages'] // 1024} MiB, one partition, 50 ms added to each request; raw rate {raw:.0f} MB/s; one run"
