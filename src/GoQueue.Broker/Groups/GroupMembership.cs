@@ -417,17 +417,26 @@ public sealed partial class GroupMembership
 
     /// <summary>
     /// Deletes a group and returns its last state. The caller must remove its offsets. Errors: InvalidGroupName, UnknownGroup,
-    /// GroupNotEmpty, PreconditionFailed (concurrent change; retry), MetadataUnavailable.
+    /// GroupNotEmpty, PreconditionFailed (repeated concurrent changes), MetadataUnavailable.
     /// </summary>
     public async ValueTask<Result<GroupImage>> DeleteAsync(string name, CancellationToken cancellationToken)
     {
-        if (!(await FindAsync(name, cancellationToken)).TryGet(out GroupImage? group, out Error error))
+        for (int attempt = 1; ; attempt++)
         {
-            return error;
-        }
+            if (!(await FindAsync(name, cancellationToken)).TryGet(out GroupImage? group, out Error error))
+            {
+                return error;
+            }
 
-        Result<MetadataOutcome> deleted = await metadata.DecideAsync(new DeleteGroupCommand(group.Id, group.Version), cancellationToken);
-        return deleted.IsOk ? group : deleted.Error;
+            Result<MetadataOutcome> deleted = await metadata.DecideAsync(
+                new DeleteGroupCommand(group.Id, group.Version),
+                cancellationToken
+            );
+            if (deleted.Error.Code != ErrorCode.PreconditionFailed || attempt == MaxConflicts)
+            {
+                return deleted.IsOk ? group : deleted.Error;
+            }
+        }
     }
 
     /// <summary>Completes pending requests and stops coordinating; other nodes take over. Idempotent.</summary>
