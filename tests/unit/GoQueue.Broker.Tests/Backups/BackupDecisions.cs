@@ -98,7 +98,7 @@ internal static class BackupDecisions
         ("TierPart", Derived, "manifest LastRecords"),
         ("TransactionPart", Restored, "aborted"),
         ("TransactionPart", BackupOmissions.Producers, "open"),
-        ("TransactionPart", Derived, "firsts committed withdrawn stable firstOpen changedAt"),
+        ("TransactionPart", Derived, "gate firsts committed withdrawn stable firstOpen changedAt"),
     ];
 
     /// <summary>The decisions by <see cref="NameOf"/>.</summary>
