@@ -5,11 +5,12 @@ using GoQueue.Core;
 using GoQueue.History.Events;
 using GoQueue.Metadata;
 using GoQueue.Simulation.Hosts;
+using GoQueue.Storage.Directories;
 
 namespace GoQueue.Simulation.Clients;
 
 /// <summary>Repeats a restore until it succeeds, and then records the restored partitions as the final reads of the original cluster.</summary>
-internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld original, string url)
+internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld original, FaultyObjectStore store)
     : SimulatedClient(world, number, "restore")
 {
     private string lastFailure = "nothing";
@@ -28,9 +29,7 @@ internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld o
     {
         while (!Report.IsFinished)
         {
-            Report = await RetryAsync(api =>
-                api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Restore, url) { Job = Report.Job }, CancellationToken.None)
-            );
+            Report = await RetryAsync(RestoreAsync);
         }
 
         MetadataImage image = await RetryAsync(static api => api.Backups.ReadMetadataAsync(CancellationToken.None));
@@ -45,6 +44,28 @@ internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld o
                 original.History.FinalRead(partition, Offset.Zero, Offset.Zero, []);
             }
         }
+    }
+
+    /// <summary>
+    /// The scenario's short deletion delay lets the new cluster delete the restored backup while the client waits for a lost response. The
+    /// retry then selects a newer backup, which the cluster must reject.
+    /// </summary>
+    private async ValueTask<Result<BackupReport>> RestoreAsync(BrokerApi api)
+    {
+        BackupJobRequest request = new(BackupJobKind.Restore, store.Url) { Job = Report.Job };
+        Result<BackupReport> result = await api.BackupJobs.RunAsync(request, CancellationToken.None);
+        return
+            result.Error.Code == ErrorCode.PreconditionFailed
+            && World.NewestImage().Backup is { IsRestoring: false } state
+            && CutName.FromKey(state.RestoredCut) is { } cut
+            && !store.Keys().Contains(cut.Key, StringComparer.Ordinal)
+            ? new BackupReport
+            {
+                IsFinished = true,
+                Backup = cut.Id,
+                Time = cut.Time,
+            }
+            : result;
     }
 
     private async Task ReadAsync(TopicPartition partition)

@@ -66,7 +66,7 @@ internal sealed class RestoreRun
         loop.AfterStep = _ => store.MaxDelay = store.MaxDelay > StoreLatency ? store.MaxDelay : StoreLatency;
         storeFaults.Start();
         RunOriginal();
-        RestoreClient restore = new(restored.World, 21, original.World, storeFaults.Store.Url);
+        RestoreClient restore = new(restored.World, 21, original.World, store);
         Boot(restored);
         restore.Start();
         loop.Run(long.MaxValue, loop.Steps + (options.Steps / 4), () => restore.IsDone);
