@@ -15,9 +15,12 @@ public static class FormatLevel
     /// <summary>Level 2: peer authentication with a cluster secret, and metadata snapshots that store the level.</summary>
     public const byte Two = 2;
 
+    /// <summary>Level 3: the formats that "From level 2 to level 3" in docs/upgrades.md lists.</summary>
+    public const byte Three = 3;
+
     /// <summary>
     /// The level of this program. It rises at most once between two releases. A new command, field or message declares the level that
     /// it needs in <c>CommandLevel</c>, or in the code that writes it.
     /// </summary>
-    public const byte Newest = Two;
+    public const byte Newest = Three;
 }
