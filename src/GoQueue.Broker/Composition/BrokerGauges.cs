@@ -1,4 +1,4 @@
-using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Metadata;

@@ -1,11 +1,13 @@
 using GoQueue.Broker.Backups;
 using GoQueue.Broker.Delayed;
-using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Backlogs;
+using GoQueue.Broker.Delivery.DeadLettering;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions;
 using GoQueue.Broker.Purging;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Schemas;

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Groups;
 using GoQueue.Core.Records;
 

@@ -1,4 +1,6 @@
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 

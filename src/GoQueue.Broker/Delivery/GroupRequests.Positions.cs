@@ -1,3 +1,5 @@
+using GoQueue.Broker.Delivery.Backlogs;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Delivery.Polling;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Polling;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;

@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
-using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Offsets;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Replication.Following;

@@ -1,9 +1,9 @@
 using System.Buffers;
-using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
-using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Core.Fields;

@@ -1,4 +1,4 @@
-using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Quotas;
 using GoQueue.Core;
 using GoQueue.Metadata.Transactions;

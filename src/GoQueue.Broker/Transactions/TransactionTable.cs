@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Delayed;
-using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;

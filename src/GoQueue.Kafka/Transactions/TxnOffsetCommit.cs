@@ -1,5 +1,5 @@
-using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Positions;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Kafka.Groups;

@@ -1,7 +1,7 @@
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Positions;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 

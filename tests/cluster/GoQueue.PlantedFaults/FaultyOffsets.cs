@@ -1,4 +1,4 @@
-using GoQueue.Broker.Offsets;
+using GoQueue.Broker.Positions;
 using GoQueue.Core;
 
 namespace GoQueue.PlantedFaults;

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery.Lanes;

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions.Lanes;

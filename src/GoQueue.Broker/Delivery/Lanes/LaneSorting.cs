@@ -1,3 +1,5 @@
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions.Lanes;

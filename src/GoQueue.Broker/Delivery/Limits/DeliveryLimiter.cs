@@ -1,5 +1,7 @@
 using System.Collections.Frozen;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 

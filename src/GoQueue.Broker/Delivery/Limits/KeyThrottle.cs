@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;

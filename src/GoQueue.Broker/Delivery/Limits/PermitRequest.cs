@@ -1,4 +1,5 @@
 using System.Buffers;
+using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Fields;

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery.Lanes;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 

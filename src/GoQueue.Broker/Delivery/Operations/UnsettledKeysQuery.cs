@@ -1,6 +1,9 @@
 using System.Buffers;
-using GoQueue.Broker.Offsets;
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Records;

@@ -1,8 +1,8 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Offsets;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Planning;
+using GoQueue.Broker.Positions;
 using GoQueue.Broker.Producers;
 using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Topics;

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;

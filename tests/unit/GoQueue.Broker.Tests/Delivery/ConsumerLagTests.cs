@@ -1,4 +1,4 @@
-using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;

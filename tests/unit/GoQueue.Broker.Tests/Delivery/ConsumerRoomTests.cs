@@ -1,4 +1,4 @@
-using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Polling;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Tests.Delivery;

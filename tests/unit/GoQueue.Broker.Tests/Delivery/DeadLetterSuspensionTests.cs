@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.DeadLettering;
 
 namespace GoQueue.Broker.Tests.Delivery;
 

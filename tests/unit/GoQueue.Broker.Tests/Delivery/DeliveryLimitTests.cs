@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tests.Fixtures;

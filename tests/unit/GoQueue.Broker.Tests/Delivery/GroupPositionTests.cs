@@ -1,4 +1,6 @@
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Records;

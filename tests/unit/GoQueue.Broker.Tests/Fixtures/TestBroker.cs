@@ -3,6 +3,7 @@ using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Composition;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Tests.Fixtures;

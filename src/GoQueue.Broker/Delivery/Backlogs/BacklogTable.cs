@@ -1,0 +1,158 @@
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Maintenance;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions;
+using GoQueue.Core;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
+
+namespace GoQueue.Broker.Delivery.Backlogs;
+
+/// <summary>Counts the expired, filtered and lost messages of groups in the partitions that this node leads.</summary>
+internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveries, TimeProvider time)
+{
+    private const int MaxConcurrentQueries = 64;
+
+    private readonly PrunedMap<(TopicPartition Partition, LeaderEpoch Epoch, GroupId Group), ExpiryIndex> indexes = new(
+        (key, index) =>
+            !metadata.Image.TryGetGroup(key.Group, out _)
+            || !metadata.Image.TryGetPartition(key.Partition, out PartitionImage? image)
+            || image.LeaderEpoch != key.Epoch
+    );
+
+    /// <summary>Removes the expired messages from the lag of a group's partitions, and adds the counts of lost messages.</summary>
+    public static async ValueTask<IReadOnlyList<GroupPartition>> CompleteAsync(
+        IPartitionRoutes routes,
+        GroupId group,
+        IReadOnlyList<GroupPartition> positions,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
+    {
+        GroupPartition[] completed = [.. positions];
+        foreach (
+            int[] some in Enumerable
+                .Range(0, completed.Length)
+                .Where(i => positions[i].Error.Code == ErrorCode.None)
+                .Chunk(MaxConcurrentQueries)
+        )
+        {
+            await TaskWaiting.AllAsync(
+                some.Select(async i =>
+                {
+                    GroupPartition position = positions[i];
+                    Offset from = position.Committed.IsNone ? position.Start : position.Committed;
+                    Backlog backlog = await Backlog.QueryAsync(routes, position.Partition, group, from, cancellationToken);
+                    long expired = Math.Clamp(position.Lag - position.InFlight, 0, backlog.Expired);
+                    long age = backlog.OldestAt.IsNone ? 0 : Math.Max(0, UnixMillis.From(time).Value - backlog.OldestAt.Value);
+                    completed[i] = position with
+                    {
+                        Lag = backlog.Matching is { } matching ? Math.Max(matching, position.InFlight) : position.Lag - expired,
+                        IsLagEstimate = backlog.IsEstimate,
+                        Limit = backlog.Limit,
+                        LagMillis = expired > 0 || backlog.Matching is not null ? age : position.LagMillis,
+                        Expired = expired,
+                        Lost = backlog.Lost,
+                    };
+                })
+            );
+        }
+
+        return completed;
+    }
+
+    public void AddOperations(OperationTable operations) =>
+        operations.Add(OperationKind.DescribeBacklog, call =>
+            UnsettledQuery.Read(call.Body) is { } query ? DescribeAsync(call.Partition, query.Group, query.Before) : call.RejectAsync()
+        );
+
+    private async ValueTask<OperationReply> DescribeAsync(PartitionLoop partition, GroupId group, Offset from)
+    {
+        if (partition.LeadingEpoch == LeaderEpoch.None)
+        {
+            return OperationReply.Refused(ErrorCode.NotLeader, $"this node is not the leader of partition {partition.Partition}");
+        }
+
+        BacklogScan? scan = deliveries.Scans.Of(partition, group);
+        if (metadata.Image.Offsets.Find(group, partition.Partition) is not null && scan is null)
+        {
+            return default(Backlog).ToReply(); // the offset was committed by a Kafka consumer, which also receives expired messages
+        }
+
+        Offset end = partition.StableEnd;
+        Result<(GroupCursor Cursor, Offset First)> found = await partition.InspectAsync(state =>
+        {
+            GroupCursor cursor = metadata.Image.Offsets.CursorOf(group, partition.Partition, state);
+            return (cursor, state.Cursors.FirstUnsettled(cursor, Offset.Max(from, partition.LogStart), end));
+        });
+        if (!found.IsOk)
+        {
+            return OperationReply.Refused(found.Error);
+        }
+
+        (GroupCursor position, Offset first) = found.Value;
+        (TopicPartition, LeaderEpoch, GroupId) key = (partition.Partition, partition.LeadingEpoch, group);
+        if (first >= end)
+        {
+            indexes.Remove(key);
+        }
+
+        OffsetRange[] expired =
+            first >= end
+                ? []
+                : await indexes
+                    .GetOrAdd(key, static (_, _) => new ExpiryIndex(), 0)
+                    .FindExpiredAsync(partition, first, UnixMillis.From(time));
+        Backlog backlog = new(expired.Sum(position.CountUnsettledOffsets), position.Lost, UnixMillis.None)
+        {
+            Limit = first < end ? deliveries.LimitOf(partition.Partition, group) : DeliveryLimit.None,
+        };
+        return scan is not null ? await DescribeMatchesAsync(partition, scan, position, new OffsetRange(first, end), expired, backlog)
+            : expired.Length == 0 ? backlog.ToReply()
+            : (backlog with { OldestAt = await OldestLiveAsync(partition, position, new OffsetRange(first, end), expired) }).ToReply();
+    }
+
+    private static async ValueTask<OperationReply> DescribeMatchesAsync(
+        PartitionLoop partition,
+        BacklogScan scan,
+        GroupCursor position,
+        OffsetRange range,
+        OffsetRange[] expired,
+        Backlog backlog
+    )
+    {
+        (long[] matching, Offset first, Offset scanned) = await scan.CountAsync(position, range, expired);
+        Result<long> beyond =
+            scanned < range.End ? await partition.InspectAsync(state => state.Cursors.CountUnsettled(position, scanned, range.End)) : 0L;
+        if (!beyond.TryGet(out long unscanned, out Error error))
+        {
+            return OperationReply.Refused(error);
+        }
+
+        UnixMillis oldest = first.IsNone ? UnixMillis.None : await GroupInspection.TimeOfAsync(partition, first, CancellationToken.None);
+        return (backlog with { Matching = matching.Sum() + unscanned, IsEstimate = unscanned > 0, OldestAt = oldest }).ToReply();
+    }
+
+    private static async ValueTask<UnixMillis> OldestLiveAsync(
+        PartitionLoop partition,
+        GroupCursor position,
+        OffsetRange range,
+        OffsetRange[] expired
+    )
+    {
+        (Offset first, Offset end) = range;
+
+        Result<Offset> firstLive = await partition.InspectAsync(state =>
+            expired.Aggregate(first, (next, run) =>
+                run.First <= next && next < run.End ? state.Cursors.FirstUnsettled(position, run.End, end) : next
+            )
+        );
+        return firstLive.IsOk ? await GroupInspection.TimeOfAsync(partition, firstLive.Value, CancellationToken.None) : UnixMillis.None;
+    }
+}

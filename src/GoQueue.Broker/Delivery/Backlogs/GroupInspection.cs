@@ -1,0 +1,137 @@
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Groups.Filters;
+using GoQueue.Partitions.Cursors;
+
+namespace GoQueue.Broker.Delivery.Backlogs;
+
+/// <summary>Read-only queries about a group's messages in a partition that this node leads.</summary>
+internal static class GroupInspection
+{
+    private const int MaxReads = 16;
+
+    /// <summary>Maximum ranges of each kind per response.</summary>
+    public const int MaxRanges = 1000;
+
+    private static readonly IReadOnlyList<InFlightMessages> Nothing = [];
+
+    /// <param name="delivery">Null if the group has no active delivery here.</param>
+    public static async ValueTask<OperationReply> DescribeAsync(
+        ILeaderPartition partition,
+        GroupMessagesQuery query,
+        GroupDelivery? delivery,
+        DeliveryServices services
+    )
+    {
+        Result<GroupMessages> seen = await partition.InspectAsync(state =>
+            state.Cursors.TryGet(query.Group, out GroupCursor? cursor)
+                ? Of(cursor, query)
+                : new GroupMessages(Offset.None, query.UpTo, [], [], [])
+        );
+        if (!seen.TryGet(out GroupMessages? messages, out Error failed))
+        {
+            return OperationReply.Refused(failed);
+        }
+
+        messages = messages with { InWork = delivery?.InFlightWithin(query.From, messages.Known) ?? Nothing };
+        GroupSettings settings = services.SettingsOf(query.Group);
+        bool isLimited = (settings.HasGroupLimits() || settings.HasKeyLimits()) && !messages.IsDone(query.From);
+        if (query.UpTo == query.From.Next && messages.InWork.Count == 0 && (isLimited || settings.Filter is not null))
+        {
+            using FetchResult read = await services.ReadAsync(partition, query.Group, query.From, 1);
+            (bool? matches, uint? key) = Evaluate(read, query.From, settings.Filter);
+            isLimited &= matches is true && delivery is not null;
+            messages = messages with
+            {
+                IsFiltered = matches is false,
+                Limit = isLimited ? await delivery!.Limiter.ExplainAsync(query.From, key) : DeliveryLimit.None,
+            };
+        }
+
+        return GroupMessagesQuery.Reply(messages);
+    }
+
+    public static InFlightMessages[] InFlightWithin(GroupLeases leases, Offset from, Offset upTo, TimeSpan now) =>
+        [
+            .. leases
+                .Within(from, upTo)
+                .Take(MaxRanges)
+                .Select(lease => new InFlightMessages(
+                    new OffsetRange(lease.First, lease.End),
+                    lease.History.Deliveries,
+                    lease.Consumer,
+                    lease.ExpiresAt == TimeSpan.MaxValue ? -1 : (long)Math.Max(0, (lease.ExpiresAt - now).TotalMilliseconds),
+                    lease.Delivery
+                )),
+        ];
+
+    /// <summary>Returns whether the message matches the filter, and its key hash. Both are null if the offset has no message.</summary>
+    private static (bool? Matches, uint? Key) Evaluate(FetchResult read, Offset message, string? filter)
+    {
+        foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(read.Slices.Count > 0 ? read.Slices[0].Span : default))
+        {
+            using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
+            foreach (Record record in reader)
+            {
+                if (record.Offset == message && !reader.Header.IsControl)
+                {
+                    return (
+                        filter is null || GroupFilter.Parse(filter).Value.Matches(record, reader.Header.Lane),
+                        record.KeyIsNull ? null : Murmur3.Hash(record.Key)
+                    );
+                }
+            }
+        }
+
+        return default;
+    }
+
+    private static GroupMessages Of(GroupCursor cursor, GroupMessagesQuery query)
+    {
+        OffsetRange[] settled = [.. cursor.Settled.Where(range => range.End > query.From && range.First < query.UpTo).Take(MaxRanges)];
+        FailedMessages[] failed = [.. cursor.Failures.Where(run => run.End > query.From && run.First < query.UpTo).Take(MaxRanges)];
+        Offset known = Offset.Min(
+            settled.Length == MaxRanges ? settled[^1].End : query.UpTo,
+            failed.Length == MaxRanges ? failed[^1].End : query.UpTo
+        );
+        return new GroupMessages(
+            cursor.Start,
+            known,
+            settled,
+            Nothing,
+            [.. failed.Select(static run => new MessagesToRetry(new OffsetRange(run.First, run.End), run.Failures, run.RetryAt))]
+        );
+    }
+
+    /// <summary>Returns the timestamp of the first message at or after the offset, or None.</summary>
+    public static async ValueTask<UnixMillis> TimeOfAsync(ILeaderPartition partition, Offset offset, CancellationToken cancellationToken)
+    {
+        for (int reads = 0; reads < MaxReads; reads++)
+        {
+            using FetchResult read = await partition.FetchAsync(
+                new FetchRequest(partition.Partition, offset, 1, TimeSpan.Zero),
+                cancellationToken
+            );
+            if (!read.IsOk || read.Slices.Count == 0)
+            {
+                return UnixMillis.None;
+            }
+
+            RecordBatchHeader header = new(read.Slices[0].Span);
+            if (!header.IsControl && header.RecordCount > 0)
+            {
+                return header.BaseTimestamp;
+            }
+
+            offset = read.NextOffset;
+        }
+
+        return UnixMillis.None;
+    }
+}

@@ -1,0 +1,101 @@
+using System.Diagnostics.Metrics;
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions;
+using GoQueue.Core;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Delivery.Backlogs;
+
+/// <summary>
+/// Measures consumer lag for the metrics, whether or not a group has consumers. The sum over all nodes is a group's lag. Each leader
+/// reports the partitions in which the group has a committed offset; <see cref="UnreadLag"/> adds the other partitions of those topics.
+/// </summary>
+internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable partitions, IMetadataLog metadata, IPartitionRoutes routes)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    private readonly UnreadLag unread = new(routes);
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        using PeriodicTimer timer = new(Interval, environment.Time);
+        try
+        {
+            while (await timer.WaitForNextTickAsync(cancellationToken))
+            {
+                environment.Metrics.Groups.Lag = await CountAsync(cancellationToken);
+            }
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // Shutting down.
+        }
+    }
+
+    private async Task<IReadOnlyList<Measurement<long>>> CountAsync(CancellationToken cancellationToken)
+    {
+        OffsetRegistry offsets = metadata.Image.Offsets;
+        PartitionLoop[] led =
+        [
+            .. partitions
+                .InOrder()
+                .Where(loop => loop.LeadingEpoch != LeaderEpoch.None && (loop.HasGroups || offsets.In(loop.Partition).Any())),
+        ];
+        Result<(GroupId Group, long Messages)[]>[] counts = new Result<(GroupId, long)[]>[led.Length];
+        await TaskWaiting.AllAsync(
+            led.Select(
+                async (loop, i) =>
+                    counts[i] = await loop.InspectAsync(state =>
+                        offsets
+                            .CursorsIn(loop.Partition, state, loop.StableEnd)
+                            .Select(cursor => (cursor.Key, state.Cursors.CountUnsettled(cursor.Value, loop.LogStart, loop.StableEnd)))
+                            .ToArray()
+                    )
+            )
+        );
+
+        MetadataImage image = metadata.Image;
+        SortedDictionary<(string Group, string Topic), long> lags = [];
+        List<(GroupId Group, TopicPartition Partition)> read = [];
+        for (int i = 0; i < led.Length; i++)
+        {
+            if (
+                !counts[i].TryGet(out (GroupId Group, long Messages)[]? groups, out _)
+                || !image.TryGetTopic(led[i].Partition.Topic, out TopicImage? topic)
+            )
+            {
+                continue;
+            }
+
+            foreach ((GroupId id, long messages) in groups)
+            {
+                if (image.TryGetGroup(id, out GroupImage? group))
+                {
+                    long live = await Backlog.WithoutExpiredAsync(routes, led[i].Partition, id, messages, cancellationToken);
+                    lags[(group.Name, topic.Name)] = lags.GetValueOrDefault((group.Name, topic.Name)) + live;
+                    read.Add((id, led[i].Partition));
+                }
+            }
+        }
+
+        foreach ((string group, string topic, long messages) in await unread.CountAsync(image, read, cancellationToken))
+        {
+            lags[(group, topic)] = lags.GetValueOrDefault((group, topic)) + messages;
+        }
+
+        return
+        [
+            .. lags.Select(lag => new Measurement<long>(
+                lag.Value,
+                new KeyValuePair<string, object?>("group", lag.Key.Group),
+                new KeyValuePair<string, object?>("topic", lag.Key.Topic)
+            )),
+        ];
+    }
+}

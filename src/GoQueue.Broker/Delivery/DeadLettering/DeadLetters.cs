@@ -1,0 +1,285 @@
+using System.Text;
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Maintenance;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Topics;
+using GoQueue.Broker.Transactions;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Delivery.DeadLettering;
+
+/// <summary>
+/// Moves messages to their dead-letter topic, which is created on demand with the same partition count. Uses one
+/// <see cref="DeadLetterBatcher"/> per partition.
+/// </summary>
+internal sealed class DeadLetters(
+    IMetadataLog metadata,
+    ITopicRequests topics,
+    ITransactionRequests transactions,
+    Func<IPartitionRequests> routes,
+    TimeProvider time
+) : IDeadLetters
+{
+    private readonly Dictionary<string, Task<Result<TopicImage>>> creating = [];
+    private readonly PrunedMap<TopicPartition, DeadLetterBatcher> batchers = new(
+        (id, batcher) => !metadata.Image.TryGetPartition(id, out _)
+    );
+
+    internal int PartitionCount => batchers.Count;
+
+    public async ValueTask<Error> MoveAsync(ILeaderPartition source, DeadLetterRun messages)
+    {
+        if (!metadata.Image.TryGetTopic(source.Partition.Topic, out TopicImage? topic))
+        {
+            return new Error(ErrorCode.UnknownTopic, $"topic {source.Partition.Topic} is deleted");
+        }
+
+        Func<IEnumerable<OffsetRange>> holder = () => [new OffsetRange(messages.Run.First, messages.Run.End)];
+        source.Leased.AddHolder(holder);
+
+        // Queued before anything is awaited, so that the dead-letter topic gets the messages in the order of the calls.
+        Error error = await BatcherOf(source.Partition).MoveAsync(source, topic, messages);
+        source.Leased.RemoveHolder(holder);
+        return error.Code == ErrorCode.None && messages.Missing > 0
+            ? new Error(
+                ErrorCode.OffsetOutOfRange,
+                $"retention or compaction removed {messages.Missing} of the {messages.Run.Count} messages from offset "
+                    + $"{messages.Run.First} before they could be dead-lettered"
+            )
+            : error;
+    }
+
+    public void TakeOver(ILeaderPartition source, IReadOnlyList<ProducerIdentity> open)
+    {
+        if (open.Count > 0)
+        {
+            _ = BatcherOf(source.Partition).TakeOverAsync(open);
+        }
+    }
+
+    /// <summary>Stores copies in the transaction.</summary>
+    internal async ValueTask<Error> CopyAsync(
+        ILeaderPartition source,
+        TopicImage topic,
+        TopicImage target,
+        DeadLetterRun messages,
+        ProducerIdentity transaction
+    )
+    {
+        TopicPartition to = PartitionFor(source.Partition, target);
+        MessageRun run = messages.Run;
+        Origin origin = new(
+            topic.Name,
+            source.Partition.Partition,
+            messages.Group,
+            run.History.Failures,
+            messages.Reason,
+            UnixMillis.From(time)
+        );
+        if (source.StableEnd < run.End)
+        {
+            // A new leader sees rejections in the log before it knows the high watermark. An empty read would wrongly suggest that the
+            // messages were deleted.
+            return new Error(ErrorCode.OffsetNotAvailable, $"partition {source.Partition} cannot be read up to offset {run.End} yet");
+        }
+
+        messages.Missing = run.Count;
+        using RecordBatchBuilder copies = new();
+        PriorityLane lane = default;
+        for (Offset next = run.First; next < run.End; )
+        {
+            Result<byte[]?> read = await source.Leased.ReadAsync(next, source.StableEnd);
+            if (!read.IsOk)
+            {
+                return read.Error;
+            }
+
+            bool isFull = false;
+            if (read.Value is { } batch && new RecordBatchHeader(batch).BaseOffset <= next)
+            {
+                PriorityLane batchLane = new RecordBatchHeader(batch).Lane;
+                if (copies.Count == 0)
+                {
+                    lane = batchLane;
+                    copies.Reset(lane: lane, isTransactional: true);
+                }
+
+                isFull = batchLane != lane || !TryCopy(copies, batch, ref next, run.End, origin, target.Settings.MaxMessageBytes);
+            }
+            else
+            {
+                next = next.Next;
+            }
+
+            if (copies.Count > 0 && (isFull || next >= run.End))
+            {
+                PublishRequest request = new(to, copies.Build(transaction.Id, transaction.Epoch, -1), Acks.All);
+                if (await routes().PublishAsync(request) is { IsOk: false } rejected)
+                {
+                    return rejected.Error;
+                }
+
+                messages.Missing -= copies.Count;
+                copies.Reset();
+            }
+        }
+
+        return default;
+    }
+
+    /// <summary>Returns the name of the dead-letter topic that a group uses for a topic.</summary>
+    internal static string TargetOf(MetadataImage image, string topic, string group) =>
+        image.TryGetGroup(group, out GroupImage? found)
+        && found.Settings?.DeadLetterTopic is { } own
+        && own != topic
+        && TenantName.Of(own) == TenantName.Of(topic)
+            ? own
+            : DeadLetterTopic.Of(topic);
+
+    internal static TopicPartition PartitionFor(TopicPartition source, TopicImage target) =>
+        new(target.Id, new PartitionIndex(source.Partition.Value % target.Partitions.Count));
+
+    private DeadLetterBatcher BatcherOf(TopicPartition partition) =>
+        batchers.GetOrAdd(
+            partition,
+            static (id, parts) => new DeadLetterBatcher(id, parts.Letters, parts.Transactions, parts.Metadata),
+            (Letters: this, Transactions: transactions, Metadata: metadata)
+        );
+
+    /// <summary>
+    /// Gets or creates the dead-letter topic. Concurrent callers await the creation, because a topic is visible shortly before it accepts
+    /// messages.
+    /// </summary>
+    internal async ValueTask<Result<TopicImage>> GetOrCreateTopicAsync(TopicImage source, string name)
+    {
+        await FollowSourceAsync(name);
+        Task<Result<TopicImage>>? made;
+        lock (creating)
+        {
+            if (!creating.TryGetValue(name, out made))
+            {
+                if (topics.Describe(name) is { IsOk: true } known)
+                {
+                    return known;
+                }
+
+                creating.Add(name, made = CreateTopicAsync(source, name));
+            }
+        }
+
+        try
+        {
+            return await made;
+        }
+        finally
+        {
+            lock (creating)
+            {
+                creating.Remove(name);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Updates a dead-letter topic whose source was re-created, or whose last update was interrupted. A failure does not block
+    /// dead-lettering; the next call retries.
+    /// </summary>
+    private async ValueTask FollowSourceAsync(string name)
+    {
+        MetadataImage image = metadata.Image;
+        if (
+            image.TryGetTopic(name, out TopicImage? target)
+            && DeadLetterTopic.SourceOf(name) is { } sourceName
+            && image.TryGetTopic(sourceName, out TopicImage? source)
+            && DeadLetterSettings.Follow(source.Settings, source.Settings, target) is { } patch
+        )
+        {
+            await topics.AlterAsync(name, patch, target.Version, CancellationToken.None);
+        }
+    }
+
+    private async Task<Result<TopicImage>> CreateTopicAsync(TopicImage source, string name)
+    {
+        // Quotas exempt only the default dead-letter topic, because groups can name any number of others.
+        CreateTopic request = CreateTopic.ForDeadLettersOf(source) with
+        {
+            Name = name,
+            Creator = source.Creator,
+            IsForDeadLettering = name == DeadLetterTopic.Of(source.Name),
+        };
+        Result<TopicImage> made = await topics.CreateAsync(request, CancellationToken.None);
+        return made.Error.Code == ErrorCode.TopicAlreadyExists ? topics.Describe(name) : made;
+    }
+
+    /// <summary>
+    /// Appends copies and advances <paramref name="next"/>. Returns false if the builder is full; one message always fits.
+    /// </summary>
+    private static bool TryCopy(
+        RecordBatchBuilder copies,
+        ReadOnlySpan<byte> batch,
+        ref Offset next,
+        Offset end,
+        Origin origin,
+        int maxBytes
+    )
+    {
+        RecordBatchHeader header = new(batch);
+        using RecordBatchReader reader = RecordBatchReader.Open(header.IsControl ? [] : batch, RecordReadLimits.Default, out _);
+        foreach (Record record in reader)
+        {
+            int limit = copies.Count == 0 ? int.MaxValue : maxBytes;
+            if (
+                record.Offset >= next
+                && record.Offset < end
+                && !copies.TryAppend(
+                    origin.Now,
+                    record.Key,
+                    record.KeyIsNull,
+                    record.Value,
+                    record.ValueIsNull,
+                    origin.HeadersOf(record),
+                    limit
+                )
+            )
+            {
+                next = record.Offset;
+                return false;
+            }
+        }
+
+        next = header.NextOffset;
+        return true;
+    }
+
+    private readonly record struct Origin(string Topic, PartitionIndex Partition, string Group, int Attempts, string Reason, UnixMillis Now)
+    {
+        public RecordHeader[] HeadersOf(in Record record)
+        {
+            List<RecordHeader> headers = [];
+            foreach (RecordHeaderView header in record.Headers)
+            {
+                string key = Encoding.UTF8.GetString(header.Key);
+                if (key != RecordTtl.HeaderName) // drop the TTL so that the message remains available for inspection
+                {
+                    headers.Add(new RecordHeader(key, header.Value.ToArray(), header.ValueIsNull));
+                }
+            }
+
+            Add(headers, "goqueue-dlq-reason", Reason);
+            Add(headers, "goqueue-dlq-attempts", Attempts.ToString());
+            Add(headers, "goqueue-dlq-group", TenantName.Unqualified(Group)); // consumers see names without the tenant prefix
+            Add(headers, "goqueue-dlq-source", $"{TenantName.Unqualified(Topic)}/{Partition}/{record.Offset}");
+            Add(headers, "goqueue-dlq-published", record.Timestamp.ToString());
+            return [.. headers];
+        }
+
+        private static void Add(List<RecordHeader> headers, string key, string value) =>
+            headers.Add(new RecordHeader(key, Encoding.UTF8.GetBytes(value), false));
+    }
+}

@@ -1,0 +1,179 @@
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delivery.DeadLettering;
+using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Delivery.Settling;
+using GoQueue.Broker.Monitoring;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tracing;
+using GoQueue.Core;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
+using GoQueue.Replication;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>The node services that group deliveries depend on.</summary>
+internal sealed class DeliveryServices(
+    IMetadataLog metadata,
+    BrokerEnvironment environment,
+    IDeadLetters deadLetters,
+    SplitParents parents,
+    PoisonIsolation poison,
+    PermitCoordinator permits,
+    ReplicaOptions options
+)
+{
+    /// <summary>Shorter than the timeout of the lease request that waits for the confirmation.</summary>
+    private static readonly TimeSpan ConfirmTimeout = TimeSpan.FromMilliseconds(400);
+
+    /// <summary>Half the timeout of a forwarded poll, so that messages are not leased after the caller has stopped waiting.</summary>
+    private static readonly TimeSpan StoreTimeout = TimeSpan.FromMilliseconds(500);
+
+    public TimeProvider Time => environment.Time;
+
+    public OffsetRegistry Offsets => metadata.Image.Offsets;
+
+    public DeliveryMetrics Metrics => environment.Metrics.Groups;
+
+    public DeliveryIds Ids { get; } = new(environment.NewId());
+
+    public ConsumerLeases Consumers { get; } = new();
+
+    public ActivityRegistry Activity { get; } = new(environment.Time);
+
+    public TraceBuffer? Traces => environment.Traces;
+
+    public IDeadLetters DeadLetters => deadLetters;
+
+    public PoisonIsolation Poison => poison;
+
+    public PermitCoordinator Permits => permits;
+
+    public SplitParents Parents => parents;
+
+    public bool IgnoresFilters(LeaderEpoch epoch) => options.Has(DeliberateBugs.ForgetFilter) && epoch.Value > 0;
+
+    public bool IgnoresGroupLimits(LeaderEpoch epoch) => options.Has(DeliberateBugs.SkipPermits) && epoch.Value > 0;
+
+    /// <summary>Waits until the local metadata includes every change that was committed before the call.</summary>
+    public async ValueTask<Error?> ConfirmMetadataAsync()
+    {
+        try
+        {
+            return await environment
+                .CatchUpAsync(CancellationToken.None)
+                .AsTask()
+                .WithinAsync(ConfirmTimeout, Time, CancellationToken.None);
+        }
+        catch (TimeoutException)
+        {
+            return new Error(ErrorCode.MetadataUnavailable, "the partition leader cannot confirm that the group's filter is current");
+        }
+    }
+
+    /// <summary>Whether a group that keeps the order of keys may read the partition.</summary>
+    public async ValueTask<bool> MayBeginAsync(TopicPartition partition, GroupId group) =>
+        options.Has(DeliberateBugs.PassOverParents) || await parents.AreDoneAsync(partition, group);
+
+    /// <summary>Returns empty settings for a group that is not declared.</summary>
+    public GroupSettings SettingsOf(GroupId group) =>
+        metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Settings ?? GroupSettings.Empty : GroupSettings.Empty;
+
+    /// <summary>
+    /// Updates the local metadata if it lacks the group, so that the first poll of a new group already uses its settings.
+    /// </summary>
+    public ValueTask<Error?> LearnAsync(GroupId group) =>
+        metadata.Image.TryGetGroup(group, out _) ? default : environment.CatchUpAsync(CancellationToken.None);
+
+    /// <summary>Returns the redelivery delay from the group's retry schedule, or else from the topic's backoff.</summary>
+    /// <param name="failures">1 or more.</param>
+    public TimeSpan BackoffOf(TopicSettings topic, GroupId group, int failures, Offset message) =>
+        SettingsOf(group).RetryScheduleMillis is { Count: > 0 } schedule
+            ? TimeSpan.FromMilliseconds(schedule[Math.Min(failures, schedule.Count) - 1])
+            : RetryBackoff.After(topic, failures, message);
+
+    /// <summary>
+    /// Returns the failure count at which redelivery stops. Unlimited in dead-letter topics, which have no further destination.
+    /// </summary>
+    public int MaxFailuresOf(ILeaderPartition partition, GroupId group) =>
+        metadata.Image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) && DeadLetterTopic.IsDeadLetterTopic(topic.Name)
+            ? int.MaxValue
+            : SettingsOf(group).MaxAttemptsIn(partition.Topic);
+
+    /// <summary>Returns the settled ranges above the committed offset that a new leader starts with.</summary>
+    public IReadOnlyList<OffsetRange> SettledOf(GroupCursor cursor) =>
+        options.Has(DeliberateBugs.ForgetSettledMessages) ? [] : cursor.Settled;
+
+    /// <summary>Returns the durable leases that a new leader starts with, except those of messages that were rejected meanwhile.</summary>
+    public DurableLease[] LeasesOf(GroupCursor cursor) =>
+        options.Has(DeliberateBugs.ForgetDurableLeases)
+            ? []
+            : [.. cursor.Leases.Where(lease => cursor.FailureOf(lease.Message) is not { Failures: >= DeliveryAttempts.Rejection })];
+
+    public GroupOrder OrderOf(GroupId group) => metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Order : GroupOrder.None;
+
+    public void LogDeadLetterRejection(TopicPartition partition, string group, Error reason)
+    {
+        if (reason.Code != ErrorCode.ShuttingDown && metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic))
+        {
+            Log.LettersRefused(
+                environment.Logger,
+                DeadLettering.DeadLetters.TargetOf(metadata.Image, topic.Name, group),
+                group,
+                topic.Name,
+                partition.Partition,
+                reason
+            );
+        }
+    }
+
+    /// <summary>Whether the group is named after this dead-letter topic, or is not known on this node yet.</summary>
+    public bool MayBeRedrive(TopicId topic, GroupId group) =>
+        metadata.Image.TryGetTopic(topic, out TopicImage? deadLetters)
+        && DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name)
+        && (!metadata.Image.TryGetGroup(group, out GroupImage? image) || image.Name == deadLetters.Name);
+
+    /// <summary>Reads the messages that a group may receive, which excludes the messages that were redriven for other groups.</summary>
+    public async ValueTask<FetchResult> ReadAsync(ILeaderPartition partition, GroupId group, Offset from, int maxBytes)
+    {
+        FetchRequest request = new(partition.Partition, from, maxBytes, TimeSpan.Zero) { StoreTimeout = StoreTimeout };
+        FetchResult read = await partition.FetchAsync(request, CancellationToken.None);
+        if (read.Error.Code == ErrorCode.ObjectStoreUnavailable && !SettingsOf(group).ReadUncommitted)
+        {
+            // A group without a backlog may be positioned at evicted state records, which it can skip without the store.
+            Offset last = new(partition.StableEnd.Value - 1);
+            Result<Offset> next = await partition.InspectAsync(state => state.Cursors.FirstUnsettled(GroupCursor.At(from), from, last));
+            read =
+                next.IsOk && next.Value > from
+                    ? await partition.FetchAsync(request with { From = next.Value }, CancellationToken.None)
+                    : read;
+        }
+
+        if (!TargetedBatches.AreIn(read) || options.Has(DeliberateBugs.RedriveToAllGroups))
+        {
+            return read;
+        }
+
+        if (metadata.Image.TryGetGroup(group, out GroupImage? image))
+        {
+            return TargetedBatches.Hide(read, TenantName.Unqualified(image.Name));
+        }
+
+        using (read)
+        {
+            return read.With([], new Error(ErrorCode.MetadataUnavailable, "the partition leader does not know the group yet; retry"));
+        }
+    }
+
+    /// <summary>Whether the group is exclusive and has no members.</summary>
+    public bool IsVacant(GroupId group) =>
+        metadata.Image.TryGetGroup(group, out GroupImage? image) && image is { Type: GroupType.Exclusive, Members.Count: 0 };
+
+    public string NameOf(GroupId group) => metadata.Image.TryGetGroup(group, out GroupImage? image) ? image.Name : group.ToString();
+}

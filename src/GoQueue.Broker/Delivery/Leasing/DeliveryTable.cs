@@ -1,0 +1,543 @@
+using System.Collections.Concurrent;
+using GoQueue.Broker.Delivery.Backlogs;
+using GoQueue.Broker.Delivery.Lanes;
+using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Replication;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
+using GoQueue.Partitions.Cursors;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>
+/// Handles group operations and holds the active deliveries for the partitions that this node leads. A delivery lasts one leader epoch; the
+/// first request in a new epoch rebuilds it from the partition state.
+/// </summary>
+internal sealed class DeliveryTable(DeliveryServices services)
+{
+    /// <summary>How often a poll rechecks whether the group has finished the parents of an added partition.</summary>
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(250);
+
+    private static readonly Offset NeverReached = new(long.MaxValue);
+
+    private readonly ConcurrentDictionary<(TopicPartition Partition, GroupId Group), GroupDelivery> deliveries = new();
+
+    /// <summary>The number of deliveries in memory.</summary>
+    public int Count => deliveries.Count;
+
+    /// <summary>Messages that are leased from partitions led here.</summary>
+    public long InFlight => deliveries.Values.Sum(delivery => (long)delivery.InFlight);
+
+    /// <summary>Returns the number of leased messages with the given priority.</summary>
+    public long InFlightIn(PriorityLane lane) => deliveries.Values.Sum(delivery => (long)delivery.InFlightIn(lane));
+
+    /// <summary>Messages that wait for an earlier one of their key, in groups that keep the order of keys.</summary>
+    public long Held => deliveries.Values.Sum(delivery => (long)delivery.Held);
+
+    /// <summary>Whether expired leases are still being processed.</summary>
+    public bool IsExpiring => deliveries.Values.Any(static delivery => delivery.IsExpiring);
+
+    /// <summary>Messages that wait for a per-key limit.</summary>
+    public long Parked => deliveries.Values.Sum(static delivery => delivery.Keys?.Parked ?? 0);
+
+    public BacklogScans Scans { get; } = new(services);
+
+    public ActivityRegistry Activity => services.Activity;
+
+    public int InFlightOf(TopicPartition partition, GroupId group) => deliveries.GetValueOrDefault((partition, group))?.InFlight ?? 0;
+
+    /// <summary>Returns the limit that holds back some of the group's messages in the partition.</summary>
+    public DeliveryLimit LimitOf(TopicPartition partition, GroupId group) =>
+        services.SettingsOf(group) is var settings && (settings.HasGroupLimits() || settings.HasKeyLimits())
+            ? deliveries.GetValueOrDefault((partition, group))?.Limiter.CurrentLimit() ?? DeliveryLimit.None
+            : DeliveryLimit.None;
+
+    public ConsumerReport[] ReportConsumers() => services.Activity.Report(services.Consumers.Counts());
+
+    public void AddOperations(OperationTable operations)
+    {
+        operations.Add(OperationKind.LeaseMessages, call =>
+            LeaseRequest.Read(call.Body) is { } request ? LeaseAsync(call.Partition, request) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.SettleMessages, call =>
+            SettleOperation.Read(call.Partition.Partition, call.Body) is { } operation
+                ? SettleAsync(call.Partition, operation, call.Transaction)
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.CommitPosition, call =>
+            PositionOperation.Read(call.Body) is { } positionOperation
+                ? CommitAsync(call.Partition, positionOperation, call.Transaction)
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.DescribePosition, call =>
+            GroupQuery.Read(call.Body) is { } group ? DescribeAsync(call.Partition, group, call.Cancellation) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.AwaitMessages, call =>
+            LeaseRequest.Read(call.Body) is { } request
+                ? AwaitAsync(call.Partition, request, call.Operation.MaxWait, call.Cancellation)
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.ReturnLeases, call =>
+            GroupQuery.Read(call.Body) is { } group ? ReturnAsync(call.Partition, group) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.CountUnsettled, call =>
+            UnsettledQuery.Read(call.Body) is { } query ? CountAsync(call.Partition, query, call.Cancellation) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.DescribeMessages, call =>
+            GroupMessagesQuery.Read(call.Body) is { } groupMessagesQuery
+                ? GroupInspection.DescribeAsync(
+                    call.Partition,
+                    groupMessagesQuery,
+                    deliveries.GetValueOrDefault((call.Partition.Partition, groupMessagesQuery.Group)),
+                    services
+                )
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.ForgetGroup, call =>
+            GroupQuery.Read(call.Body) is { } group ? ForgetAsync(call.Partition, group) : call.RejectAsync()
+        );
+        AddCounts(operations);
+    }
+
+    private void AddCounts(OperationTable operations)
+    {
+        operations.Add(OperationKind.CountPermits, call =>
+            PermitUsageQuery.Read(call.Body) is { } query ? CountPermitsAsync(call.Partition, query) : call.RejectAsync()
+        );
+        operations.Add(OperationKind.FindUnsettledKeys, call =>
+            UnsettledKeysQuery.Read(call.Body) is { } query
+                ? query.RunAsync(new GroupPartitionView(call.Partition, query.Group, services), services)
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.CountLeased, call =>
+            LeasedQuery.Read(call.Body) is { } leasedQuery
+                ? new(LeasedQuery.Reply(services.Consumers.CountOf(leasedQuery.Group, leasedQuery.Consumer)))
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.CountSuspects, call =>
+            LeasedQuery.Read(call.Body) is { } query
+                ? new(LeasedQuery.Reply(services.Poison.Held.CountOf(query.Group, query.Consumer)))
+                : call.RejectAsync()
+        );
+        operations.Add(OperationKind.DescribeLanes, call =>
+            LaneTable.DescribeAsync(call.Partition, services.Offsets, Scans, group =>
+                deliveries.GetValueOrDefault((call.Partition.Partition, group))
+            )
+        );
+    }
+
+    /// <summary>Returns the partition's urgency rank. Polls visit local leaders with lower ranks first.</summary>
+    public int RankOf(ILeaderPartition partition, GroupId group) =>
+        partition.LeadingEpoch == LeaderEpoch.None ? LaneTable.UsualRank
+        : deliveries.TryGetValue((partition.Partition, group), out GroupDelivery? delivery) ? delivery.Rank()
+        : LaneTable.RankOf(partition, _ => partition.LogStart);
+
+    /// <summary>Applies the outcome of a finished transaction that affected the group in this partition.</summary>
+    public Task DecideAsync(TopicPartition partition, GroupId group) =>
+        deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? delivery.DecideAsync() : Task.CompletedTask;
+
+    /// <summary>Drops deliveries that are idle or from past leader epochs, and ticks the others.</summary>
+    public void Sweep(Func<TopicPartition, LeaderEpoch> leadershipOf)
+    {
+        bool evicts = Count > DeliveryUsage.MaxRetained;
+
+        // sorted for deterministic simulation
+        foreach (
+            ((TopicPartition partition, GroupId group) key, GroupDelivery delivery) in deliveries
+                .ToArray()
+                .OrderBy(static delivery => delivery.Key)
+        )
+        {
+            if (leadershipOf(key.partition) != delivery.Leadership || (evicts && delivery.Usage.TryEvict(HasLeases(key.group, delivery))))
+            {
+                Drop(key, delivery);
+            }
+            else
+            {
+                delivery.Tick();
+            }
+        }
+    }
+
+    /// <summary>The leases of an exclusive group never expire, but they are void once the group has no members.</summary>
+    private bool HasLeases(GroupId group, GroupDelivery delivery) =>
+        (delivery.InFlight > 0 || delivery.Keys is { KeyCount: > 0 } || (delivery.Usage.IsDue && delivery.Unsettled().Any()))
+        && !services.IsVacant(group);
+
+    /// <summary>Drops the delivery unless it belongs to a newer epoch, which has already loaded the caller's change from the log.</summary>
+    private void DropUpTo((TopicPartition Partition, GroupId Group) key, LeaderEpoch epoch)
+    {
+        while (deliveries.TryGetValue(key, out GroupDelivery? delivery) && delivery.Leadership <= epoch)
+        {
+            Drop(key, delivery);
+        }
+    }
+
+    private void Drop((TopicPartition Partition, GroupId Group) key, GroupDelivery delivery)
+    {
+        if (deliveries.TryRemove(new KeyValuePair<(TopicPartition, GroupId), GroupDelivery>(key, delivery)))
+        {
+            delivery.Abandon();
+        }
+    }
+
+    internal async ValueTask<OperationReply> LeaseAsync(ILeaderPartition partition, LeaseRequest request)
+    {
+        if (await services.LearnAsync(request.Group) is { } stale)
+        {
+            return OperationReply.Refused(stale);
+        }
+
+        if (
+            !(await OpenAsync(partition, request.Group, request.Start, request.Epoch, request.Order)).TryGet(
+                out GroupDelivery? delivery,
+                out Error error
+            )
+        )
+        {
+            return OperationReply.Refused(error);
+        }
+
+        if (delivery.Before.Count > 0)
+        {
+            if (await delivery.MustAwaitOthersAsync())
+            {
+                return new LeaseReply(UnixMillis.None, []).ToReply([]);
+            }
+
+            Drop((partition.Partition, request.Group), delivery); // it was loaded while transactions were still open
+            return await LeaseAsync(partition, request);
+        }
+
+        if (request.KeepsOrder && !delivery.MayBegin)
+        {
+            delivery.MayBegin = await services.MayBeginAsync(partition.Partition, request.Group);
+        }
+
+        return !request.KeepsOrder || delivery.MayBegin
+            ? await delivery.LeaseAsync(request)
+            : new LeaseReply(UnixMillis.None, []).ToReply([]);
+    }
+
+    /// <summary>Loads the delivery if necessary, so that the count includes the durable leases of earlier leaders.</summary>
+    private async ValueTask<OperationReply> CountPermitsAsync(PartitionLoop partition, PermitUsageQuery query)
+    {
+        if (!await services.Permits.ReachesAsync(query.MetadataVersion))
+        {
+            return OperationReply.Refused(ErrorCode.MetadataUnavailable, "the partition leader's metadata is not current");
+        }
+
+        PermitUsage none = new(partition.LeadingEpoch, services.Permits.NextSequence(), 0);
+        if (!(await OpenAsync(partition, query.Group, null, 0)).TryGet(out GroupDelivery? delivery, out Error error))
+        {
+            return error.Code == ErrorCode.UnknownGroup ? PermitUsageQuery.Reply(none) : OperationReply.Refused(error);
+        }
+
+        if (delivery.Before.Count == 0)
+        {
+            return PermitUsageQuery.Reply(delivery.Limiter.Count());
+        }
+
+        // The leases are not restored until the open transactions have ended.
+        Result<int> stored = await partition.InspectAsync(state =>
+            state.Cursors.TryGet(query.Group, out GroupCursor? cursor) ? cursor.Leases.Count : 0
+        );
+        return stored.IsOk ? PermitUsageQuery.Reply(none with { Held = stored.Value }) : OperationReply.Refused(stored.Error);
+    }
+
+    /// <summary>
+    /// Counts unsettled messages from committed state only. A reported settlement that is later lost would let the group advance too early.
+    /// </summary>
+    private static async ValueTask<OperationReply> CountAsync(
+        PartitionLoop partition,
+        UnsettledQuery query,
+        CancellationToken cancellationToken
+    )
+    {
+        LeaderEpoch leadership = partition.LeadingEpoch;
+        Offset start = partition.LogStart;
+        Result<long> counted = await partition.InspectAsync(state =>
+            state.Cursors.TryGet(query.Group, out GroupCursor? cursor)
+                ? state.Cursors.CountUnsettled(cursor, start, query.Before)
+                : state.Cursors.CountMessages(start, Offset.Max(start, query.Before))
+        );
+        if (!counted.TryGet(out long messages, out Error failed))
+        {
+            return OperationReply.Refused(failed);
+        }
+
+        Offset folded = partition.LogEnd;
+        if (messages == 0 && partition.HighWatermark < folded)
+        {
+            await partition.WaitForCommitAsync(new Offset(folded.Value - 1), RecheckInterval, cancellationToken);
+        }
+
+        return messages == 0 && (partition.HighWatermark < folded || !await partition.ProveLeadershipAsync(leadership))
+            ? OperationReply.Refused(
+                ErrorCode.OffsetNotAvailable,
+                $"the latest group offsets in partition {partition.Partition} are not replicated yet"
+            )
+            : UnsettledQuery.Reply(messages);
+    }
+
+    private async ValueTask<OperationReply> SettleAsync(PartitionLoop partition, SettleOperation operation, ProducerIdentity? transaction)
+    {
+        LeaderEpoch leadership = partition.LeadingEpoch;
+        IReadOnlyList<SettleOutcome> outcomes = [];
+        if ((await OpenAsync(partition, operation.Group, null, 0)).TryGet(out GroupDelivery? delivery, out Error error))
+        {
+            if (delivery.Before.Count > 0 && services.SettingsOf(operation.Group).DurableLeases)
+            {
+                if (await delivery.MustAwaitOthersAsync())
+                {
+                    return OperationReply.Refused(
+                        ErrorCode.OffsetNotAvailable,
+                        "the new partition leader is waiting for open transactions"
+                    );
+                }
+
+                Drop((partition.Partition, operation.Group), delivery);
+                return await SettleAsync(partition, operation, transaction);
+            }
+
+            outcomes = await delivery.SettleAsync(operation, transaction);
+        }
+
+        // Nothing was settled. Confirm leadership, because a stale leader does not know its successor's leases.
+        bool knowsNone =
+            error.Code == ErrorCode.UnknownGroup
+            || (
+                delivery is not null
+                && outcomes.All(static outcome => outcome.Error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired)
+            );
+        return knowsNone && !await partition.ProveLeadershipAsync(leadership)
+                ? OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership))
+            : delivery is null ? OperationReply.Refused(error)
+            : SettleReply.Of(outcomes);
+    }
+
+    internal async ValueTask<OperationReply> CommitAsync(
+        ILeaderPartition partition,
+        PositionOperation operation,
+        ProducerIdentity? transaction
+    )
+    {
+        if (
+            !(await OpenAsync(partition, operation.Group, GroupStart.Earliest, operation.Epoch)).TryGet(
+                out GroupDelivery? delivery,
+                out Error error
+            )
+        )
+        {
+            return OperationReply.Refused(error);
+        }
+
+        Error committed = await delivery.CommitAsync(operation, transaction);
+        if (operation.IsReset)
+        {
+            DropUpTo((partition.Partition, operation.Group), delivery.Leadership);
+        }
+
+        return committed.Code == ErrorCode.None ? OperationReply.Of(default) : OperationReply.Refused(committed);
+    }
+
+    private async ValueTask<OperationReply> DescribeAsync(PartitionLoop partition, GroupId group, CancellationToken cancellationToken)
+    {
+        LeaderEpoch leadership = partition.LeadingEpoch;
+        Result<GroupDelivery> opened = await OpenAsync(partition, group, null, 0);
+        OperationReply reply =
+            opened.TryGet(out GroupDelivery? delivery, out Error error) ? await delivery.DescribeAsync(cancellationToken)
+            : error.Code == ErrorCode.UnknownGroup ? await DescribeUnreadAsync(partition, cancellationToken)
+            : OperationReply.Refused(error);
+        return await partition.ProveLeadershipAsync(leadership)
+            ? reply
+            : OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
+    }
+
+    /// <summary>
+    /// Describes a group with no offset here, counting all messages as lag. The caller adjusts for groups that start at the latest offset.
+    /// </summary>
+    private static async ValueTask<OperationReply> DescribeUnreadAsync(PartitionLoop partition, CancellationToken cancellationToken)
+    {
+        Offset start = partition.LogStart;
+        Offset end = partition.StableEnd;
+        Result<(long Messages, Offset End)> counted = await partition.InspectAsync(state =>
+            (state.Cursors.CountMessages(start, end), state.Cursors.EndOfMessages(end))
+        );
+        if (!counted.TryGet(out (long Messages, Offset End) found, out Error failed))
+        {
+            return OperationReply.Refused(failed);
+        }
+
+        UnixMillis oldest = found.Messages > 0 ? await GroupInspection.TimeOfAsync(partition, start, cancellationToken) : UnixMillis.None;
+        return new PositionReply(Offset.None, start, Offset.Max(start, found.End), found.Messages, oldest, 0).ToReply();
+    }
+
+    private async ValueTask<OperationReply> AwaitAsync(
+        PartitionLoop partition,
+        LeaseRequest request,
+        TimeSpan maxWait,
+        CancellationToken cancellationToken
+    )
+    {
+        // A wait of zero only subscribes: it creates the group's offset in this partition (see GroupSubscriptions).
+        GroupStart? start = maxWait == TimeSpan.Zero ? request.Start : null;
+        Result<GroupDelivery> opened = await OpenAsync(partition, request.Group, start, request.Epoch, request.Order);
+        if (!opened.TryGet(out GroupDelivery? delivery, out Error error))
+        {
+            return OperationReply.Refused(error);
+        }
+
+        if (start is not null)
+        {
+            return OperationReply.Of(default);
+        }
+
+        if (delivery.Before.Count > 0 || (request.KeepsOrder && !delivery.MayBegin))
+        {
+            await partition.WaitForMessagesAsync(NeverReached, maxWait < RecheckInterval ? maxWait : RecheckInterval, cancellationToken);
+            return OperationReply.Of(default);
+        }
+
+        using DeliveryUsage.Pin pin = delivery.Usage.Hold();
+        await delivery.AwaitAsync(request, maxWait, cancellationToken);
+        return OperationReply.Of(default);
+    }
+
+    private async ValueTask<OperationReply> ReturnAsync(ILeaderPartition partition, GroupId group)
+    {
+        Result<GroupDelivery> opened = await OpenAsync(partition, group, null, 0);
+        if (opened.TryGet(out GroupDelivery? delivery, out Error error))
+        {
+            delivery.ReturnLeases();
+        }
+
+        // an unknown group has no leases
+        return opened.IsOk || error.Code == ErrorCode.UnknownGroup ? OperationReply.Of(default) : OperationReply.Refused(error);
+    }
+
+    private async ValueTask<OperationReply> ForgetAsync(PartitionLoop partition, GroupId group)
+    {
+        LeaderEpoch leadership = partition.LeadingEpoch;
+        PublishReceipt forgotten = await partition.AppendStateAsync(
+            CursorRecords.Closed(group, UnixMillis.From(services.Time)),
+            leadership
+        );
+        DropUpTo((partition.Partition, group), leadership);
+        return forgotten.IsOk ? OperationReply.Of(default) : OperationReply.Refused(forgotten.Error);
+    }
+
+    /// <param name="start">The start position if the group has no offset here. If null, such a group is reported as unknown.</param>
+    /// <param name="order">Null if the caller leases nothing, so that ordering is irrelevant.</param>
+    private async ValueTask<Result<GroupDelivery>> OpenAsync(
+        ILeaderPartition partition,
+        GroupId group,
+        GroupStart? start,
+        int epoch,
+        GroupOrder? order = null
+    )
+    {
+        LeaderEpoch leadership = partition.LeadingEpoch;
+        if (leadership == LeaderEpoch.None)
+        {
+            return new Error(ErrorCode.NotLeader, $"this node is not the leader of partition {partition.Partition}");
+        }
+
+        (TopicPartition, GroupId) key = (partition.Partition, group);
+        bool isOrdered = order == GroupOrder.Key;
+        if (deliveries.TryGetValue(key, out GroupDelivery? known) && Fits(known))
+        {
+            return known;
+        }
+
+        isOrdered = (order ?? services.OrderOf(group)) == GroupOrder.Key; // restored leases must not be loaded twice
+        Result<(GroupLeases Leases, ProducerIdentity[] Before)> leases = await LoadAsync(
+            partition,
+            group,
+            start,
+            epoch,
+            leadership,
+            isOrdered
+        );
+        if (!leases.TryGet(out (GroupLeases Leases, ProducerIdentity[] Before) found, out Error error))
+        {
+            return error;
+        }
+
+        // Concurrent first requests load identical state; only one result is kept.
+        found.Leases.StartCounting((consumer, change) => services.Consumers.Add(group, consumer, change));
+        found.Leases.SuspectsCounted = (consumer, change) => services.Poison.Held.Add(group, consumer, change);
+        // no parent check once the group has started
+        GroupDelivery fresh = new(group, found.Leases, new GroupPartitionView(partition, group, services), leadership, services)
+        {
+            Before = found.Before,
+            MayBegin = found.Leases.Next > partition.LogStart,
+        };
+        partition.Leased.AddHolder(fresh.Unsettled);
+        GroupDelivery? replaced = null;
+        GroupDelivery used = deliveries.AddOrUpdate(key, fresh, (_, other) =>
+            (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh
+        );
+        (used == fresh ? replaced : fresh)?.Abandon();
+
+        // The epoch can end while the state is loaded. Replacing the delivery of a newer epoch would discard its leases.
+        return used.Leadership == leadership
+            ? used
+            : new Error(ErrorCode.NotLeader, $"leader epoch {leadership} of partition {partition.Partition} has ended");
+
+        // A delivery opened to settle or describe may have the wrong ordering mode, but holds no leases.
+        bool Fits(GroupDelivery delivery) =>
+            delivery.Leadership == leadership && (order is null || delivery.IsOrdered == isOrdered) && delivery.Usage.TryUse();
+    }
+
+    private async ValueTask<Result<(GroupLeases Leases, ProducerIdentity[] Before)>> LoadAsync(
+        ILeaderPartition partition,
+        GroupId group,
+        GroupStart? start,
+        int epoch,
+        LeaderEpoch leadership,
+        bool isOrdered
+    )
+    {
+        TimeSpan now = services.Time.GetElapsedTime(0);
+        UnixMillis wall = UnixMillis.From(services.Time);
+        Result<(GroupCursor? Place, ProducerIdentity[] Before)> known = await partition.InspectAsync(state =>
+            (
+                state.Cursors.TryGet(group, out GroupCursor? cursor) ? cursor : null,
+                state
+                    .Transactions.Of(group)
+                    .Select(static transaction => new ProducerIdentity(transaction.Producer, transaction.Epoch))
+                    .ToArray()
+            )
+        );
+        if (!known.IsOk)
+        {
+            return known.Error;
+        }
+
+        services.DeadLetters.TakeOver(partition, known.Value.Before);
+        if (known.Value.Place is { } place)
+        {
+            // Open transactions may settle leased messages, so the leases are restored by the reload that follows them.
+            DurableLease[] leased = known.Value.Before.Length == 0 ? services.LeasesOf(place) : [];
+            return (GroupPosition.Load(place, services.SettledOf(place), leased, now, wall, isOrdered), known.Value.Before);
+        }
+
+        if (start is null)
+        {
+            return new Error(ErrorCode.UnknownGroup, $"the group has not read partition {partition.Partition} yet");
+        }
+
+        Offset first = start == GroupStart.Latest ? partition.StableEnd : partition.LogStart;
+        PublishReceipt opened = await partition.AppendStateAsync(CursorRecords.Opened(group, first, epoch, wall), leadership);
+        // a concurrent request may have created the cursor first
+        return opened.IsOk ? await LoadAsync(partition, group, null, epoch, leadership, isOrdered) : opened.Error;
+    }
+}

@@ -1,0 +1,62 @@
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>
+/// Decides when a <see cref="GroupDelivery"/> may be evicted from memory. The group's next request loads it from the partition state, as
+/// after a leader change. Idle time is counted in sweeps, so a stalled process or an advanced clock evicts nothing. Thread-safe.
+/// </summary>
+internal sealed class DeliveryUsage
+{
+    /// <summary>Nothing is evicted while a node has at most this many deliveries, which use a few kilobytes each.</summary>
+    public const int MaxRetained = 4096;
+
+    /// <summary>Five seconds.</summary>
+    public const int IdleSweeps = 25;
+
+    /// <summary>One minute. Until then, a late acknowledgement fails with LeaseExpired instead of UnknownReceipt.</summary>
+    public const int IdleSweepsAfterLeases = 300;
+
+    private const int Evicted = -1;
+
+    private int remaining = IdleSweeps;
+    private int pins;
+
+    /// <summary>Whether the next sweep would evict the delivery.</summary>
+    public bool IsDue => Volatile.Read(ref remaining) == 0;
+
+    /// <summary>Records a request. Returns false if the delivery has been evicted and must not be used.</summary>
+    public bool TryUse()
+    {
+        for (int seen; (seen = Volatile.Read(ref remaining)) != Evicted; )
+        {
+            if (seen == IdleSweeps || Interlocked.CompareExchange(ref remaining, IdleSweeps, seen) == seen)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Prevents eviction until the result is disposed, for work that can outlast the idle time.</summary>
+    public Pin Hold()
+    {
+        Interlocked.Increment(ref pins);
+        return new Pin(this);
+    }
+
+    /// <summary>Counts one sweep. Returns true if the delivery is now evicted.</summary>
+    public bool TryEvict(bool hasLeases)
+    {
+        int seen = Volatile.Read(ref remaining);
+        int next =
+            hasLeases ? IdleSweepsAfterLeases
+            : Volatile.Read(ref pins) > 0 ? IdleSweeps
+            : seen - 1;
+        return seen == Evicted || (Interlocked.CompareExchange(ref remaining, next, seen) == seen && next == Evicted);
+    }
+
+    internal readonly struct Pin(DeliveryUsage usage) : IDisposable
+    {
+        public void Dispose() => Interlocked.Decrement(ref usage.pins);
+    }
+}

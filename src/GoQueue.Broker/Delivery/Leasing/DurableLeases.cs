@@ -1,0 +1,109 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Partitions.Cursors;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>Converts between the leases in a leader's memory and their replicated form. The caller holds the delivery's lock.</summary>
+internal static class DurableLeases
+{
+    /// <summary>Builds the record for the leases of one poll.</summary>
+    public static SharedBuffer Granted(GroupId group, GroupLeases leases, long delivery, TimeProvider time) =>
+        CursorRecords.Leased(group, Export(leases, delivery, time), UnixMillis.From(time));
+
+    /// <summary>Builds the record for receipts that were just extended or released.</summary>
+    public static SharedBuffer Changed(GroupId group, GroupLeases leases, IEnumerable<Receipt> receipts, TimeProvider time)
+    {
+        List<DurableLease> changes = [];
+        foreach (IGrouping<long, Receipt> delivery in receipts.GroupBy(static receipt => receipt.Delivery))
+        {
+            Dictionary<Offset, DurableLease> held = Export(leases, delivery.Key, time).ToDictionary(static lease => lease.Message);
+            IEnumerable<Offset> messages = delivery.SelectMany(static receipt =>
+                Enumerable.Range(0, receipt.Count).Select(i => receipt.First + i)
+            );
+            changes.AddRange(messages.Select(message => held.GetValueOrDefault(message, DurableLease.Release(message, delivery.Key))));
+        }
+
+        return CursorRecords.Leased(group, changes, UnixMillis.From(time));
+    }
+
+    /// <summary>Restores the leases under their original receipts. Neighbours are merged, because a receipt can cover a range.</summary>
+    /// <param name="now">The monotonic time that corresponds to <paramref name="wall"/>.</param>
+    public static void Restore(GroupLeases leases, GroupCursor cursor, DurableLease[] stored, TimeSpan now, UnixMillis wall)
+    {
+        for (int at = 0, count; at < stored.Length; at += count)
+        {
+            DurableLease first = stored[at];
+            int failures = FailuresOf(first);
+            for (count = 0; at + count < stored.Length; count++)
+            {
+                DurableLease next = stored[at + count];
+                if (next != first with { Message = first.Message + count, KeyHash = next.KeyHash } || FailuresOf(next) != failures)
+                {
+                    break;
+                }
+
+                leases.RestoreKey(next.Message, next.KeyHash);
+            }
+
+            DeliveryAttempts attempts = new(first.Attempt, failures) { Lane = first.Lane };
+            TimeSpan left = TimeSpan.FromMilliseconds(Math.Clamp(first.ExpiresAt.Value - wall.Value, 0, first.DurationMillis));
+            leases.Renew(first.Delivery, new MessageRun(first.Message, count, attempts), first.Consumer, now + left);
+        }
+
+        int FailuresOf(in DurableLease lease) => cursor.FailureOf(lease.Message)?.Failures ?? 0;
+    }
+
+    /// <summary>Returns the parts of the failed ranges that are not leased. Both inputs are sorted.</summary>
+    public static IEnumerable<FailedMessages> Unleased(IEnumerable<FailedMessages> failures, DurableLease[] stored)
+    {
+        int at = 0;
+        foreach (FailedMessages run in failures)
+        {
+            Offset first = run.First;
+            for (; at < stored.Length && stored[at].Message < run.End; at++)
+            {
+                if (stored[at].Message > first)
+                {
+                    yield return run with
+                    {
+                        First = first,
+                        End = stored[at].Message,
+                    };
+                }
+
+                first = Offset.Max(first, stored[at].Message.Next);
+            }
+
+            if (first < run.End)
+            {
+                yield return run with
+                {
+                    First = first,
+                };
+            }
+        }
+    }
+
+    private static IEnumerable<DurableLease> Export(GroupLeases leases, long delivery, TimeProvider time)
+    {
+        (TimeSpan now, UnixMillis wall) = (time.GetElapsedTime(0), UnixMillis.From(time));
+        foreach (Lease lease in leases.Of(delivery))
+        {
+            int left = (int)Math.Clamp(Math.Ceiling((lease.ExpiresAt - now).TotalMilliseconds), 0, int.MaxValue);
+            for (Offset message = lease.First; message < lease.End; message = message.Next)
+            {
+                yield return new DurableLease(
+                    message,
+                    delivery,
+                    new UnixMillis(wall.Value + left),
+                    left,
+                    lease.History.Deliveries,
+                    lease.History.Lane,
+                    leases.KeyOf(message),
+                    lease.Consumer
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,267 @@
+using System.Runtime.InteropServices;
+using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <content>
+/// Per-key ordering (Q15). At most one delivery holds messages of a key; later messages wait until those are settled. Returning a message
+/// also revokes the consumer's later messages of that key, so that it is processed first.
+/// </content>
+internal sealed partial class GroupLeases
+{
+    /// <summary>Maximum messages blocked by earlier ones with the same key. The scan pauses at this limit.</summary>
+    public const int MaxHeld = 100_000;
+
+    private readonly Dictionary<uint, KeyOrderState> keyStates = []; // by key hash; a collision only causes needless waiting
+    private readonly Dictionary<Offset, uint> keyOf = []; // key hashes of active messages
+    private readonly Dictionary<Offset, (DeliveryAttempts History, TimeSpan Until)> failedBefore = [];
+
+    /// <summary>Whether the group keeps the order of each key.</summary>
+    public bool IsOrdered { get; init; }
+
+    /// <summary>Messages that wait for an earlier one of their key.</summary>
+    public int Held { get; private set; }
+
+    /// <summary>Null unless the group has per-key limits.</summary>
+    public KeyThrottle? Keys { get; private set; }
+
+    public bool MayLookFurther => Held < MaxHeld && Keys is not { IsFull: true };
+
+    public uint? KeyOf(Offset message) => keyOf.TryGetValue(message, out uint key) ? key : Keys?.KeyOf(message);
+
+    /// <inheritdoc cref="KeyThrottle.Advance"/>
+    public bool AdvanceKeys(GroupSettings settings, IReadOnlySet<uint>? waiting, Offset start, TimeSpan now)
+    {
+        Keys = settings.HasKeyLimits() || Keys is { Parked: > 0 } ? Keys ?? NewThrottle() : null;
+        return Keys?.Advance(settings, waiting, Offset.Max(start, committed), now) ?? false;
+    }
+
+    /// <summary>Returns true if the per-key limits allow one message to be leased now. Otherwise queues it until they do.</summary>
+    public bool TryAdmit(uint? key, in MessageRun message, TimeSpan now)
+    {
+        if (Keys is null || key is not { } hash || Keys.TryAdmit(hash, message, now))
+        {
+            return true;
+        }
+
+        if (keyStates.TryGetValue(hash, out KeyOrderState? state) && state.ActiveCount > 1)
+        {
+            Return(message, TimeSpan.Zero); // it must also wait for the earlier messages of its key
+            return false;
+        }
+
+        state?.Delivery = null;
+        Keys.Park(hash, message);
+        return false;
+    }
+
+    /// <summary>Marks the key of a restored lease as in flight, so that its later messages wait.</summary>
+    public void RestoreKey(Offset message, uint? key)
+    {
+        if (key is not null)
+        {
+            (Keys ??= NewThrottle()).Restore(key.Value, message);
+        }
+
+        if (IsOrdered && key is { } hash)
+        {
+            (CollectionsMarshal.GetValueRefOrAddDefault(keyStates, hash, out _) ??= new KeyOrderState()).ActiveCount++;
+            keyOf.Add(message, hash);
+        }
+    }
+
+    /// <summary>Restores the failure history from a previous leader, for use when the scan reaches these messages.</summary>
+    public void RestoreFailures(in MessageRun run, TimeSpan until)
+    {
+        for (int i = 0; i < run.Count; i++)
+        {
+            failedBefore[run.First + i] = (run.History, until);
+        }
+    }
+
+    /// <summary>
+    /// Returns true if a scanned message can join the delivery now. Otherwise queues it until its key is free or its backoff ends.
+    /// </summary>
+    /// <param name="key">Hash of the key; null without one.</param>
+    public bool TryBegin(uint? key, Offset message, long delivery, TimeSpan now, out DeliveryAttempts attempts)
+    {
+        (attempts, TimeSpan until) = failedBefore.Remove(message, out (DeliveryAttempts, TimeSpan) known) ? known : default;
+        MessageRun run = new(message, 1, attempts);
+        if (key is { } hash)
+        {
+            ref KeyOrderState? state = ref CollectionsMarshal.GetValueRefOrAddDefault(keyStates, hash, out _);
+            state ??= new KeyOrderState();
+            if (state.ActiveCount > 0 && (state.Delivery != delivery || state.HasBlocked || until > now))
+            {
+                state.Hold(run, until);
+                Held++;
+                return false;
+            }
+
+            state.ActiveCount++;
+            keyOf.Add(message, hash);
+            state.Delivery = until > now ? null : delivery;
+        }
+
+        if (until > now)
+        {
+            Enqueue(run, until);
+        }
+
+        return until <= now;
+    }
+
+    /// <summary>Takes the key's next message if it can join the delivery of the message just leased.</summary>
+    /// <param name="upTo">The exclusive upper offset.</param>
+    public bool TryFollow(Offset leased, TimeSpan now, Offset upTo, out MessageRun next)
+    {
+        next = default;
+        if (
+            !keyOf.TryGetValue(leased, out uint key)
+            || !keyStates[key].TryPeek(out next, out TimeSpan until)
+            || until > now
+            || next.First >= upTo
+            || next.History.IsSuspect
+        )
+        {
+            return false;
+        }
+
+        Advance(key, keyStates[key]);
+        return true;
+    }
+
+    /// <summary>Marks messages as settled or deleted, which unblocks later messages with the same keys.</summary>
+    public void End(Offset first, Offset end)
+    {
+        Keys?.Forget(first, end);
+        if (end - first <= keyOf.Count)
+        {
+            for (Offset message = first; message < end; message = message.Next)
+            {
+                End(message);
+            }
+        }
+        else
+        {
+            foreach (Offset message in keyOf.Keys.Where(message => message >= first && message < end).ToArray())
+            {
+                End(message);
+            }
+        }
+    }
+
+    /// <summary>Discards all messages below the position, blocked or not.</summary>
+    public void EndBelow(Offset position)
+    {
+        foreach (KeyOrderState state in keyStates.Values)
+        {
+            while (state.TryPeek(out MessageRun message, out _) && message.First < position)
+            {
+                state.Next();
+                Held--;
+            }
+        }
+
+        End(Offset.Zero, position);
+    }
+
+    private KeyThrottle NewThrottle() => new(message => Enqueue(message, TimeSpan.Zero));
+
+    private void End(Offset message)
+    {
+        if (keyOf.Remove(message, out uint key))
+        {
+            Finish(key);
+        }
+    }
+
+    /// <summary>Queues a message for redelivery ahead of later messages with the same key.</summary>
+    private void Return(in MessageRun message, TimeSpan until)
+    {
+        if (!keyOf.Remove(message.First, out uint key))
+        {
+            Enqueue(message, until); // it has no key
+            return;
+        }
+
+        KeyOrderState state = keyStates[key];
+        state.Hold(message, until);
+        Held++;
+        foreach (MessageRun later in RevokeAfter(state, key, message.First))
+        {
+            keyOf.Remove(later.First);
+            state.Hold(later, TimeSpan.Zero);
+            state.ActiveCount--;
+            Held++;
+        }
+
+        Finish(key);
+    }
+
+    private List<MessageRun> RevokeAfter(KeyOrderState state, uint key, Offset message)
+    {
+        if (state.Delivery is not { } delivery || !deliveries.TryGetValue(delivery, out List<Lease>? parts))
+        {
+            return [];
+        }
+
+        List<MessageRun> back = [];
+        foreach (
+            Offset later in parts
+                .SelectMany(OffsetsOf)
+                .Where(offset => offset > message && keyOf.TryGetValue(offset, out uint other) && other == key)
+                .ToArray()
+        )
+        {
+            back.Add(Take(delivery, later, 1, TimeSpan.Zero).Value); // even if the lease has expired
+        }
+
+        if (back.Count > 0)
+        {
+            End(delivery, parts, isTakenBack: true);
+        }
+
+        return back;
+    }
+
+    /// <summary>Decrements the key's active count. At zero, its next message becomes available.</summary>
+    private void Finish(uint key)
+    {
+        KeyOrderState state = keyStates[key];
+        if (--state.ActiveCount > 0)
+        {
+            return;
+        }
+
+        state.Delivery = null;
+        if (state.TryPeek(out MessageRun next, out TimeSpan until))
+        {
+            Advance(key, state);
+            Enqueue(next, until);
+        }
+        else
+        {
+            keyStates.Remove(key);
+        }
+    }
+
+    private void Advance(uint key, KeyOrderState state)
+    {
+        state.TryPeek(out MessageRun next, out _);
+        state.Next();
+        state.ActiveCount++;
+        Held--;
+        keyOf.Add(next.First, key);
+    }
+
+    private static IEnumerable<Offset> OffsetsOf(Lease lease)
+    {
+        for (Offset offset = lease.First; offset < lease.End; offset = offset.Next)
+        {
+            yield return offset;
+        }
+    }
+}

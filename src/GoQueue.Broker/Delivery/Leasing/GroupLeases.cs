@@ -1,0 +1,483 @@
+using System.Runtime.InteropServices;
+using GoQueue.Broker.Delivery.Lanes;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>
+/// Tracks a group's leases in one partition, in the leader's memory. Messages below <see cref="Next"/> are settled, leased, being settled
+/// or awaiting redelivery; the rest are unscanned. A new leader starts from the partition state: leased messages are redelivered
+/// unless their leases are durable, and settled messages stay settled.
+/// </summary>
+/// <remarks>
+/// <code>
+/// next    --Lease-->      leased
+/// leased  --Take-->       being settled  --> gone (settled), or Return
+/// leased  --Expire-->     being settled or waiting, as the caller decides
+/// waiting --TakeWaiting-> leased again
+/// </code>
+/// The caller provides time and locking. Memory grows with leased and failed messages, not with the backlog.
+/// </remarks>
+internal sealed partial class GroupLeases
+{
+    /// <summary>How many finished deliveries are remembered, to distinguish expired receipts from unknown ones.</summary>
+    private const int MaxEnded = 10_000;
+
+    private readonly Dictionary<long, List<Lease>> deliveries = [];
+    private readonly PriorityQueue<Lease, TimeSpan> expiries = new();
+    private readonly PriorityQueue<MessageRun, TimeSpan> waiting = new(); // in backoff
+
+    // Ready for redelivery, lowest offset first: a consumer must receive all earlier messages before it commits an offset.
+    private readonly PriorityQueue<MessageRun, Offset> ready = new();
+    private readonly PriorityQueue<MessageRun, (int Rank, Offset First)> suspects = new(); // ready for an isolated attempt
+    private readonly PriorityQueue<MessageRun, TimeSpan> rejected = new(); // awaiting dead-lettering, by retry time
+    private readonly Dictionary<long, bool> ended = []; // value: whether any lease was revoked
+    private readonly Queue<long> endedInOrder = new();
+    private readonly int[] inFlightIn = new int[5]; // by lane
+    private readonly OffsetRange[] settledAhead; // never trimmed: a lane may scan below the other lanes' positions
+    private Offset committed = Offset.Zero; // filters out runs that a poll was reading when a commit passed them
+
+    /// <param name="next">Everything before it is settled.</param>
+    /// <param name="settledAhead">Settled ranges above that offset, in order.</param>
+    public GroupLeases(Offset next, int epoch, IEnumerable<OffsetRange> settledAhead)
+    {
+        Next = next;
+        Epoch = epoch;
+        this.settledAhead = [.. settledAhead];
+        SkipSettled();
+    }
+
+    /// <summary>The first unscanned offset.</summary>
+    public Offset Next { get; private set; }
+
+    /// <summary>The current assignment epoch; older epochs are fenced.</summary>
+    public int Epoch { get; private set; }
+
+    /// <summary>Messages that are leased now.</summary>
+    public int InFlight { get; private set; }
+
+    /// <summary>Called with each change in a consumer's leased message count.</summary>
+    public Action<string, int>? Counted { get; set; }
+
+    /// <summary>Like <see cref="Counted"/>, for suspected poison messages.</summary>
+    public Action<string, int>? SuspectsCounted { get; set; }
+
+    /// <summary>The earliest scheduled lease expiry, or null. That lease may already have ended.</summary>
+    public TimeSpan? NextExpiry => expiries.TryPeek(out _, out TimeSpan at) ? at : null;
+
+    /// <summary>The time of the next lease expiry, redelivery or release of a throttled key, or null.</summary>
+    public TimeSpan? NextEvent
+    {
+        get
+        {
+            TimeSpan? expiry = Keys?.NextEvent is { } token && !(token >= NextExpiry) ? token : NextExpiry;
+            return ready.Count > 0 ? TimeSpan.Zero
+                : waiting.TryPeek(out _, out TimeSpan due) && !(due >= expiry) ? due
+                : expiry;
+        }
+    }
+
+    /// <summary>Returns the consumer that holds the delivery, or an empty string if it has ended.</summary>
+    public string ConsumerOf(long delivery) => deliveries.TryGetValue(delivery, out List<Lease>? parts) ? parts[0].Consumer : string.Empty;
+
+    /// <summary>Returns the leases that overlap the range, in offset order.</summary>
+    public IEnumerable<Lease> Within(Offset from, Offset upTo) =>
+        deliveries
+            .Values.SelectMany(static parts => parts)
+            .Where(lease => lease.End > from && lease.First < upTo)
+            .OrderBy(static lease => lease.First);
+
+    /// <summary>Returns the messages that are leased or await dead-lettering.</summary>
+    public IEnumerable<OffsetRange> Unsettled() =>
+        deliveries
+            .Values.SelectMany(static parts => parts)
+            .Select(static lease => new OffsetRange(lease.First, lease.End))
+            .Concat(rejected.UnorderedItems.Select(static item => new OffsetRange(item.Element.First, item.Element.End)));
+
+    /// <summary>Returns the leases that remain of one delivery.</summary>
+    public IReadOnlyList<Lease> Of(long delivery) => deliveries.GetValueOrDefault(delivery) ?? [];
+
+    public int InFlightIn(PriorityLane lane) => inFlightIn[(int)lane];
+
+    /// <summary>Queues messages for redelivery, or for dead-lettering if they were rejected.</summary>
+    public void Wait(in MessageRun run, TimeSpan until)
+    {
+        if (run.History.IsRejected)
+        {
+            rejected.Enqueue(run, until);
+            return;
+        }
+
+        if (!IsOrdered)
+        {
+            Enqueue(run, until);
+            return;
+        }
+
+        for (int i = run.Count - 1; i >= 0; i--) // in reverse, so that none revokes another
+        {
+            Return(run with { First = run.First + i, Count = 1 }, until);
+        }
+    }
+
+    /// <summary>Makes messages available immediately. They are redelivered in offset order.</summary>
+    public void GiveBack(in MessageRun run) => Wait(run, TimeSpan.Zero);
+
+    /// <summary>Dequeues messages that are due for dead-lettering.</summary>
+    public bool TryTakeRejected(TimeSpan now, out MessageRun run)
+    {
+        bool isDue = rejected.TryPeek(out run, out TimeSpan until) && until <= now;
+        run = isDue ? rejected.Dequeue() : default;
+        return isDue;
+    }
+
+    /// <summary>Returns whether any message is ready for redelivery.</summary>
+    public bool HasWaiting(TimeSpan now)
+    {
+        while (waiting.TryPeek(out MessageRun run, out TimeSpan until) && until <= now)
+        {
+            waiting.Dequeue();
+            if (run.History.IsSuspect)
+            {
+                RequeueSuspect(run);
+            }
+            else
+            {
+                ready.Enqueue(run, run.First);
+            }
+        }
+
+        return ready.Count > 0;
+    }
+
+    /// <summary>Dequeues up to <paramref name="max"/> messages ready for redelivery, lowest offset first.</summary>
+    public bool TryTakeWaiting(TimeSpan now, int max, out MessageRun run)
+    {
+        run = HasWaiting(now) ? ready.Dequeue() : default;
+        if (run.Count > max)
+        {
+            ready.Enqueue(new MessageRun(run.First + max, run.Count - max, run.History), run.First + max);
+            run = run with { Count = max };
+        }
+
+        return run.Count > 0;
+    }
+
+    /// <summary>Dequeues the next run that is ready for redelivery if it starts within the range.</summary>
+    public bool TryTakeWaiting(OffsetRange range, out MessageRun run) =>
+        ready.TryPeek(out run, out _) && run.First >= range.First && run.First < range.End && ready.TryDequeue(out run, out _);
+
+    /// <summary>Returns whether a suspected poison message is ready for its isolated attempt.</summary>
+    public bool HasSuspects(TimeSpan now)
+    {
+        _ = HasWaiting(now);
+        return suspects.Count > 0;
+    }
+
+    /// <summary>Dequeues one suspected poison message; null if there is none.</summary>
+    public MessageRun? TakeSuspect()
+    {
+        if (!suspects.TryDequeue(out MessageRun run, out _))
+        {
+            return null;
+        }
+
+        if (run.Count > 1)
+        {
+            RequeueSuspect(run with { First = run.First.Next, Count = run.Count - 1 });
+        }
+
+        return run with
+        {
+            Count = 1,
+        };
+    }
+
+    /// <summary>Queues suspects by priority and then by offset.</summary>
+    public void RequeueSuspect(in MessageRun run)
+    {
+        if (run.First >= committed)
+        {
+            suspects.Enqueue(run, (Array.IndexOf(LaneShares.Order, run.History.Lane), run.First));
+        }
+    }
+
+    /// <summary>Advances the scan position. Unsettled messages below it must be leased or queued.</summary>
+    public void PassTo(Offset next)
+    {
+        Next = Offset.Max(Next, next);
+        SkipSettled();
+    }
+
+    /// <summary>Returns the first settled range that ends after the position, or null. Scans skip these ranges.</summary>
+    public OffsetRange? SettledFrom(Offset position)
+    {
+        int low = 0;
+        int high = settledAhead.Length;
+        while (low < high)
+        {
+            int middle = (low + high) / 2;
+            if (settledAhead[middle].End > position)
+            {
+                high = middle;
+            }
+            else
+            {
+                low = middle + 1;
+            }
+        }
+
+        return low < settledAhead.Length ? settledAhead[low] : null;
+    }
+
+    public Lease Add(long delivery, in MessageRun run, string consumer, TimeSpan expiresAt)
+    {
+        Lease lease = new(delivery, run.First, run.Count, run.History.Delivered(), consumer);
+        ref List<Lease>? parts = ref CollectionsMarshal.GetValueRefOrAddDefault(deliveries, delivery, out _);
+        (parts ??= []).Add(lease);
+        Count(lease, lease.Count);
+        Schedule(lease, expiresAt);
+        for (int i = 0; IsOrdered && i < run.Count; i++)
+        {
+            if (keyOf.TryGetValue(run.First + i, out uint key))
+            {
+                keyStates[key].Delivery = delivery;
+            }
+        }
+
+        return lease;
+    }
+
+    /// <summary>
+    /// Removes messages from their lease for settlement. Errors: UnknownReceipt, LeaseExpired; both leave the lease unchanged.
+    /// </summary>
+    public Result<MessageRun> Take(long delivery, Offset first, int count, TimeSpan now)
+    {
+        if (!deliveries.TryGetValue(delivery, out List<Lease>? parts))
+        {
+            return ended.TryGetValue(delivery, out bool wasTakenBack) && wasTakenBack ? Expired(first) : Unknown(first);
+        }
+
+        foreach (Lease lease in parts)
+        {
+            if (first < lease.First || first + count > lease.End)
+            {
+                continue;
+            }
+
+            if (lease.ExpiresAt <= now)
+            {
+                return Expired(first); // the next expiry check revokes the lease
+            }
+
+            Cut(parts, lease, first, count);
+            return new MessageRun(first, count, lease.History);
+        }
+
+        return ended.ContainsKey(delivery) ? Expired(first) : Unknown(first);
+    }
+
+    /// <summary>Leases messages again under the same receipt without counting a new delivery.</summary>
+    public void Renew(long delivery, in MessageRun run, string consumer, TimeSpan expiresAt)
+    {
+        Keys?.Renewed(run);
+        Add(delivery, run with { History = run.History with { Deliveries = run.History.Deliveries - 1 } }, consumer, expiresAt);
+    }
+
+    /// <summary>Settles everything below the position, for all consumers. Returns the runs that were leased.</summary>
+    public IReadOnlyList<MessageRun> SettleBelow(Offset position)
+    {
+        committed = Offset.Max(committed, position);
+        List<MessageRun> leased = [];
+        foreach (Lease lease in deliveries.Values.SelectMany(parts => parts).Where(lease => lease.First < position).ToArray())
+        {
+            MessageRun run = new(lease.First, (int)Math.Min(lease.Count, position - lease.First), lease.History);
+            Cut(deliveries[lease.Delivery], lease, run.First, run.Count);
+            leased.Add(run);
+        }
+
+        (MessageRun Run, TimeSpan Until)[] all =
+        [
+            .. ready.UnorderedItems.Select(static one => (one.Element, TimeSpan.Zero)),
+            .. suspects.UnorderedItems.Select(static one => (one.Element, TimeSpan.Zero)),
+            .. waiting.UnorderedItems,
+        ];
+        ready.Clear();
+        suspects.Clear();
+        waiting.Clear();
+        foreach ((MessageRun run, TimeSpan until) in all)
+        {
+            Enqueue(run, until);
+        }
+
+        EndBelow(position);
+        PassTo(position);
+        return leased;
+    }
+
+    /// <summary>Revokes one expired lease, if any.</summary>
+    public bool TryExpire(TimeSpan now, out Lease? expired)
+    {
+        while (expiries.TryPeek(out expired, out TimeSpan at) && at <= now)
+        {
+            expiries.Dequeue();
+            if (expired.Count > 0 && expired.ExpiresAt == at)
+            {
+                TakeBack(expired);
+                return true;
+            }
+        }
+
+        expired = null;
+        return false;
+    }
+
+    /// <summary>Switches to a new assignment epoch and revokes the previous consumer's leases.</summary>
+    public IReadOnlyList<MessageRun> Reassign(int epoch)
+    {
+        Epoch = epoch;
+        List<MessageRun> back = [];
+        foreach (Lease lease in deliveries.Values.SelectMany(parts => parts).ToArray())
+        {
+            back.Add(new MessageRun(lease.First, lease.Count, lease.History));
+            TakeBack(lease);
+        }
+
+        return back;
+    }
+
+    /// <summary>Starts reporting changes to the consumer counts, beginning with the leases that were restored.</summary>
+    public void StartCounting(Action<string, int> counted)
+    {
+        Counted = counted;
+        foreach (Lease lease in deliveries.Values.SelectMany(static parts => parts))
+        {
+            counted(lease.Consumer, lease.Count);
+        }
+    }
+
+    /// <summary>Removes these leases from the consumer counts after a leader change or offset reset.</summary>
+    public void Abandon()
+    {
+        foreach (Lease lease in deliveries.Values.SelectMany(static parts => parts))
+        {
+            Report(lease, -lease.Count);
+        }
+
+        Counted = null;
+        SuspectsCounted = null;
+    }
+
+    private void Enqueue(in MessageRun run, TimeSpan until)
+    {
+        int below = (int)Math.Clamp(committed - run.First, 0, run.Count);
+        if (below < run.Count)
+        {
+            waiting.Enqueue(run with { First = run.First + below, Count = run.Count - below }, until);
+        }
+    }
+
+    private void TakeBack(Lease lease)
+    {
+        int count = lease.Count;
+        Keys?.Ended(lease.First, count);
+        List<Lease> parts = deliveries[lease.Delivery];
+        parts.Remove(lease);
+        Count(lease, -count);
+        End(lease.Delivery, parts, isTakenBack: true);
+    }
+
+    private void Cut(List<Lease> parts, Lease lease, Offset first, int count)
+    {
+        int behind = (int)(lease.End - (first + count));
+        Keys?.Ended(first, count);
+        Count(lease, -count);
+        if (first == lease.First)
+        {
+            lease.First = first + count;
+            lease.Count = behind;
+        }
+        else
+        {
+            lease.Count = (int)(first - lease.First);
+            if (behind > 0)
+            {
+                Lease rest = new(lease.Delivery, first + count, behind, lease.History, lease.Consumer);
+                parts.Add(rest);
+                Schedule(rest, lease.ExpiresAt);
+            }
+        }
+
+        if (lease.Count == 0)
+        {
+            parts.Remove(lease);
+            End(lease.Delivery, parts, isTakenBack: false);
+        }
+    }
+
+    /// <summary>Records that a delivery has finished or had a lease revoked.</summary>
+    private void End(long delivery, List<Lease> parts, bool isTakenBack)
+    {
+        if (parts.Count == 0)
+        {
+            deliveries.Remove(delivery);
+        }
+
+        if ((parts.Count == 0 || isTakenBack) && !ended.TryAdd(delivery, isTakenBack))
+        {
+            ended[delivery] |= isTakenBack;
+        }
+        else if (parts.Count == 0 || isTakenBack)
+        {
+            endedInOrder.Enqueue(delivery);
+            if (endedInOrder.Count > MaxEnded)
+            {
+                ended.Remove(endedInOrder.Dequeue());
+            }
+        }
+    }
+
+    private void Schedule(Lease lease, TimeSpan expiresAt)
+    {
+        lease.ExpiresAt = expiresAt;
+        if (expiresAt < TimeSpan.MaxValue)
+        {
+            expiries.Enqueue(lease, expiresAt);
+        }
+    }
+
+    private void Count(Lease lease, int change)
+    {
+        InFlight += change;
+        inFlightIn[(int)lease.History.Lane] += change;
+        Report(lease, change);
+    }
+
+    private void Report(Lease lease, int change)
+    {
+        Counted?.Invoke(lease.Consumer, change);
+        if (lease.History.IsSuspect)
+        {
+            SuspectsCounted?.Invoke(lease.Consumer, change);
+        }
+    }
+
+    private void SkipSettled()
+    {
+        while (SettledFrom(Next) is { } range && range.First <= Next)
+        {
+            Next = range.End;
+        }
+    }
+
+    private static Error Expired(Offset first) =>
+        new(ErrorCode.LeaseExpired, $"the lease of message {first} has expired; the message was or will be redelivered");
+
+    private static Error Unknown(Offset first) =>
+        new(
+            ErrorCode.UnknownReceipt,
+            $"message {first} is not leased with this receipt: the message is already settled, or a different partition leader issued "
+                + "the receipt"
+        );
+}

@@ -1,0 +1,28 @@
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>The ordering state of one key: its active messages and the later ones that they block.</summary>
+internal sealed class KeyOrderState
+{
+    private PriorityQueue<(MessageRun Message, TimeSpan Until), Offset>? blocked; // null for most keys
+
+    /// <summary>The one delivery that has messages of the key; null while the next one waits for a consumer.</summary>
+    public long? Delivery { get; set; }
+
+    /// <summary>Counts messages that are leased, being settled, or next in line for a consumer.</summary>
+    public int ActiveCount { get; set; }
+
+    public bool HasBlocked => blocked?.Count > 0;
+
+    public void Hold(in MessageRun message, TimeSpan until) => (blocked ??= new()).Enqueue((message, until), message.First);
+
+    /// <summary>Peeks at the blocked message with the lowest offset.</summary>
+    public bool TryPeek(out MessageRun message, out TimeSpan until)
+    {
+        (message, until) = HasBlocked ? blocked!.Peek() : default;
+        return HasBlocked;
+    }
+
+    public void Next() => blocked!.Dequeue();
+}

@@ -1,0 +1,121 @@
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>
+/// Keeps a poison message from taking other messages with it to the dead-letter topic. When a consumer crashes, all its leases expire, and
+/// any of those messages may be the cause. Before their last attempt they become suspects: a suspect is the only message of its poll, and a
+/// consumer holds at most one suspect in the whole cluster, even if it prefetches. Thread-safe.
+/// </summary>
+internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRoutes> routes)
+{
+    /// <summary>How often a waiting poll checks whether its consumer may receive the next suspect.</summary>
+    public static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Leases of one consumer that expire within this time are attributed to one crash.</summary>
+    private static readonly TimeSpan CrashWindow = TimeSpan.FromSeconds(5);
+
+    /// <summary>Shorter than the timeout of the lease request that waits for the query.</summary>
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<(GroupId Group, string Consumer), TimeSpan> crashes = []; // guarded by gate
+    private TimeSpan prunedAt;
+
+    /// <summary>The suspects that each consumer holds or has reserved on this node.</summary>
+    public ConsumerLeases Held { get; } = new();
+
+    /// <summary>Returns the messages of an expired lease with the failure counted. A suspect always gets one more attempt.</summary>
+    /// <param name="otherLeases">The number of messages that the consumer still holds.</param>
+    public MessageRun Expire(GroupId group, Lease lease, int otherLeases, int maxFailures, TimeSpan now)
+    {
+        DeliveryAttempts failed = lease.History.Failed();
+        bool isSuspect = ExpiredWithOthers((group, lease.Consumer), otherLeases, now) || lease.Count > 1;
+        isSuspect &= !lease.History.IsSuspect && failed.Failures >= maxFailures - 1 && metadata.Image.Level >= FormatLevel.Two;
+        return new MessageRun(lease.First, lease.Count, failed with { IsSuspect = isSuspect });
+    }
+
+    /// <summary>
+    /// Reserves the consumer for one suspect; call <see cref="Release"/> afterwards if this succeeds. The reservation precedes the queries,
+    /// so two nodes cannot both succeed. An unreachable node counts as holding none.
+    /// </summary>
+    public async ValueTask<bool> TryReserveAsync(GroupId group, string consumer)
+    {
+        lock (Held.GateOf(group, consumer))
+        {
+            if (Held.CountOf(group, consumer) > 0)
+            {
+                return false;
+            }
+
+            Held.Add(group, consumer, 1);
+        }
+
+        bool isHeldElsewhere = false;
+        PartitionOperation query = new LeasedQuery(group, consumer).ToOperation() with
+        {
+            Kind = OperationKind.CountSuspects,
+            Timeout = QueryTimeout,
+        };
+        await TaskWaiting.AllAsync(
+            OnePartitionPerRemoteLeader()
+                .Select(async partition =>
+                {
+                    using OperationReply reply = await routes().OperateAsync(partition, query, CancellationToken.None);
+                    if (LeasedQuery.ReadReply(reply.Body.Span) > 0)
+                    {
+                        isHeldElsewhere = true;
+                    }
+                })
+        );
+        if (isHeldElsewhere)
+        {
+            Release(group, consumer);
+        }
+
+        return !isHeldElsewhere;
+    }
+
+    public void Release(GroupId group, string consumer) => Held.Add(group, consumer, -1);
+
+    /// <summary>The last lease of a crashed consumer expires alone, so the earlier expiries are remembered.</summary>
+    private bool ExpiredWithOthers((GroupId, string) consumer, int otherLeases, TimeSpan now)
+    {
+        lock (gate)
+        {
+            if (now - prunedAt > CrashWindow)
+            {
+                prunedAt = now;
+                crashes.Where(crash => now - crash.Value > CrashWindow).ToList().ForEach(crash => crashes.Remove(crash.Key));
+            }
+
+            if (otherLeases > 0)
+            {
+                crashes[consumer] = now;
+            }
+
+            return otherLeases > 0 || crashes.Remove(consumer);
+        }
+    }
+
+    private IEnumerable<TopicPartition> OnePartitionPerRemoteLeader()
+    {
+        MetadataImage image = metadata.Image;
+        return image
+            .Topics.SelectMany(
+                static topic => topic.Partitions,
+                static (topic, partition) => (partition.Leader, Id: new TopicPartition(topic.Id, partition.Index))
+            )
+            .Where(static partition => partition.Leader is not null)
+            .DistinctBy(static partition => partition.Leader)
+            .Take(image.Brokers.Count)
+            .Select(static partition => partition.Id)
+            .Where(partition => !routes().LeadsHere(partition));
+    }
+}

@@ -1,9 +1,0 @@
-using GoQueue.Core;
-
-namespace GoQueue.Broker.Delivery;
-
-/// <summary>Consecutive messages with the same attempt counts.</summary>
-internal readonly record struct MessageRun(Offset First, int Count, DeliveryAttempts History)
-{
-    public Offset End => First + Count;
-}

@@ -1,0 +1,85 @@
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Groups.Filters;
+
+namespace GoQueue.Broker.Delivery.Visibility;
+
+/// <summary>Reads a partition for a group's polls, applies the group's filter and estimates read sizes. Thread-safe.</summary>
+internal sealed class GroupReader(GroupId group, ILeaderPartition partition, DeliveryServices services)
+{
+    /// <summary>Bounds the work of one read that may find nothing to deliver.</summary>
+    public const int MaxScanBytes = 1 << 20;
+
+    // Estimates from the last scan; races are harmless.
+    private double bytesPerMessage = 1024;
+    private double bytesPerMatch = 1024;
+    private GroupFilter? parsed;
+
+    /// <summary>
+    /// Fixes the poll's filter. Skipping is permanent, so the metadata is first confirmed to be newer than every message that the poll can
+    /// read. A message that was published after a change of the filter is therefore never rejected by the old filter.
+    /// </summary>
+    public async ValueTask<Error> PrepareAsync(Poll poll, GroupSettings settings)
+    {
+        if (settings.Filter is null)
+        {
+            return default;
+        }
+
+        poll.FilterEnd = partition.StableEnd;
+        if (await services.ConfirmMetadataAsync() is { } stale)
+        {
+            return stale;
+        }
+
+        string? text = services.SettingsOf(group).Filter;
+        poll.Filter = parsed =
+            text is null ? null
+            : parsed is { } known && known.Text == text ? known
+            : GroupFilter.Parse(text).Value;
+        return default;
+    }
+
+    /// <summary>Estimates the size of consecutive messages. Reading the full response limit would dominate the cost of a poll.</summary>
+    public int BytesFor(int messages, int most) => (int)Math.Clamp(messages * bytesPerMessage * 1.1, 1, most);
+
+    /// <summary>Estimates how much of the log must be scanned to find messages.</summary>
+    public int BytesToFind(int messages, Poll poll) =>
+        poll.Filter is null
+            ? BytesFor(messages, poll.BytesLeft)
+            : (int)Math.Clamp(messages * bytesPerMatch * 1.1, 1, Math.Min(poll.BytesLeft, MaxScanBytes));
+
+    /// <param name="isScan">Whether the read covers new messages and updates the estimates.</param>
+    public async ValueTask<FetchResult> ReadAsync(Poll poll, Offset from, int maxBytes, bool isScan = false)
+    {
+        FetchResult read = await services.ReadAsync(partition, group, from, maxBytes);
+        if (read.Slices.Count == 0)
+        {
+            return read;
+        }
+
+        double bytes = isScan ? read.Slices.Sum(static slice => (long)slice.Length) : 0;
+        bytesPerMessage = isScan ? bytes / (read.NextOffset - new RecordBatchHeader(read.Slices[0].Span).BaseOffset) : bytesPerMessage;
+        if (poll.Filter is not { } filter || services.IgnoresFilters(partition.LeadingEpoch))
+        {
+            return read;
+        }
+
+        using (read)
+        {
+            FetchResult matching = FilteredBatches.Apply(
+                read,
+                filter,
+                new OffsetRange(from, poll.FilterEnd),
+                partition.Lanes.IsUsed,
+                out int matches
+            );
+            bytesPerMatch = isScan ? bytes / Math.Max(0.5, matches) : bytesPerMatch;
+            return matching;
+        }
+    }
+}

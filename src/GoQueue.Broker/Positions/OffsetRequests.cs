@@ -1,0 +1,255 @@
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
+using GoQueue.Metadata.Topics;
+using GoQueue.Metadata.Transactions;
+
+namespace GoQueue.Broker.Positions;
+
+/// <summary>Commits offsets to the metadata log. Where a group has no stored offset, its cursor in the partition applies.</summary>
+/// <param name="routes">The routes to the cursors, without <see cref="StoredOffsetRoutes"/>.</param>
+internal sealed class OffsetRequests(
+    BrokerEnvironment environment,
+    IMetadataLog metadata,
+    OffsetLog log,
+    GroupMembership membership,
+    IGroupRequests groups,
+    IPartitionRoutes routes
+) : IOffsetRequests
+{
+    private const int MaxConcurrentQueries = 64;
+
+    private readonly CursorCommits cursors = new(groups, metadata);
+
+    public ValueTask<Error?> CatchUpAsync(CancellationToken cancellationToken) => environment.CatchUpAsync(cancellationToken);
+
+    public async ValueTask<Error> CommitAsync(OffsetCommit commit, CancellationToken cancellationToken)
+    {
+        long seen = metadata.Image.Offsets.Sequence;
+        Result<Committer> found = FindCommitter(commit);
+        if (
+            !(found.IsOk ? found : await FindLatestCommitterAsync(commit, cancellationToken)).TryGet(
+                out Committer committer,
+                out Error error
+            )
+        )
+        {
+            return error;
+        }
+
+        (GroupImage group, int member) = committer;
+        if (group.Settings?.CheckKafkaConsumer(group.Name) is { } bypassed)
+        {
+            return bypassed; // a consumer with manually assigned partitions never joins
+        }
+
+        if (group.Type == GroupType.Shared || metadata.Image.Level < FormatLevel.Two)
+        {
+            return await cursors.CommitAsync(
+                group,
+                member == 0 ? null : new MemberIdentity(commit.Member, Math.Max(0, commit.Generation)),
+                commit,
+                cancellationToken
+            );
+        }
+
+        await membership.RecordUseAsync(group, cancellationToken);
+        cancellationToken.ThrowIfCancellationRequested();
+        OffsetChange change = new(OffsetChangeKind.Commit, group.Id, commit.Offsets)
+        {
+            Member = member,
+            Generation = commit.Generation,
+            Transaction = commit.Transaction is { } open ? new TransactionId(open.Id, open.Epoch) : TransactionId.None,
+            SeenSequence = member != 0 && commit.Transaction is null ? seen : long.MaxValue,
+        };
+        Task<Error> applying = log.ApplyAsync(change);
+        if (commit.Transaction is null && group.TryGetMember(member, out MemberImage? sender) && sender.JoinsRounds)
+        {
+            // As in Kafka, a commit extends the session, because the member's heartbeats queue behind its commits.
+            await membership.HeartbeatAsync(new HeartbeatRequest(group.Name, commit.Member, 0, null), cancellationToken);
+        }
+
+        error = await applying.UnlessCancelledAsync(cancellationToken);
+
+        // The local image now includes the change that removed the member, which may be a takeover.
+        return error.Code == ErrorCode.UnknownMember && FindCommitter(commit) is { IsOk: false } latest ? latest.Error : error;
+    }
+
+    public async ValueTask<Result<IReadOnlyList<FetchedOffset>>> FetchAsync(
+        string group,
+        IReadOnlyList<TopicPartition>? partitions,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!(await FindLatestAsync(group, cancellationToken)).TryGet(out GroupImage? known, out Error error))
+        {
+            return error;
+        }
+
+        OffsetRegistry offsets = metadata.Image.Offsets;
+        IEnumerable<StoredOffset> stored = partitions?.Select(partition => offsets.Find(known.Id, partition)).OfType<StoredOffset>()
+            ?? offsets.Of(known.Id);
+        TopicPartition[]? others = partitions?.Where(partition => offsets.Find(known.Id, partition) is null).ToArray();
+        Result<FetchedOffset[]> fetched = others is null
+            ? await cursors.FetchAllAsync(group, cancellationToken)
+            : await FetchCursorsAsync(known.Id, others, offsets, cancellationToken);
+        return fetched.TryGet(out FetchedOffset[]? rest, out error)
+            ? stored
+                .Select(offset => new FetchedOffset(offset, offsets.IsPending(known.Id, offset.Partition)))
+                .UnionBy(rest, static offset => offset.Committed.Partition)
+                .ToArray()
+            : error;
+    }
+
+    public async ValueTask<Result<IReadOnlySet<TopicId>>> DeleteAsync(
+        string group,
+        IReadOnlyList<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!(await FindLatestAsync(group, cancellationToken)).TryGet(out GroupImage? known, out Error error))
+        {
+            return error;
+        }
+
+        if (known is { Members.Count: > 0, Protocol.ClassicType: not ("" or "consumer") })
+        {
+            return new Error(ErrorCode.GroupNotEmpty, $"group {group} has members that are not consumers");
+        }
+
+        MetadataImage image = metadata.Image;
+        HashSet<TopicId> subscribed =
+        [
+            .. known.Topics.Select(static topic => topic.Id),
+            .. MemberImage
+                .SubscriptionsOf(known.Members)
+                .SelectMany(topics => TopicPattern.Find(image, topics))
+                .Select(static topic => topic.Id),
+        ];
+        StoredOffset[] deleted =
+        [
+            .. partitions
+                .Distinct()
+                .Where(partition => !subscribed.Contains(partition.Topic))
+                .Select(static partition => new StoredOffset(partition, Offset.None)),
+        ];
+
+        // Cursors go first. Otherwise a failure could expose an old cursor that a stored offset had overridden.
+        for (int i = 0; i < deleted.Length && error.Code == ErrorCode.None; i++)
+        {
+            error = await DeleteCursorAsync(known.Id, deleted[i].Partition, cancellationToken);
+        }
+
+        if (error.Code == ErrorCode.None && image.Offsets.Contains(known.Id))
+        {
+            error = await log.ApplyAsync(new OffsetChange(OffsetChangeKind.Delete, known.Id, deleted));
+        }
+
+        return error.Code == ErrorCode.None ? subscribed : error;
+    }
+
+    /// <summary>A cursor without lag is reported at the end of the partition, because Kafka tools compute lag from offsets.</summary>
+    private async ValueTask<Result<FetchedOffset[]>> FetchCursorsAsync(
+        GroupId group,
+        TopicPartition[] partitions,
+        OffsetRegistry offsets,
+        CancellationToken cancellationToken
+    )
+    {
+        List<FetchedOffset> fetched = [];
+        foreach (TopicPartition[] some in partitions.Chunk(MaxConcurrentQueries))
+        {
+            Result<PositionReply>[] replies = new Result<PositionReply>[some.Length];
+            await TaskWaiting.AllAsync(some.Select(async (one, i) => replies[i] = await ReadCursorAsync(group, one, cancellationToken)));
+            foreach ((TopicPartition partition, Result<PositionReply> reply) in some.Zip(replies))
+            {
+                if (!reply.TryGet(out PositionReply cursor, out Error error))
+                {
+                    return error;
+                }
+
+                Offset next = cursor is { Lag: 0, Committed.IsNone: false } ? Offset.Max(cursor.Committed, cursor.End) : cursor.Committed;
+                bool isPending = cursor.IsUndecided || offsets.IsPending(group, partition);
+                fetched.Add(new FetchedOffset(new StoredOffset(partition, next), isPending));
+            }
+        }
+
+        return fetched.ToArray();
+    }
+
+    private async Task<Result<PositionReply>> ReadCursorAsync(GroupId group, TopicPartition partition, CancellationToken cancellationToken)
+    {
+        using OperationReply reply = await routes.OperateAsync(partition, GroupQuery.Describe(group), cancellationToken);
+        return reply.Error.Code != ErrorCode.None ? reply.Error
+            : PositionReply.Read(reply.Body.Span) is { } cursor ? cursor
+            : new Error(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request for group offsets");
+    }
+
+    /// <summary>Checks for a cursor first, because its deletion is a record that takes an offset.</summary>
+    private async ValueTask<Error> DeleteCursorAsync(GroupId group, TopicPartition partition, CancellationToken cancellationToken)
+    {
+        Result<PositionReply> cursor = await ReadCursorAsync(group, partition, cancellationToken);
+        if (!cursor.IsOk || cursor.Value.Committed.IsNone)
+        {
+            return cursor.Error;
+        }
+
+        using OperationReply deleted = await routes.OperateAsync(partition, GroupQuery.Forget(group), cancellationToken);
+        return deleted.Error;
+    }
+
+    private async ValueTask<Result<GroupImage>> FindLatestAsync(string group, CancellationToken cancellationToken) =>
+        await environment.CatchUpAsync(cancellationToken) is { } unavailable ? unavailable : metadata.Image.FindGroup(group);
+
+    private async ValueTask<Result<Committer>> FindLatestCommitterAsync(OffsetCommit commit, CancellationToken cancellationToken)
+    {
+        Result<GroupImage> group = await FindLatestAsync(commit.Group, cancellationToken);
+        if (group.Error.Code == ErrorCode.UnknownGroup && commit.Generation < 0)
+        {
+            group = await membership.EnsureExistsAsync(
+                commit.Group,
+                GroupType.Exclusive,
+                GroupStart.Earliest,
+                Assignor.Sticky,
+                null,
+                cancellationToken
+            );
+        }
+
+        return group.IsOk ? FindCommitter(commit) : group.Error;
+    }
+
+    private Result<Committer> FindCommitter(OffsetCommit commit)
+    {
+        if (!metadata.Image.FindGroup(commit.Group).TryGet(out GroupImage? group, out Error error))
+        {
+            return error;
+        }
+
+        if (commit.Generation < 0 && (group.Members.Count == 0 || commit is { Member.Length: 0, InstanceId: null }))
+        {
+            return new Committer(group, 0);
+        }
+
+        bool isMember = group.FindMember(commit.Member).TryGet(out MemberImage? member, out _);
+        if (commit.InstanceId is { } instance && group.TryGetInstance(instance, out MemberImage? current) && current.Id != member?.Id)
+        {
+            return new Error(ErrorCode.DuplicateInstance, $"member {current.Id} of group {group.Name} now has the instance id {instance}");
+        }
+
+        return isMember
+            ? new Committer(group, member!.Id.Number)
+            : new Error(ErrorCode.UnknownMember, $"group {group.Name} has no member '{commit.Member}'");
+    }
+
+    /// <param name="Member">0 for a client outside the group.</param>
+    private readonly record struct Committer(GroupImage Group, int Member);
+}
