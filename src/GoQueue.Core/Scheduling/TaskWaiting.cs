@@ -87,7 +87,13 @@ public static class TaskWaiting
 
     private static TimeSpan AtLeast(TimeSpan timeout) => timeout > TimeSpan.Zero && timeout < Shortest ? Shortest : timeout;
 
-    private static async Task ResumedAsync(Task task) => await task;
+    // An await stays registered until its task completes, so every abandoned wait for a long-lived task would leak. Without a
+    // synchronization context, the framework's methods wait for the task itself and unregister when the wait ends.
+    private static Task ResumedAsync(Task task) => SynchronizationContext.Current is null ? task : AwaitAsync(task);
 
-    private static async Task<T> ResumedAsync<T>(Task<T> task) => await task;
+    private static Task<T> ResumedAsync<T>(Task<T> task) => SynchronizationContext.Current is null ? task : AwaitAsync(task);
+
+    private static async Task AwaitAsync(Task task) => await task;
+
+    private static async Task<T> AwaitAsync<T>(Task<T> task) => await task;
 }
