@@ -62,6 +62,9 @@ public sealed record MetadataImage
     /// <summary>The total number of events, including those no longer retained.</summary>
     public long EventCount => EventHistory.Total;
 
+    /// <summary>The version up to which an operator has cleared the reports of possible data loss.</summary>
+    public long LossClearedThrough { get; internal init; }
+
     /// <summary>
     /// The replication throttle for replicas being added, in bytes per second per broker, inbound and outbound. 0 means unlimited.
     /// </summary>

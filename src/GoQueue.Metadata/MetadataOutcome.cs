@@ -74,6 +74,8 @@ public abstract record MetadataOutcome
     /// <param name="Event">The event with its updated range.</param>
     public sealed record LossRecorded(ClusterEvent Event) : MetadataOutcome;
 
+    public sealed record LossCleared : MetadataOutcome;
+
     /// <param name="Level">The cluster's resulting format level.</param>
     public sealed record LevelRaised(byte Level) : MetadataOutcome;
 

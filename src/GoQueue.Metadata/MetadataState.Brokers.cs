@@ -131,9 +131,15 @@ public sealed partial class MetadataState
                 bool isLast = partition.InSync.Count + partition.EligibleLeaders.Count == 1;
                 bool loses = hadPlace && mayLackRecords && (!isLast || how == RestartKind.WithOtherDisk);
                 bool lostLastLeader = how == RestartKind.WithOtherDisk && (partition.Leader ?? partition.LastKnownLeader) == node;
-                if (loses || partition.Leader == node || lostLastLeader)
+                bool isUnverified = !before.IsNone && PartitionRules.BecomesUnverified(partition, node, Image.Level);
+                if (loses || partition.Leader == node || lostLastLeader || isUnverified)
                 {
                     PartitionImage after = PartitionRules.WithoutReturned(partition, node, loses, topic.Settings.MinInSyncReplicas);
+                    if (isUnverified)
+                    {
+                        after = PartitionRules.WithUnverified(after, node, Image.Level);
+                    }
+
                     changed.Add(lostLastLeader ? after with { LastKnownLeader = null } : after);
                     removedFrom += loses ? 1 : 0;
                 }

@@ -117,7 +117,7 @@ public sealed partial class MetadataState
             version
         );
 
-    /// <summary>Elects the first in-sync replica that may lead. If a partition has none, the controller elects a leader later.</summary>
+    /// <summary>Elects the first verified ISR member that may lead. If a partition has none, the controller elects a leader later.</summary>
     private TopicImage WithLeaders(TopicImage topic, long version)
     {
         List<PartitionImage> led = [];
@@ -126,7 +126,8 @@ public sealed partial class MetadataState
             NodeId[] able =
             [
                 .. partition.InSync.Where(node =>
-                    Image.BrokerRegistry.Count == 0 || (Image.TryGetBroker(node, out BrokerImage? broker) && broker.MayLead)
+                    !partition.Unverified.Contains(node)
+                    && (Image.BrokerRegistry.Count == 0 || (Image.TryGetBroker(node, out BrokerImage? broker) && broker.MayLead))
                 ),
             ];
             if (able.Length > 0)
@@ -159,19 +160,19 @@ public sealed partial class MetadataState
             bool mayLackRecords =
                 how == RestartKind.WithOtherDisk
                 || (how == RestartKind.AfterUncleanStop && before.Value <= deleted.Version && !WasFlushedBy(deleted.Topic, before));
-            PartitionImage[] changed = mayLackRecords
-                ?
-                [
-                    .. deleted
-                        .Topic.Partitions.Where(partition =>
-                            partition.InSync.Contains(node) && (partition.InSync.Count > 1 || how == RestartKind.WithOtherDisk)
-                        )
-                        .Select(partition =>
-                            PartitionRules.WithoutReturned(partition, node, losesPlace: true, deleted.Topic.Settings.MinInSyncReplicas)
-                        ),
-                ]
-                : [];
-            if (changed.Length > 0)
+            List<PartitionImage> changed = [];
+            foreach (PartitionImage partition in deleted.Topic.Partitions)
+            {
+                bool loses =
+                    mayLackRecords && partition.InSync.Contains(node) && (partition.InSync.Count > 1 || how == RestartKind.WithOtherDisk);
+                if (loses || PartitionRules.BecomesUnverified(partition, node, Image.Level))
+                {
+                    PartitionImage after = PartitionRules.WithoutReturned(partition, node, loses, deleted.Topic.Settings.MinInSyncReplicas);
+                    changed.Add(PartitionRules.WithUnverified(after, node, Image.Level));
+                }
+            }
+
+            if (changed.Count > 0)
             {
                 Image = Image with
                 {

@@ -56,11 +56,20 @@ public sealed partial class MetadataState
             change.Election,
             topic.Settings.MinInSyncReplicas
         );
-        if (change.Election != ElectionKind.Clean)
+        if (change.SkipsEpochs)
+        {
+            after = after with { LeaderEpoch = new LeaderEpoch(checked(after.LeaderEpoch.Value + PartitionChange.EpochGap)) };
+        }
+
+        if (change.Election != ElectionKind.Clean || change.Verification == Verification.Inconclusive)
         {
             Invariant.Check(after.Leader is not null, "an election has a winner");
-            ClusterEventKind kind =
-                change.Election == ElectionKind.Forced ? ClusterEventKind.ForcedElection : ClusterEventKind.UncleanElection;
+            ClusterEventKind kind = change.Election switch
+            {
+                ElectionKind.Forced => ClusterEventKind.ForcedElection,
+                ElectionKind.Unclean => ClusterEventKind.UncleanElection,
+                _ => ClusterEventKind.UnverifiedElection,
+            };
             events.Add(
                 new ClusterEvent(
                     version,
@@ -125,6 +134,14 @@ public sealed partial class MetadataState
             return new Error(
                 ErrorCode.InvalidArgument,
                 $"the ISR {change.InSync} of partition {change.Partition} has members that were not in {before.InSync}"
+            );
+        }
+
+        if (change.Leader is { } winner && before.Unverified.Contains(winner) && change.Verification == Verification.None)
+        {
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"{winner} has restarted, and its log of partition {change.Partition} has not been verified yet"
             );
         }
 
@@ -225,6 +242,12 @@ public sealed partial class MetadataState
             ElectionKind.Clean,
             topic.Settings.MinInSyncReplicas
         );
+        if (after.Unverified.Count > 0)
+        {
+            // A replica that joins the ISR has caught up in its current broker epoch.
+            after = after with { Unverified = after.Unverified.Without(inSync.Without(before.InSync)) };
+        }
+
         Image = Image with { Version = version, Registry = Image.Registry.Replace(topic.With([after], version), [after]) };
         return new MetadataOutcome.InSyncAltered(after);
     }

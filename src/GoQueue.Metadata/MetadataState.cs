@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Backups;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Snapshots;
@@ -96,6 +97,8 @@ public sealed partial class MetadataState
             AddPartitionsCommand add => AddPartitions(add, version),
             EndSplitCommand end => EndSplit(end, version),
             ReportLossCommand loss => ReportLoss(loss, version),
+            RecordLossCommand loss => Adopt(LossRules.Record(Image, loss, version)),
+            ClearLossCommand clear => Adopt(LossRules.Clear(Image, clear, version)),
             SetReassignmentRateCommand rate => SetReassignmentRate(rate, version),
             CreateGroupCommand create => CreateGroup(create, version),
             DeclareGroupCommand declare => DeclareGroup(declare, version),

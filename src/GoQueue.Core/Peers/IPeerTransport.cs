@@ -26,6 +26,9 @@ public interface IPeerTransport
     /// </summary>
     void SetPeers(IReadOnlyList<PeerAddress> peers);
 
+    /// <summary>Reopens the link to a node, so that the calls in flight fail with OutcomeUnknown instead of waiting for a timeout.</summary>
+    void Reconnect(NodeId node) { }
+
     /// <summary>
     /// Sends a one-way message and takes ownership of the caller's payload reference. Returns false if the message was dropped immediately,
     /// because there is no link or the channel's queue is full. The receiver drops a message whose kind has no handler.

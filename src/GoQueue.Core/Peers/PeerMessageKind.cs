@@ -48,4 +48,9 @@ public enum PeerMessageKind : ushort
     // Node status: 350-359.
     DiskStatus = 350,
     QuorumProgress = 351,
+
+    // Restarts and failing disks: 360-369.
+    QuorumRestart = 360,
+    ReplicaLogs = 361,
+    NodeCondition = 362,
 }

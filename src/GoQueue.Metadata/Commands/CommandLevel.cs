@@ -21,6 +21,17 @@ public static class CommandLevel
             return later.Level;
         }
 
+        if (
+            command is RecordLossCommand or ClearLossCommand
+            || (
+                command is AlterPartitionsCommand altering
+                && altering.Changes.Any(static change => change.Verification != Verification.None)
+            )
+        )
+        {
+            return FormatLevel.Three;
+        }
+
         if (UsesKafkaGroups(command))
         {
             return FormatLevel.Two;

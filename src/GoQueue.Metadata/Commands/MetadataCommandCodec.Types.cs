@@ -38,6 +38,8 @@ public static partial class MetadataCommandCodec
         RaiseLevel = 104,
         AlterOffsets = 110,
         UpdateMembers = 111,
+        RecordLoss = 120,
+        ClearLoss = 121,
     }
 
     /// <summary>

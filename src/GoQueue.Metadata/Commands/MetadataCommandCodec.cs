@@ -131,6 +131,14 @@ public static partial class MetadataCommandCodec
                 to.WriteInt64(loss.Range.First.Value);
                 to.WriteInt64(loss.Range.End.Value);
                 break;
+            case RecordLossCommand loss:
+                WriteHead(to, CommandType.RecordLoss);
+                to.WriteLoss(loss);
+                break;
+            case ClearLossCommand clear:
+                WriteHead(to, CommandType.ClearLoss);
+                to.WriteInt64(clear.Through);
+                break;
             case SetReassignmentRateCommand rate:
                 WriteHead(to, CommandType.SetReassignmentRate);
                 to.WriteInt64(rate.BytesPerSecond);
@@ -347,6 +355,10 @@ public static partial class MetadataCommandCodec
                 TopicPartition lost = new(from.ReadTopicId(), new PartitionIndex(from.ReadInt32()));
                 LeaderEpoch epoch = new(from.ReadInt32());
                 return new ReportLossCommand(lost, epoch, new OffsetRange(new Offset(from.ReadInt64()), new Offset(from.ReadInt64())));
+            case CommandType.RecordLoss:
+                return from.ReadLoss();
+            case CommandType.ClearLoss:
+                return new ClearLossCommand(from.ReadInt64());
             case CommandType.SetReassignmentRate:
                 return new SetReassignmentRateCommand(from.ReadInt64());
             case CommandType.CreateGroup:

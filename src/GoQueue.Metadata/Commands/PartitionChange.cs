@@ -6,6 +6,9 @@ namespace GoQueue.Metadata.Commands;
 /// <summary>A compare-and-set change to a partition. The new ELR is derived from it (L2); the proposer does not choose it.</summary>
 public sealed record PartitionChange
 {
+    /// <summary>Far more leader changes than a partition has between two copies of a disk.</summary>
+    public const int EpochGap = 10_000;
+
     public required TopicPartition Partition { get; init; }
 
     /// <summary>The partition epoch that the change is based on.</summary>
@@ -28,6 +31,14 @@ public sealed record PartitionChange
 
     public ElectionKind Election { get; init; }
 
+    /// <summary>The evidence on which an unverified replica is elected (L7).</summary>
+    public Verification Verification { get; init; }
+
+    /// <summary>
+    /// Raises the leader epoch by <see cref="EpochGap"/>, because logs may contain epochs that were issued in lost metadata changes.
+    /// </summary>
+    public bool SkipsEpochs { get; init; }
+
     /// <summary>The offsets that an unclean election may lose, if known.</summary>
     public OffsetRange? AtRisk { get; init; }
 
@@ -42,6 +53,8 @@ public sealed record PartitionChange
             && (Leader is { } leader ? InSync.Contains(leader) : Election == ElectionKind.Clean)
             && (Election == ElectionKind.Clean || InSync.Count == 1)
             && Enum.IsDefined(Election)
+            && Enum.IsDefined(Verification)
+            && (Verification == Verification.None ? !SkipsEpochs : Leader is not null && Election == ElectionKind.Clean)
             && AtRisk is null or { First.Value: >= 0 }
             && (AtRisk is not { } range || range.End >= range.First)
             && (Assignment?.Fits() ?? true);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Topics;
 
@@ -65,6 +66,22 @@ internal static class EventFields
 
         return from.IsBroken || !table.IsUsedUp || total < events.Length ? null : EventHistory.From(events, total);
     }
+
+    public static void WriteLoss(this IBufferWriter<byte> to, RecordLossCommand loss)
+    {
+        to.WriteTopicId(loss.Partition.Topic);
+        to.WriteInt32(loss.Partition.Partition.Value);
+        to.WriteName(loss.Node.Value);
+        to.WriteInt64(loss.Range.First.Value);
+        to.WriteInt64(loss.Range.End.Value);
+    }
+
+    public static RecordLossCommand ReadLoss(this ref FieldReader from) =>
+        new(
+            new TopicPartition(from.ReadTopicId(), new PartitionIndex(from.ReadInt32())),
+            from.ReadNode(),
+            new OffsetRange(new Offset(from.ReadInt64()), new Offset(from.ReadInt64()))
+        );
 
     /// <summary>Writes an optional offset range. Null takes one byte.</summary>
     public static void WriteRange(this IBufferWriter<byte> to, OffsetRange? range)

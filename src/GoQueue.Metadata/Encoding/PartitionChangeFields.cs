@@ -24,6 +24,8 @@ internal static class PartitionChangeFields
         Distrusted = 2,
         AtRisk = 4,
         Election = 8 | 16,
+        Verification = 32 | 64,
+        SkipsEpochs = 128,
     }
 
     public static void WriteChanges(this IBufferWriter<byte> to, IReadOnlyList<PartitionChange> changes)
@@ -79,7 +81,9 @@ internal static class PartitionChangeFields
             (change.Assignment is null ? 0 : Parts.Assignment)
             | (change.Distrusted.Count == 0 ? 0 : Parts.Distrusted)
             | (change.AtRisk is null ? 0 : Parts.AtRisk)
-            | (Parts)((byte)change.Election << 3);
+            | (Parts)((byte)change.Election << 3)
+            | (Parts)((byte)change.Verification << 5)
+            | (change.SkipsEpochs ? Parts.SkipsEpochs : 0);
         table.Body.WriteInt32(change.Partition.Partition.Value);
         table.Body.WriteInt32(change.Expected.Value);
         table.Body.WriteByte((byte)parts);
@@ -109,23 +113,21 @@ internal static class PartitionChangeFields
         PartitionIndex index = new(from.ReadInt32());
         PartitionEpoch expected = new(from.ReadInt32());
         Parts parts = (Parts)from.ReadByte();
-        if ((byte)parts >> 5 != 0)
-        {
-            from.Break();
-        }
 
         PartitionChange change = new()
         {
             Partition = new TopicPartition(topic, index),
             Expected = expected,
             Election = (ElectionKind)((byte)(parts & Parts.Election) >> 3),
+            Verification = (Verification)((byte)(parts & Parts.Verification) >> 5),
+            SkipsEpochs = parts.HasFlag(Parts.SkipsEpochs),
             Leader = table.ReadNodeOrNone(ref from),
             InSync = table.ReadNodes(ref from, PartitionImage.MaxReplicas),
             Assignment = parts.HasFlag(Parts.Assignment) ? ReadAssignment(ref from, table) : null,
             Distrusted = parts.HasFlag(Parts.Distrusted) ? table.ReadNodes(ref from, PartitionImage.MaxReplicas) : NodeList.Empty,
             AtRisk = parts.HasFlag(Parts.AtRisk) ? new OffsetRange(new Offset(from.ReadInt64()), new Offset(from.ReadInt64())) : null,
         };
-        if (parts.HasFlag(Parts.Distrusted) && change.Distrusted.Count == 0)
+        if ((parts.HasFlag(Parts.Distrusted) && change.Distrusted.Count == 0) || !Enum.IsDefined(change.Verification))
         {
             from.Break();
         }

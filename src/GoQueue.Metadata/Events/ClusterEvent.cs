@@ -4,7 +4,7 @@ namespace GoQueue.Metadata.Events;
 
 /// <summary>Records, for operators, a decision that may have lost acknowledged records (L5).</summary>
 /// <param name="Version">The image version at which the event occurred.</param>
-/// <param name="Leader">The node that was elected or that remained.</param>
+/// <param name="Leader">The node that was elected, that remained or that reported a loss.</param>
 /// <param name="Before">The previous leader, if known.</param>
 /// <param name="LeaderEpoch">The partition's leader epoch after the event.</param>
 /// <param name="AtRisk">
@@ -22,5 +22,6 @@ public sealed record ClusterEvent(
 )
 {
     /// <summary>True if the event is the election of a leader that may lack records.</summary>
-    public bool IsElection => Kind is ClusterEventKind.UncleanElection or ClusterEventKind.ForcedElection;
+    public bool IsElection =>
+        Kind is ClusterEventKind.UncleanElection or ClusterEventKind.ForcedElection or ClusterEventKind.UnverifiedElection;
 }

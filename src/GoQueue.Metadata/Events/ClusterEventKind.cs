@@ -17,4 +17,13 @@ public enum ClusterEventKind : byte
 
     /// <summary>The last replica restarted with a different disk. It has lost all records, and the partition has no leader.</summary>
     LastReplicaLost = 4,
+
+    /// <summary>A restarted replica became the leader, although no second log confirmed that it has every committed record.</summary>
+    UnverifiedElection = 5,
+
+    /// <summary>A replica truncated records that may have been committed, or the only eligible replica lacks them.</summary>
+    RecordsLost = 6,
+
+    /// <summary>A voter truncated metadata changes that may have been committed. The event has no partition.</summary>
+    MetadataLost = 7,
 }

@@ -74,9 +74,16 @@ public sealed class BrokerLiveness(TimeSpan timeOut)
         }
     }
 
+    /// <summary>The brokers that ask to be fenced because their disk is stalled.</summary>
+    public NodeList Withdrawn { get; set; } = NodeList.Empty;
+
+    /// <summary>Returns true if the broker has sent a heartbeat in its current epoch since the timeouts were restarted.</summary>
+    public bool HasHeartbeat(BrokerImage broker) =>
+        known.TryGetValue(broker.Node, out LivenessEntry? heard) && heard.HeartbeatEpoch == broker.Epoch;
+
     public bool IsGone(NodeId node, TimeSpan now) =>
         known.TryGetValue(node, out LivenessEntry? broker)
-        && (broker.IsRefused || (broker.LastHeartbeat is { } heard && now - heard >= timeOut));
+        && (broker.IsRefused || Withdrawn.Contains(node) || (broker.LastHeartbeat is { } heard && now - heard >= timeOut));
 
     /// <summary>
     /// Returns true if the broker may be unfenced: it sent a heartbeat in its current epoch and has applied its registration.

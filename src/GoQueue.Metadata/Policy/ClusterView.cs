@@ -25,6 +25,12 @@ public sealed class ClusterView
 
     public MetadataImage Image { get; }
 
+    /// <summary>
+    /// The brokers that have sent no heartbeat in their current epoch to this controller. They may have stopped with the rest of the
+    /// cluster, although they are not fenced yet.
+    /// </summary>
+    public NodeList Silent { get; init; } = NodeList.Empty;
+
     /// <summary>Returns true if the broker can be elected leader now.</summary>
     public bool MayLead(NodeId node) =>
         availability.TryGetValue(node, out BrokerAvailability brokerAvailability)
@@ -47,7 +53,7 @@ public sealed class ClusterView
     /// </summary>
     public bool IsStable(PartitionImage partition)
     {
-        if (partition.Leader is not { } leader || partition.IsReassigning || IsDraining(leader))
+        if (partition.Leader is not { } leader || partition.IsReassigning || IsDraining(leader) || partition.Unverified.Count > 0)
         {
             return false;
         }

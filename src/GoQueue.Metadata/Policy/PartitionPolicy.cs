@@ -15,12 +15,13 @@ public static class PartitionPolicy
         view.IsStable(partition) ? null : Repair(topic, partition, view) ?? ReassignmentPolicy.Complete(topic, partition, view);
 
     /// <summary>
-    /// Removes failed brokers from the ISR and elects a leader. If the whole ISR has failed, it is left unchanged, and the first member to
-    /// return may lead. A stopping or draining leader hands over to another ISR member, if there is one (L1).
+    /// Removes failed and restarted brokers from the ISR and elects a verified leader. If the whole ISR has failed, it is left unchanged.
+    /// Restarted replicas are elected by <see cref="LogComparison"/>. A stopping or draining leader hands over to another ISR member, if
+    /// there is one (L1).
     /// </summary>
     private static PartitionChange? Repair(TopicImage topic, PartitionImage partition, ClusterView view)
     {
-        NodeList present = partition.InSync.Where(node => !view.IsGone(node));
+        NodeList present = partition.InSync.Where(node => !view.IsGone(node) && !partition.Unverified.Contains(node));
         NodeList inSync = present.Count > 0 ? present : partition.InSync;
         NodeId? leader = partition.Leader is { } current && view.IsGone(current) ? null : partition.Leader;
         bool shouldHandOver = leader is { } led && (view.IsStopping(led) || view.IsDraining(led));
@@ -28,7 +29,7 @@ public static class PartitionPolicy
         if (leader is null)
         {
             NodeId? elected = ElectInSync(partition, inSync, view, mayDrain: true) ?? ElectEligible(partition, view);
-            if (elected is null && topic.Settings.UncleanLeaderElection && present.Count == 0)
+            if (elected is null && topic.Settings.UncleanLeaderElection && present.Count == 0 && partition.Unverified.All(view.IsGone))
             {
                 elected = ElectUnclean(partition, view);
                 election = elected is null ? ElectionKind.Clean : ElectionKind.Unclean;
@@ -40,6 +41,12 @@ public static class PartitionPolicy
         else if (shouldHandOver)
         {
             leader = ElectInSync(partition, inSync, view, mayDrain: false) ?? leader;
+        }
+
+        if (partition.Unverified.Count > 0 && leader is { } trusted && view.Silent.Contains(trusted))
+        {
+            // After a stop of all nodes, the restarted replicas would leave the ISR in favour of a node that is still down.
+            return null;
         }
 
         inSync = election == ElectionKind.Clean && present.Count > 0 ? WithoutStopping(inSync, leader, view) : inSync;
@@ -67,6 +74,7 @@ public static class PartitionPolicy
             && leader != preferred
             && !partition.IsReassigning
             && partition.InSync.Contains(preferred)
+            && !partition.Unverified.Contains(preferred)
             && view.MayLead(preferred)
             && !view.IsDraining(preferred);
         return isDue ? Lead(topic, partition, preferred) : null;
@@ -95,12 +103,21 @@ public static class PartitionPolicy
             );
         }
 
-        if (partition.InSync.Contains(to))
+        bool isUnverified = partition.Unverified.Contains(to);
+        if (isUnverified && !isForced)
+        {
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"{to} has restarted, and its log of partition {partition.Index} of topic {topic.Name} has not been verified yet"
+            );
+        }
+
+        if (partition.InSync.Contains(to) && !isUnverified)
         {
             return Lead(topic, partition, to);
         }
 
-        bool isEligible = partition.EligibleLeaders.Contains(to) && partition.Leader is null;
+        bool isEligible = partition.EligibleLeaders.Contains(to) && partition.Leader is null && !isUnverified;
         return isEligible || isForced
             ? Lead(topic, partition, to) with
             {
@@ -114,24 +131,26 @@ public static class PartitionPolicy
     }
 
     /// <summary>
-    /// Removes a replica that reported a log failure from the ISR and from leadership. Returns null if no other replica has every committed
-    /// record, or if the replica is already out of the ISR.
+    /// Removes a replica that reported a log failure from the ISR, the ELR and leadership. Returns null if no other running replica is
+    /// eligible, or if the replica is not eligible itself.
     /// </summary>
     public static PartitionChange? WithoutFailed(TopicImage topic, PartitionImage partition, NodeId failed, ClusterView view)
     {
-        NodeList inSync = partition.InSync.Where(node => node != failed && !view.IsGone(node));
-        if (!partition.InSync.Contains(failed) || inSync.Count == 0)
+        NodeList eligible = partition.Eligible;
+        bool awaitsComparison = partition.Leader is null && partition.Unverified.Count > 0; // which takes the failure into account
+        if (!eligible.Contains(failed) || eligible.Without(failed).All(view.IsGone) || awaitsComparison)
         {
             return null;
         }
 
+        NodeList inSync = partition.InSync.Without(failed);
         NodeId? leader = partition.Leader == failed ? ElectInSync(partition, inSync, view, mayDrain: true) : partition.Leader;
         return new PartitionChange
         {
             Partition = new TopicPartition(topic.Id, partition.Index),
             Expected = partition.PartitionEpoch,
             Leader = leader,
-            InSync = leader is { } led && !inSync.Contains(led) ? inSync.With(led) : inSync,
+            InSync = inSync,
             Distrusted = NodeList.Of(failed),
         };
     }
@@ -142,7 +161,7 @@ public static class PartitionPolicy
         NodeId? draining = null;
         foreach (NodeId node in partition.Target.With(partition.Replicas))
         {
-            if (!inSync.Contains(node) || !view.MayLead(node))
+            if (!inSync.Contains(node) || !view.MayLead(node) || partition.Unverified.Contains(node))
             {
                 continue;
             }
@@ -161,7 +180,7 @@ public static class PartitionPolicy
     /// <summary>L1, second choice: an ELR member. Nothing has been committed since it left the ISR.</summary>
     private static NodeId? ElectEligible(PartitionImage partition, ClusterView view)
     {
-        NodeList eligible = partition.EligibleLeaders.Where(view.MayLead);
+        NodeList eligible = partition.EligibleLeaders.Without(partition.Unverified).Where(view.MayLead);
         return eligible.Count > 0 ? eligible[0] : null;
     }
 

@@ -34,7 +34,10 @@ public static class QuorumPolicy
         List<QuorumMemberStatus> ready = [.. status.Members.Where(member => IsReady(member, view))];
         int wanted = Math.Min(MaxVoters, voters + ready.Count);
         wanted -= wanted % 2 == 0 ? 1 : 0;
-        return voters < wanted && ready.Count > 0 ? new QuorumStep.Promote(ready[0].Member) : NextDemotion(status, view.Image);
+        VoterZones zones = new(status, view.Image);
+        return voters < wanted && ready.Count > 0
+            ? new QuorumStep.Promote(zones.BestToPromote(ready).Member)
+            : NextDemotion(status, view.Image) ?? zones.NextStep(ready);
     }
 
     /// <summary>

@@ -78,13 +78,18 @@ public static class ReassignmentPolicy
     /// </summary>
     internal static PartitionChange? Complete(TopicImage topic, PartitionImage partition, ClusterView view)
     {
-        if (!partition.IsReassigning || partition.Leader is null || !partition.Adding.All(partition.InSync.Contains))
+        if (
+            !partition.IsReassigning
+            || partition.Leader is null
+            || !partition.Adding.All(partition.InSync.Contains)
+            || partition.Adding.Any(partition.Unverified.Contains)
+        )
         {
             return null;
         }
 
         NodeList target = partition.Target;
-        NodeList inSync = target.Where(partition.InSync.Contains);
+        NodeList inSync = target.Where(partition.InSync.Contains).Without(partition.Unverified);
         bool isEnough = inSync.Count >= Math.Min(topic.Settings.MinInSyncReplicas, target.Count) && inSync.Any(view.MayLead);
         return
             isEnough

@@ -17,6 +17,12 @@ public interface IMetadataQuorum
     QuorumStatus Status { get; }
 
     /// <summary>
+    /// While set, this node gives up the leadership and starts no election, but still votes. It does not depend on the disk. A sole voter
+    /// keeps leading.
+    /// </summary>
+    void Abstain(bool abstains) { }
+
+    /// <summary>
     /// Completes when <see cref="QuorumStatus.Sequence"/> exceeds <paramref name="seen"/>, after a change of the leader, term, local role
     /// or membership. Changes may be coalesced. Lease expiry does not complete the wait, so code that acts as the leader must check the
     /// status.

@@ -28,6 +28,15 @@ public sealed record QuorumStatus
     /// <summary>The quorum's Raft implementation.</summary>
     public MetadataEngine Engine { get; init; }
 
+    /// <summary>
+    /// True if this node stopped waiting for an absent voter after all nodes had restarted, and that voter has not returned. The log
+    /// lacks committed changes if one of the other voters has an older copy of its disk.
+    /// </summary>
+    public bool IsUnconfirmed { get; init; }
+
+    /// <summary>True if this node was that absent voter. Whatever it truncates from before its start may have been committed.</summary>
+    public bool MissedUnconfirmedStart { get; init; }
+
     /// <summary>The members, sorted by node id.</summary>
     public required IReadOnlyList<QuorumMemberStatus> Members { get; init; }
 }

@@ -81,6 +81,7 @@ internal static class MetadataSnapshotCodec
             body.WriteByte(image.Level);
             body.WriteKafkaGroups(image);
             image.Backup?.Write(body);
+            VerificationSection.Write(body, image);
         }
 
         Span<byte> head = destination.GetSpan(HeaderSize);
@@ -237,6 +238,7 @@ internal static class MetadataSnapshotCodec
 
         OffsetRegistry offsets = level >= FormatLevel.Two ? from.ReadKafkaGroups(ref groups) : OffsetRegistry.Empty;
         BackupState? backup = level >= FormatLevel.Two ? BackupState.Read(ref from) : null;
+        VerificationSection? verification = level >= FormatLevel.Three ? VerificationSection.Read(ref from) : null;
         if (!from.IsAtEnd)
         {
             return Corrupt("bytes follow its last field");
@@ -264,6 +266,16 @@ internal static class MetadataSnapshotCodec
             Jobs = jobs,
             Backup = backup,
         };
+        if (verification is not null)
+        {
+            if (verification.ApplyTo(image) is not { } marked)
+            {
+                return Corrupt("its unverified replicas do not fit the partitions");
+            }
+
+            image = marked;
+        }
+
         return format < 5 || VersionOf(image) == format
             ? image
             : Corrupt($"it uses version {format} although its content requires an older version");

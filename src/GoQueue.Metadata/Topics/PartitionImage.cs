@@ -34,6 +34,15 @@ public sealed record PartitionImage
     /// </summary>
     public NodeList EligibleLeaders { get; init; } = NodeList.Empty;
 
+    /// <summary>
+    /// The ISR and ELR members that have restarted and have not caught up with a leader since. Their disks may have lost committed
+    /// records, so they are elected only after their logs have been compared (L7).
+    /// </summary>
+    public NodeList Unverified { get; init; } = NodeList.Empty;
+
+    /// <summary>The ISR and ELR members in order of preference. Replicas that a reassignment is removing come last.</summary>
+    public NodeList Eligible => Target.With(Replicas).Where(IsEligible);
+
     /// <summary>The leader; null if the partition is offline.</summary>
     public required NodeId? Leader { get; init; }
 
@@ -97,6 +106,11 @@ public sealed record PartitionImage
             return $"a node is in its ISR {InSync} and ELR {EligibleLeaders}, or adding {Adding} and removing {Removing}";
         }
 
+        if (Unverified.Count > 0 && (!IsPart(Unverified) || Unverified.Any(node => node == Leader || !IsEligible(node))))
+        {
+            return $"its unverified replicas {Unverified} are not all followers in the ISR {InSync} or the ELR {EligibleLeaders}";
+        }
+
         if (Leader is { } leader && !InSync.Contains(leader))
         {
             return $"its leader {leader} is not in its ISR {InSync}";
@@ -109,6 +123,8 @@ public sealed record PartitionImage
 
     /// <summary>Returns the nodes in replica order, omitting non-replicas.</summary>
     public NodeList InOrder(NodeList nodes) => nodes.Equals(Replicas) ? Replicas : Replicas.Where(nodes.Contains);
+
+    private bool IsEligible(NodeId node) => InSync.Contains(node) || EligibleLeaders.Contains(node);
 
     private bool IsPart(NodeList nodes) => nodes.Count == 0 || InOrder(nodes).Equals(nodes);
 }

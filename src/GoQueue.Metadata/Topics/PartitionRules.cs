@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Metadata.Topics;
@@ -40,6 +41,12 @@ internal static class PartitionRules
             Replicas = replicas,
             InSync = isr.Equals(replicas) ? replicas : isr,
             EligibleLeaders = elr,
+            Unverified =
+                before.Unverified.Count == 0
+                    ? NodeList.Empty
+                    : replicas.Where(node =>
+                        before.Unverified.Contains(node) && node != leader && (isr.Contains(node) || elr.Contains(node))
+                    ),
             Leader = leader,
             LeaderEpoch = leader == before.Leader ? before.LeaderEpoch : new LeaderEpoch(checked(before.LeaderEpoch.Value + 1)),
             PartitionEpoch = before.PartitionEpoch.Next,
@@ -58,6 +65,21 @@ internal static class PartitionRules
         NodeList inSync = losesPlace ? before.InSync.Without(node) : before.InSync;
         return Next(before, leader, inSync, null, losesPlace ? NodeList.Of(node) : NodeList.Empty, ElectionKind.Clean, minInSync);
     }
+
+    /// <summary>Returns whether a restart makes the replica unverified (L7). A sole replica has no other log to be compared with.</summary>
+    public static bool BecomesUnverified(PartitionImage partition, NodeId node, byte level) =>
+        level >= FormatLevel.Three
+        && partition.Replicas.Count > 1
+        && (partition.InSync.Contains(node) || partition.EligibleLeaders.Contains(node));
+
+    /// <summary>Marks a restarted replica as unverified if it is still eligible. The caller raises the partition epoch.</summary>
+    public static PartitionImage WithUnverified(PartitionImage partition, NodeId node, byte level) =>
+        BecomesUnverified(partition, node, level)
+            ? partition with
+            {
+                Unverified = partition.InOrder(partition.Unverified.With(node)),
+            }
+            : partition;
 
     /// <summary>Checks the invariants that hold for every change (M1-M3, L1, L2). A violation is a bug in this class.</summary>
     private static void Check(PartitionImage before, PartitionImage after, ElectionKind election, int minInSync)

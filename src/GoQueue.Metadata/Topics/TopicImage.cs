@@ -111,6 +111,21 @@ public sealed class TopicImage
             hosts = hosts,
         };
 
+    /// <summary>Returns a copy with the unverified replicas that a snapshot stores apart from the topic.</summary>
+    internal TopicImage WithStored(IReadOnlyList<PartitionImage> stored) =>
+        new()
+        {
+            Id = Id,
+            Name = Name,
+            Settings = Settings,
+            Partitions = partitions.With(stored),
+            Version = Version,
+            LastChange = LastChange,
+            FlushedSince = FlushedSince,
+            Created = Created,
+            Creator = Creator,
+        };
+
     internal TopicVersion Change() => new(LastChange, Id);
 
     internal TopicImage With(TopicSettings settings, long version) =>
@@ -198,7 +213,14 @@ public sealed class TopicImage
         {
             if (partition.EligibleLeaders.Count > 0)
             {
-                changed.Add(partition with { EligibleLeaders = NodeList.Empty, PartitionEpoch = partition.PartitionEpoch.Next });
+                changed.Add(
+                    partition with
+                    {
+                        EligibleLeaders = NodeList.Empty,
+                        Unverified = partition.Unverified.Without(partition.EligibleLeaders),
+                        PartitionEpoch = partition.PartitionEpoch.Next,
+                    }
+                );
             }
         }
 

@@ -1,0 +1,60 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Brokers;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Metadata.Events;
+
+/// <summary>Records possible data loss, and decides which events are reported until an operator clears them (L8).</summary>
+public static class LossRules
+{
+    /// <summary>Returns the events that have not been cleared and whose loss has not been ruled out, oldest first.</summary>
+    public static IEnumerable<ClusterEvent> Uncleared(MetadataImage image) =>
+        image.Events.Where(happened =>
+            happened.Version > image.LossClearedThrough
+            && (happened.AtRisk is not null || (happened.Kind == ClusterEventKind.UnverifiedElection && AwaitsReplica(image, happened)))
+        );
+
+    internal static (MetadataImage Image, MetadataOutcome Outcome) Record(MetadataImage image, RecordLossCommand command, long version)
+    {
+        bool isMetadata = command.Partition == default;
+        PartitionImage? partition = null;
+        if (!isMetadata && !(image.TryGetPartition(command.Partition, out partition) && partition.Replicas.Contains(command.Node)))
+        {
+            Error stale = new(ErrorCode.PreconditionFailed, $"{command.Node} is not a replica of partition {command.Partition}");
+            return (image, new MetadataOutcome.Refused(stale));
+        }
+
+        ClusterEvent lost = new(
+            version,
+            isMetadata ? ClusterEventKind.MetadataLost : ClusterEventKind.RecordsLost,
+            command.Partition,
+            command.Node,
+            null,
+            partition?.LeaderEpoch ?? LeaderEpoch.Zero,
+            command.Range
+        );
+        ClusterEvent? known = image.Events.FirstOrDefault(happened =>
+            (happened.Kind, happened.Partition, happened.Leader, happened.AtRisk) == (lost.Kind, lost.Partition, lost.Leader, lost.AtRisk)
+        );
+        return known is null
+            ? (image with { Version = version, EventHistory = image.EventHistory.With([lost]) }, new MetadataOutcome.LossRecorded(lost))
+            : (image, new MetadataOutcome.LossRecorded(known));
+    }
+
+    internal static (MetadataImage Image, MetadataOutcome Outcome) Clear(MetadataImage image, ClearLossCommand command, long version)
+    {
+        long through = Math.Min(command.Through, image.Version);
+        return (
+            through > image.LossClearedThrough ? image with { Version = version, LossClearedThrough = through } : image,
+            new MetadataOutcome.LossCleared()
+        );
+    }
+
+    /// <summary>Whether a replica has been absent since the election. If it has records that the leader lacks, it reports them.</summary>
+    private static bool AwaitsReplica(MetadataImage image, ClusterEvent election) =>
+        image.TryGetPartition(election.Partition, out PartitionImage? partition)
+        && partition.Replicas.Any(node =>
+            image.TryGetBroker(node, out BrokerImage? broker) && broker.IsFenced && broker.Epoch.Value < election.Version
+        );
+}

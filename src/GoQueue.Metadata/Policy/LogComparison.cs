@@ -1,0 +1,73 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Metadata.Policy;
+
+/// <summary>Elects a leader among restarted replicas by comparing their logs (L7, docs/adr/0070). Pure.</summary>
+/// <remarks>
+/// Every eligible replica had all committed records when it stopped, and at most one disk has lost data since. One of any two eligible
+/// replicas is therefore sound, and a log that covers both has every committed record.
+/// </remarks>
+public static class LogComparison
+{
+    /// <summary>Returns true if the partition is offline and a running replica is waiting to be verified.</summary>
+    public static bool IsDue(PartitionImage partition, ClusterView view) =>
+        partition.Leader is null && partition.Unverified.Any(view.MayLead);
+
+    /// <summary>Returns the election, or null if the partition must wait for another replica.</summary>
+    /// <param name="logs">The logs that eligible replicas reported in their current broker epochs.</param>
+    public static PartitionChange? Elect(
+        TopicImage topic,
+        PartitionImage partition,
+        IReadOnlyDictionary<NodeId, ReplicaLog> logs,
+        ComparisonWait wait
+    )
+    {
+        NodeList eligible = partition.Eligible;
+        NodeList reported = eligible.Where(logs.ContainsKey);
+        bool isComplete = reported.Count == eligible.Count;
+        NodeList intact = reported.Where(node => logs[node].DamagedAt.IsNone && !reported.Any(other => IsShort(logs[node], logs[other])));
+        NodeList candidates = intact.Count > 0 ? intact : reported.Where(node => !logs[node].End.IsNone);
+        bool mayElectDamaged = isComplete || (wait.IsOver && topic.Settings.UncleanLeaderElection);
+        if (candidates.Count == 0 || (intact.Count == 0 && !mayElectDamaged) || (!isComplete && wait.NeedsAllReplicas))
+        {
+            return null;
+        }
+
+        // The first of several equal logs wins, which is the most preferred replica.
+        NodeId winner = candidates.MaxBy(node => (logs[node].DamagedAt.Value, logs[node].LatestEpoch.Value, logs[node].End.Value));
+        ReplicaLog best = logs[winner];
+
+        // A log of the last led epoch needs no proof: records that diverge from it were never committed.
+        bool isLatest = best.LatestEpoch.Value >= partition.LeaderEpoch.Value - 1;
+        bool isConclusive =
+            eligible.Count == 1
+            || (intact.Count > 0 && reported.Count > 1 && (isLatest || intact.All(node => node == winner || best.Covers(logs[node]))));
+        if (!isConclusive && !isComplete && !wait.IsOver)
+        {
+            return null;
+        }
+
+        return new PartitionChange
+        {
+            Partition = new TopicPartition(topic.Id, partition.Index),
+            Expected = partition.PartitionEpoch,
+            Leader = winner,
+            InSync = NodeList.Of(winner),
+            Distrusted = (intact.Count > 0 ? reported.Without(intact) : eligible).Without(winner),
+            Verification = isConclusive ? Verification.Compared : Verification.Inconclusive,
+            SkipsEpochs = wait.IsMetadataUnconfirmed || reported.Any(node => logs[node].LatestEpoch >= partition.LeaderEpoch),
+        };
+    }
+
+    /// <summary>Returns true if a log lacks records that a corrupt log, which is not a candidate itself, knows to be committed.</summary>
+    private static bool IsShort(ReplicaLog log, ReplicaLog other) =>
+        !other.DamagedAt.IsNone && log.End < other.Committed && log.LatestEpoch <= other.LatestEpoch;
+}
+
+/// <summary>How long a partition has waited for its replicas.</summary>
+/// <param name="IsOver">A replica may now lead without a second log.</param>
+/// <param name="IsMetadataUnconfirmed">The metadata may lack changes, so a replica that is listed as eligible may not be.</param>
+/// <param name="NeedsAllReplicas">Two logs are not enough yet, because the metadata is unconfirmed.</param>
+public readonly record struct ComparisonWait(bool IsOver, bool IsMetadataUnconfirmed = false, bool NeedsAllReplicas = false);
