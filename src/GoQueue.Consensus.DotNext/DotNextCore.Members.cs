@@ -119,6 +119,16 @@ internal sealed partial class DotNextCore
         }
     }
 
+    /// <summary>Forgets a member's match index, because its disk may have been replaced with an older copy. It reports again.</summary>
+    private void OnLinkOpened(MemberId id)
+    {
+        if (peers.TryGetValue(id, out MemberProgress? peer))
+        {
+            peer.Match = 0;
+            peer.SentCommit = 0;
+        }
+    }
+
     private void RecordProgress(MemberId from, long match, bool isCounted)
     {
         MemberProgress peer = Progress(from);

@@ -10,12 +10,17 @@ namespace GoQueue.Consensus.DotNext;
 /// majority.</content>
 internal sealed partial class DotNextCore
 {
+    /// <summary>How long the disk may block the loop of a leader before the leader steps down.</summary>
+    private static readonly TimeSpan MaxLoopStall = TimeSpan.FromSeconds(5);
+
     private readonly PeerStreams streams;
     private readonly AsyncAutoResetEvent roundRequested = new(initialState: false);
     private readonly List<(long Ticket, long Round)> reads = [];
     private RaftCluster? cluster;
     private Task running = Task.CompletedTask;
     private long startedRound;
+    private long steppedAt;
+    private volatile bool abstains;
 
     /// <summary>Until then only an <see cref="EarlyElection"/> can replace this leader. A sole voter's lease never expires.</summary>
     public TimeSpan LeaseUntil
@@ -63,6 +68,12 @@ internal sealed partial class DotNextCore
         running = Task.WhenAll(RunAsync(cluster), FollowAsync(), new EarlyElection(cluster, options, environment).RunAsync(ended.Token));
     }
 
+    public void Abstain(bool abstains)
+    {
+        this.abstains = abstains;
+        RequestRound();
+    }
+
     public void End()
     {
         if (!ended.IsCancellationRequested)
@@ -87,8 +98,10 @@ internal sealed partial class DotNextCore
         try
         {
             await raft.StartAsync(ended.Token);
+            bool isAbstaining = false;
             while (!ended.IsCancellationRequested)
             {
+                isAbstaining = await FollowAbstentionAsync(raft, isAbstaining);
                 await roundRequested.WaitAsync(options.HeartbeatInterval * 2, ended.Token);
                 _ = raft.ConsensusToken; // Throws once DotNext has failed permanently on this member.
                 await RoundAsync(raft);
@@ -107,6 +120,22 @@ internal sealed partial class DotNextCore
         await raft.StopAsync(CancellationToken.None);
     }
 
+    /// <summary>Keeps DotNext in standby while this member abstains. Returns whether the standby is due to an abstention.</summary>
+    private async Task<bool> FollowAbstentionAsync(RaftCluster raft, bool isAbstaining)
+    {
+        if (abstains && mayVote && raft.Members.Count > 1)
+        {
+            return (!raft.Standby && await raft.EnableStandbyModeAsync(ended.Token)) || isAbstaining;
+        }
+
+        if (isAbstaining)
+        {
+            await raft.RevertToNormalModeAsync(ended.Token);
+        }
+
+        return false;
+    }
+
     /// <summary>Runs a new replication round. Either a majority responds or this member steps down.</summary>
     private async Task RoundAsync(RaftCluster raft)
     {
@@ -116,6 +145,12 @@ internal sealed partial class DotNextCore
         {
             if (!IsElected())
             {
+                return;
+            }
+
+            if (pendingWork.Count > 0 && environment.Time.GetElapsedTime(steppedAt) > MaxLoopStall && !Active.IsSoleVoter(Self))
+            {
+                EnterStandby(); // DotNext would keep sending heartbeats for a leader that cannot write its log.
                 return;
             }
 

@@ -45,6 +45,7 @@ internal sealed partial class DotNextCore : IRaftEngine
         this.wake = wake;
         Self = start.Self;
         mayVote = start.MayVote;
+        abstains = start.Abstains;
         hard = start.HardState;
         durableTerm = hard.Term;
         Snapshot = start.Snapshot;
@@ -96,6 +97,7 @@ internal sealed partial class DotNextCore : IRaftEngine
 
             now = at;
             effects = into;
+            steppedAt = environment.Time.GetTimestamp();
             if (!isBegun)
             {
                 isBegun = true;
@@ -183,6 +185,9 @@ internal sealed partial class DotNextCore : IRaftEngine
                 break;
             case RaftInput.SnapshotFailed:
                 OnSnapshotFailed();
+                break;
+            case RaftInput.LinkOpened opened:
+                OnLinkOpened(opened.Peer);
                 break;
             case RaftInput.LinkLost:
                 break; // EarlyElection watches the links itself.

@@ -53,4 +53,25 @@ internal static partial class Log
 
     [LoggerMessage(3013, LogLevel.Warning, "Dropped an unrecognized metadata quorum message of {Bytes} bytes from {From}")]
     public static partial void BadMessage(ILogger logger, NodeId from, int bytes);
+
+    [LoggerMessage(
+        3014,
+        LogLevel.Warning,
+        "All nodes have restarted. The metadata quorum waits up to {Seconds} s for {Absent}, in case another disk has lost changes"
+    )]
+    public static partial void WaitingForVoters(ILogger logger, long seconds, string absent);
+
+    [LoggerMessage(
+        3015,
+        LogLevel.Warning,
+        "The metadata quorum starts without {Absent}. Changes are lost if a running voter has an older copy of its disk"
+    )]
+    public static partial void StartingUnconfirmed(ILogger logger, string absent);
+
+    [LoggerMessage(
+        3016,
+        LogLevel.Error,
+        "The other voters restarted without this node and lack its metadata entries {First} to {Last}, which may have been committed"
+    )]
+    public static partial void EntriesLost(ILogger logger, long first, long last);
 }

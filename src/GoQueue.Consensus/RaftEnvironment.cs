@@ -35,4 +35,7 @@ public sealed record RaftEnvironment
 
     /// <summary>Null for no metrics.</summary>
     public required IMeterFactory? Meters { get; init; }
+
+    /// <summary>The result of <see cref="RestartQuery.FindUnconfirmedQuorumAsync"/>. The stored commit index is then not trusted.</summary>
+    public bool MissedUnconfirmedStart { get; init; }
 }

@@ -32,6 +32,13 @@ public sealed partial class RaftMetadataLog
             }
         }
 
+        if (state.LastBootOf(self.Incarnation) > boot)
+        {
+            // The disk is an older copy and the clock went back. Proposals with the old number would count as duplicates.
+            boot = state.LastBootOf(self.Incarnation) + 1;
+            disk.BeginBoot(boot, core.HardState, Math.Min(core.Commit, core.Durable));
+        }
+
         PublishImage();
         CompleteCommitted();
     }

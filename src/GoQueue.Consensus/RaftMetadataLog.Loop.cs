@@ -47,6 +47,7 @@ public sealed partial class RaftMetadataLog
         );
         JoinTransport();
         (core as IRaftEngine)?.Begin();
+        restartGate.Start();
         Arm();
         bool again;
         lock (gate)
@@ -187,6 +188,7 @@ public sealed partial class RaftMetadataLog
                     disk.SaveHardState(save.State, Math.Min(core.Commit, core.Durable), save.IsFlushed);
                     break;
                 case RaftEffect.TruncateLog truncate:
+                    ReportTruncation(truncate.FromIndex);
                     full ??= TryWrite(wall);
                     full = TryTruncate(truncate.FromIndex) ?? full;
                     break;
@@ -220,6 +222,16 @@ public sealed partial class RaftMetadataLog
 
         RejectUnwritten(from);
         return false;
+    }
+
+    /// <summary>Reports the removal of entries that may have been committed before the other voters restarted without this node.</summary>
+    private void ReportTruncation(long from)
+    {
+        if (from <= doubtedThrough)
+        {
+            restartGate.ReportLoss(this, new OffsetRange(new Offset(from), new Offset(doubtedThrough + 1)));
+            doubtedThrough = from - 1;
+        }
     }
 
     /// <summary>

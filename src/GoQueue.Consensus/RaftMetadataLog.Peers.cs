@@ -83,6 +83,10 @@ public sealed partial class RaftMetadataLog
         {
             Post(() => LoseLink(change));
         }
+        else if (change.State == PeerLinkState.Up)
+        {
+            Post(() => Step(new RaftInput.LinkOpened(new MemberId(change.Peer, change.Incarnation))));
+        }
     }
 
     private void LoseLink(PeerLinkChange change)

@@ -22,6 +22,8 @@ public sealed partial class RaftMetadataLog
                 Term = facts.Term,
                 CommitIndex = facts.Commit,
                 AppliedIndex = facts.Applied,
+                IsUnconfirmed = restartGate.IsUnconfirmed,
+                MissedUnconfirmedStart = environment.MissedUnconfirmedStart,
                 Engine = core is IRaftEngine ? MetadataEngine.DotNext : MetadataEngine.Builtin,
                 Members =
                 [
@@ -68,6 +70,11 @@ public sealed partial class RaftMetadataLog
             && core.Configuration.IsMember(self);
         // A failed log receives no updates. Without a known controller, the broker is fenced and its partitions get new leaders.
         MemberId? leader = isFailed ? null : core.Leader;
+        if (leader is not null)
+        {
+            restartGate.LeaderIsKnown();
+        }
+
         bool isNews =
             before.Leader != leader
             || before.Term != core.Term
@@ -82,6 +89,7 @@ public sealed partial class RaftMetadataLog
             Term = core.Term,
             Commit = core.Commit,
             Applied = state.AppliedIndex,
+            LastEntry = (core.Log.LastTerm, core.Log.LastIndex),
             Configuration = core.Configuration,
             Members = [.. core.Configuration.Members.Select(member => FactsOf(member, at))],
         };

@@ -30,7 +30,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     private readonly RaftOptions options;
     private readonly RaftEnvironment environment;
     private readonly MemberId self;
-    private readonly long boot;
+    private readonly RestartGate restartGate;
     private readonly long started;
     private readonly RaftDisk disk;
     private readonly IRaftCore core;
@@ -39,6 +39,9 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     private readonly ITimer timer;
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ReplicatedState state;
+    private long boot;
+    private bool isWithdrawn; // guarded by gate
+    private long doubtedThrough; // the last entry from before an unconfirmed start that this node missed
 
     // Shared between callers and the loop. Guarded by gate.
     private readonly Lock gate = new();
@@ -67,9 +70,16 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         disk = recovered.Disk;
         state = recovered.State;
         started = environment.Time.GetTimestamp();
+        restartGate = new RestartGate(recovered.Start, options, environment, () => status!.Newest, UpdateAbstention);
+        RaftStart start = recovered.Start with
+        {
+            Abstains = restartGate.IsClosed,
+            Commit = environment.MissedUnconfirmedStart ? 0 : recovered.Start.Commit,
+        };
         core = engine is null
-            ? new RaftCore(recovered.Start, options, new Random(environment.Seed), TimeSpan.Zero)
-            : engine(recovered.Start, () => Post(() => Step(RaftInput.TimerFired.Instance)));
+            ? new RaftCore(start, options, new Random(environment.Seed), TimeSpan.Zero)
+            : engine(start, () => Post(() => Step(RaftInput.TimerFired.Instance)));
+        doubtedThrough = environment.MissedUnconfirmedStart ? core.Log.LastIndex : 0;
         feed = new Feed<MetadataImage>(state.Image, image => image.Version, typeof(IMetadataLog));
         status = new Feed<StatusFacts>(MakeFacts(0, TimeSpan.Zero), facts => facts.Sequence, typeof(IMetadataQuorum));
         timer = environment.Time.CreateTimer(
@@ -171,6 +181,16 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
         feed.WaitForNewerAsync(seenVersion, cancellationToken);
 
+    public void Abstain(bool abstains)
+    {
+        lock (gate)
+        {
+            isWithdrawn = abstains;
+        }
+
+        UpdateAbstention();
+    }
+
     /// <summary>Rejects new requests, briefly waits for pending ones to commit, closes the log cleanly and wakes all waiters.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -194,11 +214,27 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     /// <summary>Stops the engine's own threads. May be called before disposal if the loop is gone, as after a simulated crash.</summary>
     internal async ValueTask StopEngineAsync()
     {
+        await restartGate.StopAsync();
         if (core is IRaftEngine engine)
         {
             engine.End();
             await engine.StopAsync();
         }
+    }
+
+    private void UpdateAbstention()
+    {
+        if (core is IRaftEngine engine)
+        {
+            lock (gate)
+            {
+                engine.Abstain(isWithdrawn || restartGate.IsClosed);
+            }
+
+            return;
+        }
+
+        Post(() => Step(new RaftInput.Abstain(Volatile.Read(ref isWithdrawn) || restartGate.IsClosed)));
     }
 
     private TimeSpan Now() => environment.Time.GetElapsedTime(started);

@@ -75,6 +75,12 @@ public sealed record RaftOptions
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
+    /// How long a majority of restarted voters waits for the other voters before it elects a leader (<see cref="RestartGate"/>). Default
+    /// 20 s. Zero disables the wait.
+    /// </summary>
+    public TimeSpan RestartWait { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>
     /// Options of the underlying log. Segments are small because only whole segments below a snapshot can be deleted. The tail cache is off
     /// because the entries are already in memory.
     /// </summary>

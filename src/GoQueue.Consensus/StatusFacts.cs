@@ -26,6 +26,9 @@ internal sealed record StatusFacts
 
     public long Applied { get; init; }
 
+    /// <summary>The term and index of the last log entry.</summary>
+    public (long Term, long Index) LastEntry { get; init; }
+
     public required RaftConfiguration? Configuration { get; init; }
 
     public required IReadOnlyList<MemberFacts> Members { get; init; }

@@ -69,6 +69,9 @@ internal interface IRaftEngine : IRaftCore
     /// <summary>Allows the engine to contact other members. Called after the first step, once the loop is running.</summary>
     void Begin();
 
+    /// <summary>Replaces <see cref="RaftInput.Abstain"/>, and takes effect even while the disk blocks the loop. Thread-safe.</summary>
+    void Abstain(bool abstains);
+
     /// <summary>Signals that the loop has stopped, and fails all work that is waiting for a step. May be called more than once.</summary>
     void End();
 

@@ -18,6 +18,7 @@ internal sealed partial class RaftCore
     /// <summary>The leader whose connection broke, and its term.</summary>
     private (MemberId Leader, long Term)? lostLeader;
     private int quickTries;
+    private bool abstains;
 
     /// <summary>
     /// True if this member may start an election: it is a voter, or was one before a change that is not known to be committed. In the
@@ -26,6 +27,7 @@ internal sealed partial class RaftCore
     /// </summary>
     private bool MayCampaign =>
         mayVote
+        && (!abstains || Configuration.IsSoleVoter(Self))
         && installing is null
         && (Configuration.IsVoter(Self) || (configurations[^1].Index > Commit && ConfigurationAt(Commit).IsVoter(Self)));
 
@@ -207,6 +209,15 @@ internal sealed partial class RaftCore
         quickTries = 0;
         TimeSpan soon = now + (options.LinkLossDelay * random.NextDouble());
         electionDeadline = soon < electionDeadline ? soon : electionDeadline;
+    }
+
+    private void OnAbstain(bool value)
+    {
+        abstains = value;
+        if (abstains && Role != RaftRole.Follower && !Configuration.IsSoleVoter(Self))
+        {
+            BecomeFollower(Term, null);
+        }
     }
 
     private void OnTimeoutNow(MemberId from, RaftMessage.TimeoutNow handOver)

@@ -93,7 +93,7 @@ internal sealed partial class RaftCore
         long from = entries[first].Index;
         if (from <= Log.LastIndex)
         {
-            Invariant.Check(from > Commit, "what is decided is never replaced", Commit + 1, from);
+            Invariant.Check(from > Commit, RaftLog.CommittedEntriesMatch, Commit + 1, from);
             TruncateFrom(from);
         }
 

@@ -102,6 +102,17 @@ internal sealed partial class RaftCore
         peers.Sort((one, other) => one.Id.CompareTo(other.Id));
     }
 
+    /// <summary>Finds the member's match index again, because its disk may have been replaced with an older copy.</summary>
+    private void OnLinkOpened(MemberId id)
+    {
+        if (ProgressOf(id) is { Match: > 0, State: not ProgressState.Snapshot } peer)
+        {
+            peer.Match = 0;
+            peer.BecomeProbe(Log.LastIndex + 1);
+            SendEntries(peer);
+        }
+    }
+
     private void OnLeaderTimer()
     {
         if (transfer is { } handOver && now >= handOver.Until)

@@ -40,6 +40,7 @@ internal sealed partial class RaftCore : IRaftCore
         hard = start.HardState;
         savedHard = hard;
         mayVote = start.MayVote;
+        abstains = start.Abstains;
         Snapshot = start.Snapshot;
         long baseIndex = start.Entries.Count > 0 ? start.Entries[0].Index - 1 : start.Snapshot?.Index ?? 0;
         Log = new RaftLog(baseIndex, start.BaseTerm);
@@ -119,6 +120,12 @@ internal sealed partial class RaftCore : IRaftCore
                 break;
             case RaftInput.LinkLost lost:
                 OnLinkLost(lost.Peer);
+                break;
+            case RaftInput.LinkOpened opened:
+                OnLinkOpened(opened.Peer);
+                break;
+            case RaftInput.Abstain abstain:
+                OnAbstain(abstain.Abstains);
                 break;
             case RaftInput.Change change:
                 OnChange(change.What);

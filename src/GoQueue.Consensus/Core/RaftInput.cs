@@ -32,6 +32,12 @@ internal abstract record RaftInput
     /// <summary>The connection to a member broke, which suggests that the member has failed.</summary>
     public sealed record LinkLost(MemberId Peer) : RaftInput;
 
+    /// <summary>The connection to a member opened. The member may have restarted with an older log.</summary>
+    public sealed record LinkOpened(MemberId Peer) : RaftInput;
+
+    /// <summary>Stops or resumes leading and campaigning. The member votes either way.</summary>
+    public sealed record Abstain(bool Abstains) : RaftInput;
+
     /// <summary>A membership change that has passed <see cref="RaftCore.Check"/>.</summary>
     public sealed record Change(MembershipChange What) : RaftInput;
 

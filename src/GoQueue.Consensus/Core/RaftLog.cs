@@ -8,6 +8,11 @@ namespace GoQueue.Consensus.Core;
 /// </summary>
 internal sealed class RaftLog(long baseIndex, long baseTerm)
 {
+    /// <summary>The invariant that fails if the other voters went on without entries that this member has applied.</summary>
+    public const string CommittedEntriesMatch =
+        "the leader has every committed entry; restart this node while it can reach the other voters, and if the error recurs, move "
+        + "the directory 'metadata' out of its data directory first";
+
     private readonly List<RaftEntry> entries = [];
 
     public long BaseIndex { get; private set; } = baseIndex;

@@ -26,4 +26,7 @@ internal sealed record RaftStart
     /// False if the vote state was lost. The member then replicates, but neither votes nor counts towards a majority until it is re-added.
     /// </summary>
     public required bool MayVote { get; init; }
+
+    /// <summary>True if the member starts no election before <see cref="RaftInput.Abstain"/> allows it.</summary>
+    public bool Abstains { get; init; }
 }

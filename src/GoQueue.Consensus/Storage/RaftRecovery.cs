@@ -98,6 +98,9 @@ internal sealed class RaftRecovery
             }
 
             long boot = Math.Max(Math.Max(stored.Boot, state.LastBootOf(self.Incarnation)), LastBootIn(entries)) + 1;
+
+            // An older copy of the disk would repeat a number that a later process has used, but the clock has moved on.
+            boot = Math.Max(boot, now.Value);
             RaftDisk disk = new(directory, self.Incarnation, options, hardState, stored, log);
             disk.BeginBoot(boot, stored.State, stored.Commit);
             RaftStart start = new()
@@ -251,8 +254,8 @@ internal sealed class RaftRecovery
         if (log.Recovery.CorruptRanges is [CorruptRange damage, ..])
         {
             throw Unusable(
-                $"entries {damage.Start.Value + 1} to {damage.End.Value} are corrupt on disk; remove this node from the cluster and "
-                    + "add it again with an empty directory"
+                $"entries {damage.Start.Value + 1} to {damage.End.Value} are corrupt on disk; if the cluster has other voters, move "
+                    + "this directory away and start the node, which then copies their log"
             );
         }
     }
