@@ -69,6 +69,13 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>The result of recovery when the log was opened.</summary>
     public LogRecovery Recovery { get; }
 
+    /// <summary>The files that were found corrupt while the log was opened. Recovery has worked around those that are only hints.</summary>
+    public IEnumerable<string> DamagedFiles =>
+        directory
+            .DamagedFiles.Concat(Recovery.CorruptRanges.Select(static range => SegmentName.Of(range.SegmentBase, SegmentName.Log)))
+            .Distinct(StringComparer.Ordinal)
+            .Select(name => $"{directory.Path}/{name}");
+
     /// <summary>The durable epoch list. Changed by the writer only.</summary>
     public LeaderEpochs Epochs { get; }
 

@@ -67,6 +67,12 @@ public sealed record PartitionLogOptions
     /// <summary>The start offset of a new log, for one that follows a received snapshot. Default 0. Ignored for an existing log.</summary>
     public Offset FirstOffset { get; init; } = Offset.Zero;
 
+    /// <summary>
+    /// An offset that the log is known to have reached. A log that ends earlier is corrupt, and continues here so that no offset is
+    /// reused. Read only when the log is opened.
+    /// </summary>
+    public Offset KnownEnd { get; init; } = Offset.Zero;
+
     internal bool MayKeepSpare() => RecycleSegments && Disk.AllowsPreallocation(SegmentBytes);
 
     internal void Check()

@@ -18,4 +18,5 @@ internal enum FileKind : byte
     LogStart = 13,
     Pending = 14,
     JournalManifest = 15,
+    ReplicaInventory = 24,
 }

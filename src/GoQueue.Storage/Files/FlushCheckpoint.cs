@@ -55,6 +55,7 @@ internal sealed class FlushCheckpoint : IDisposable
         Complete(found);
         Span<byte> slot = stackalloc byte[SlotSize];
         long newestSequence = 0;
+        bool isWritten = false;
         CheckpointEntry? newest = null;
         for (int index = 0; index < 2; index++)
         {
@@ -67,6 +68,13 @@ internal sealed class FlushCheckpoint : IDisposable
                 newestSequence = seen;
                 newest = entry;
             }
+
+            isWritten |= slot.ContainsAnyExcept((byte)0);
+        }
+
+        if (newest is null && isWritten)
+        {
+            directory.FoundDamaged(FileName);
         }
 
         return new FlushCheckpoint(found, place, newestSequence, newest);

@@ -58,20 +58,17 @@ internal static class FramedFile
 
         using ILogFile file = directory.Open(name, writable: false);
         long length = file.Length;
-        if (length is < HeaderSize or > MaxPayloadBytes)
+        byte[] bytes = length is < HeaderSize or > MaxPayloadBytes ? [] : new byte[length];
+        if (
+            file.Read(0, bytes) == length
+            && TryParse(bytes, ChecksumSeed(directory.Identity, name), kind, $"{directory.Path}/{name}", out ReadOnlySpan<byte> payload)
+        )
         {
-            return null;
+            return payload.ToArray();
         }
 
-        byte[] bytes = new byte[length];
-        if (file.Read(0, bytes) != length)
-        {
-            return null;
-        }
-
-        return TryParse(bytes, ChecksumSeed(directory.Identity, name), kind, $"{directory.Path}/{name}", out ReadOnlySpan<byte> payload)
-            ? payload.ToArray()
-            : null;
+        directory.FoundDamaged(name);
+        return null;
     }
 
     /// <summary>Validates a whole file. This is the fuzzing entry point for all framed files.</summary>

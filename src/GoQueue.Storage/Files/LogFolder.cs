@@ -10,12 +10,16 @@ namespace GoQueue.Storage.Files;
 internal sealed class LogFolder(ILogDirectory directory, LogIdentity identity) : ILogDirectory
 {
     private SortedSet<string>? names;
+    private SortedSet<string>? damaged;
 
     public LogIdentity Identity => identity;
 
     public string Path => directory.Path;
 
     public long AvailableBytes => directory.AvailableBytes;
+
+    /// <summary>The files that were found corrupt while the log was being opened.</summary>
+    public IReadOnlyCollection<string> DamagedFiles => damaged ?? [];
 
     /// <summary>Names of the files, in ordinal order; a copy.</summary>
     public IReadOnlyList<string> FileNames => names is null ? ReadNames() : [.. names];
@@ -25,6 +29,14 @@ internal sealed class LogFolder(ILogDirectory directory, LogIdentity identity) :
 
     /// <summary>Drops the name cache, because other threads may now use the log.</summary>
     public void Opened() => names = null;
+
+    public void FoundDamaged(string name)
+    {
+        if (names is not null)
+        {
+            (damaged ??= new SortedSet<string>(StringComparer.Ordinal)).Add(name);
+        }
+    }
 
     public IReadOnlyList<LogDirectoryEntry> List() => directory.List();
 

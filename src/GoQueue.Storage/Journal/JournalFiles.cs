@@ -14,6 +14,7 @@ internal sealed class JournalFiles : IDisposable
     private readonly ILogDirectory directory;
     private readonly JournalOptions options;
     private readonly DiskSpace disk;
+    private readonly Func<bool> copiesManifest;
     private readonly SortedSet<int> allocated = [];
     private readonly ArrayBufferWriter<byte> head = new();
     private readonly List<ReadOnlyMemory<byte>> vector = [];
@@ -25,14 +26,15 @@ internal sealed class JournalFiles : IDisposable
     private long nextSequence = 1;
 
     /// <summary>Starts a journal in an empty directory.</summary>
-    public JournalFiles(ILogDirectory directory, Guid id, JournalOptions options, DiskSpace disk)
+    public JournalFiles(ILogDirectory directory, Guid id, JournalOptions options, DiskSpace disk, Func<bool> copiesManifest)
     {
         Invariant.Check(options.MaxBytes >= 64 << 10, "a journal has at least 64 KiB");
         this.directory = directory;
         this.options = options;
         this.disk = disk;
+        this.copiesManifest = copiesManifest;
         manifest = new JournalManifest(id, options.FileBytes, []);
-        manifest.Store(directory);
+        manifest.Store(directory, copiesManifest());
     }
 
     public Guid Id => manifest.Id;
@@ -159,7 +161,7 @@ internal sealed class JournalFiles : IDisposable
     private void Store((int Number, long First)[] files)
     {
         JournalManifest next = manifest with { Files = files };
-        next.Store(directory);
+        next.Store(directory, copiesManifest());
         manifest = next;
     }
 }

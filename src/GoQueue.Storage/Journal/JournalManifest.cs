@@ -10,6 +10,7 @@ namespace GoQueue.Storage.Journal;
 internal sealed record JournalManifest(Guid Id, int FileBytes, (int Number, long First)[] Files)
 {
     public const string FileName = "manifest";
+    public const string CopyName = "manifest-copy";
 
     private const int FilesAt = 20;
     private const int RowBytes = 12;
@@ -17,9 +18,22 @@ internal sealed record JournalManifest(Guid Id, int FileBytes, (int Number, long
 
     public static string NameOf(int number) => $"{number:D4}.frames";
 
-    /// <summary>Returns null if the manifest is missing or corrupt.</summary>
-    public static JournalManifest? TryLoad(ILogDirectory directory) =>
-        TryParse(FramedFile.TryRead(new LogFolder(directory, default), FileName, FileKind.JournalManifest));
+    /// <summary>Returns null if the manifest and its copy are missing or corrupt.</summary>
+    /// <param name="damaged">Called with the name of each file that cannot be used.</param>
+    public static JournalManifest? TryLoad(ILogDirectory directory, Action<string> damaged)
+    {
+        foreach (string name in (string[])[FileName, CopyName])
+        {
+            if (TryParse(FramedFile.TryRead(new LogFolder(directory, default), name, FileKind.JournalManifest)) is { } manifest)
+            {
+                return manifest;
+            }
+
+            damaged(name);
+        }
+
+        return null;
+    }
 
     public static JournalManifest? TryParse(ReadOnlySpan<byte> payload)
     {
@@ -56,6 +70,15 @@ internal sealed record JournalManifest(Guid Id, int FileBytes, (int Number, long
         return payload;
     }
 
-    public void Store(ILogDirectory directory) =>
-        FramedFile.Replace(new LogFolder(directory, default), FileName, FileKind.JournalManifest, Encode());
+    /// <summary>Replaces the manifest and then its copy. No file changes in between, so after a crash either one is valid.</summary>
+    public void Store(ILogDirectory directory, bool withCopy)
+    {
+        LogFolder folder = new(directory, default);
+        byte[] payload = Encode();
+        FramedFile.Replace(folder, FileName, FileKind.JournalManifest, payload);
+        if (withCopy)
+        {
+            FramedFile.Replace(folder, CopyName, FileKind.JournalManifest, payload);
+        }
+    }
 }

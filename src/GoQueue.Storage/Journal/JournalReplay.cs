@@ -20,16 +20,19 @@ internal sealed class JournalReplay
     private const int Unreadable = -1;
 
     private readonly ILogDirectory directory;
+    private readonly Action<string>? onDamage;
     private readonly JournalManifest? manifest;
     private readonly Dictionary<LogIdentity, List<Located>> entries = [];
     private readonly long mayBeTorn = -1; // the last frame, unless a later file proves that it was flushed
     private long lostThrough = -1; // the newest frame whose table is lost
     private long expected;
 
-    public JournalReplay(ILogDirectory directory)
+    /// <param name="onDamage">Called with the path of each file that is corrupt or missing.</param>
+    public JournalReplay(ILogDirectory directory, Action<string>? onDamage = null)
     {
         this.directory = directory;
-        manifest = JournalManifest.TryLoad(directory);
+        this.onDamage = onDamage;
+        manifest = JournalManifest.TryLoad(directory, ReportDamage);
         if (manifest is not { Files: [var oldest, ..] })
         {
             return;
@@ -43,6 +46,11 @@ internal sealed class JournalReplay
             string name = JournalManifest.NameOf(number);
             using ILogFile? file = directory.Exists(name) ? directory.Open(name, writable: false) : null;
             length = file?.Read(0, bytes) ?? 0;
+            if (length < bytes.Length)
+            {
+                ReportDamage(name);
+            }
+
             Scan(bytes.AsSpan(0, length), manifest.Id, number, first);
         }
 
@@ -101,6 +109,10 @@ internal sealed class JournalReplay
             using SharedBuffer batches = SharedBuffer.Rent(entry.Length);
             bool isIntact = file.Read(position, batches.Span) == entry.Length && Crc32C.Compute(batches.Span) == entry.Checksum;
             intact = isIntact ? sequence : intact;
+            if (!isIntact && sequence != mayBeTorn)
+            {
+                ReportDamage(JournalManifest.NameOf(ofFile.Key));
+            }
 
             // A write beyond the end of an externally truncated segment would hide the loss from recovery.
             if (isIntact && segment.Reaches(entry.Position))
@@ -123,6 +135,11 @@ internal sealed class JournalReplay
                 continue;
             }
 
+            if (frame.Sequence > expected)
+            {
+                ReportDamage(JournalManifest.NameOf(file));
+            }
+
             lostThrough = frame.Sequence - expected > 1 ? frame.Sequence - 2 : lostThrough;
             foreach (JournalEntry entry in frame.Sequence > expected ? frame.Previous : [])
             {
@@ -140,6 +157,8 @@ internal sealed class JournalReplay
             position += JournalFrame.Padded(frame.Length);
         }
     }
+
+    private void ReportDamage(string name) => onDamage?.Invoke($"{directory.Path}/{name}");
 
     private void Add(Located found) => (CollectionsMarshal.GetValueRefOrAddDefault(entries, found.Entry.Log, out _) ??= []).Add(found);
 

@@ -37,6 +37,12 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
     /// <summary>Called when a disk error stops the journal until the next start. Must be fast.</summary>
     public Action<Exception>? OnFailure { get; init; }
 
+    /// <summary>Called with the path of a journal file that a replay finds corrupt or missing. Must be fast.</summary>
+    public Action<string>? OnDamage { get; init; }
+
+    /// <summary>Returns whether the manifest is stored twice, which requires format level 3.</summary>
+    public Func<bool> CopiesManifest { get; init; } = static () => false;
+
     /// <summary>Whether appends can be journaled now.</summary>
     public bool IsAvailable => IsWritable && !disk.IsFull && BufferedBytes < options.BufferBytes;
 
@@ -168,7 +174,7 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
     internal static RecoveredLog Recover(LogFolder log, PartitionLogOptions options, UnixMillis now)
     {
         JournalMarker[] markers = [.. log.FileNames.Select(JournalMarker.TryParse).OfType<JournalMarker>()];
-        JournaledEnd end = default;
+        JournaledEnd end = new(options.KnownEnd, IsUncertain: false);
         foreach (JournalMarker marker in markers)
         {
             JournaledEnd found = options.Journal?.Replay(log, marker)
@@ -240,12 +246,13 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
         {
             if (!data.Exists(DirectoryName))
             {
+                OnDamage?.Invoke($"{data.Path}/{DirectoryName}");
                 return new JournaledEnd(Offset.Zero, IsUncertain: true);
             }
 
             unrecovered.Add(log.Identity);
             isFrozen = true;
-            index = replay ??= new JournalReplay(data.Subdirectory(DirectoryName));
+            index = replay ??= new JournalReplay(data.Subdirectory(DirectoryName), OnDamage);
         }
 
         return index.Apply(log, options.Has(JournalBugs.ReplayAfterTruncation) ? marker with { From = 0 } : marker);
@@ -281,7 +288,7 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
         DeleteFiles();
         ILogDirectory directory = data.Subdirectory(DirectoryName);
         data.Sync();
-        files = new JournalFiles(directory, newId(), options, disk);
+        files = new JournalFiles(directory, newId(), options, disk, CopiesManifest);
     }
 
     private void DeleteFiles()

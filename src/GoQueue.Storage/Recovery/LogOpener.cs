@@ -48,19 +48,25 @@ internal sealed partial class LogOpener
         Truncation.FinishInterrupted(directory, checkpoint, epochs);
         ListSegments();
         MarkForeign();
-        if (segments.Count == 0 && checkpoint.Newest is null)
+        if (segments.Count == 0 && checkpoint.Newest is null && journaled.End == Offset.Zero)
         {
             segments.Add(Segment.Create(directory, options.FirstOffset));
             return Result(checkpoint, options.FirstOffset, wasClean: true, hasMarker: false);
         }
 
-        if (checkpoint.Newest is null && epochs.Latest == LeaderEpoch.None && IsUntouched && journaled == default)
+        if (
+            checkpoint.Newest is null
+            && epochs.Latest == LeaderEpoch.None
+            && IsUntouched
+            && !journaled.IsUncertain
+            && journaled.End <= segments[0].BaseOffset
+        )
         {
             AppendPreparation.Run(segments[0], 0, options, now);
             return Result(checkpoint, segments[0].BaseOffset, wasClean: true, hasMarker: false);
         }
 
-        if (marker is CheckpointEntry end && MatchesFiles(end))
+        if (marker is CheckpointEntry end && MatchesFiles(end) && end.End >= options.KnownEnd)
         {
             AppendPreparation.Run(segments[^1], end.Position, options, now);
             RebuildEpochsWhen(hasLostEpochs);
@@ -199,7 +205,7 @@ internal sealed partial class LogOpener
 
         // Without a checkpoint, nothing is known to be flushed. A checkpoint beyond the data means that data is lost. In both cases, verify
         // everything.
-        Offset start = segments.Count > 0 ? segments[0].BaseOffset : newest!.Value.End;
+        Offset start = segments.Count > 0 ? segments[0].BaseOffset : newest?.End ?? Offset.Zero;
         return new CheckpointEntry(start, start, 0, newest?.UnflushedWindow ?? options.UnflushedWindowBytes);
     }
 

@@ -176,12 +176,12 @@ public sealed class JournalTests
         Assert.Equal((9, entry, previous), (read.Sequence, Assert.Single(read.Entries), Assert.Single(read.Previous)));
 
         VirtualDisk disk = new();
-        new JournalManifest(id, 16 << 20, [(1, 5), (0, 9)]).Store(disk.Root);
+        new JournalManifest(id, 16 << 20, [(1, 5), (0, 9)]).Store(disk.Root, withCopy: false);
         using ILogFile file = disk.Root.Open(JournalManifest.FileName, writable: false);
         byte[] manifest = new byte[file.Length];
         file.Read(0, manifest);
         Assert.Equal(GoldenFileTests.Load("journal-manifest-v2"), manifest);
-        Assert.Equal([(1, 5L), (0, 9L)], JournalManifest.TryLoad(disk.Root)!.Files);
+        Assert.Equal([(1, 5L), (0, 9L)], JournalManifest.TryLoad(disk.Root, Assert.Fail)!.Files);
         Assert.Equal(new JournalMarker(id, 9), JournalMarker.TryParse("0f0e0d0c0b0a09080706050403020100-9.journal"));
     }
 
