@@ -31,6 +31,9 @@ public sealed record BrokerEnvironment
     /// </summary>
     public ITurnScheduler? Openers { get; init; }
 
+    /// <summary>Runs the disk probe, which must not queue behind other work. Null disables the probe.</summary>
+    public ITurnScheduler? Prober { get; init; }
+
     public required TimeProvider Time { get; init; }
 
     /// <summary>

@@ -49,10 +49,14 @@ public sealed class BrokerNode : IAsyncDisposable
         Services = new BrokerServices(options, environment, metadata, partitions, staging, traces);
         background = new BackgroundWork(environment.Time, environment.Logger, stopping.Token);
         Services.StartLoops(background);
+        background.Start("listing the replicas", token => partitions.Inventory.RunAsync(partitions, token));
+        Inspector = new ReplicaInspector(options.Node, partitions, metadata);
         BrokerGauges.Register(environment, metadata, partitions, Services.Leader.Deliveries);
     }
 
     public BrokerApi Api => Services.Api;
+
+    public IReplicaInspector Inspector { get; }
 
     internal BrokerServices Services { get; }
 
@@ -109,7 +113,8 @@ public sealed class BrokerNode : IAsyncDisposable
         }
 
         BrokerReplication replication = new(options, environment, metadata);
-        PartitionTable partitions = new(options, environment, directory, metadata, replication);
+        ReplicaInventory inventory = new(options.Node, data, directory, environment, metadata);
+        PartitionTable partitions = new(options, environment, directory, metadata, replication, inventory);
         replication.Start(partitions);
         await partitions.OpenAsync();
         environment.Journal.FinishRecovery(partitions);
@@ -153,6 +158,11 @@ public sealed class BrokerNode : IAsyncDisposable
         background.Add("replication", replication.StopAsync());
         hasWorkEnded &= await background.EndAsync(hurry);
         await partitions.CloseAsync(hurry);
+        if (hasWorkEnded && !hurry.IsCancellationRequested)
+        {
+            await partitions.Inventory.StoreAsync(partitions);
+        }
+
         journal.Dispose();
         staging.Close();
         if (hasWorkEnded)

@@ -86,4 +86,10 @@ public enum DeliberateBugs
 
     /// <summary>A backup ends each partition at its high watermark, even after a commit that other partitions lack.</summary>
     IgnoreCut = 1 << 27,
+
+    /// <summary>The first restarted replica to report its log is elected without a second log.</summary>
+    ElectFirstToReturn = 1 << 15,
+
+    /// <summary>A node whose disk hangs keeps its partitions.</summary>
+    IgnoreStalledDisk = 1 << 19,
 }

@@ -21,6 +21,9 @@ public sealed record PartitionView(
     /// <summary>Before anything is known.</summary>
     public static readonly PartitionView Unknown = new(LeaderEpoch.None, new PartitionEpoch(-1), null, [], 1);
 
+    /// <summary>The number of replicas in the ISR and the ELR.</summary>
+    public int EligibleCount { get; init; }
+
     /// <summary>The minimum ISR size, capped by the replica count.</summary>
     public int EffectiveMinInSync => Math.Max(1, Math.Min(MinInSyncReplicas, Replicas.Count));
 

@@ -1,9 +1,12 @@
+using GoQueue.Broker.Health;
 using GoQueue.Broker.Registration;
+using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
+using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Storage.Directories;
@@ -31,6 +34,8 @@ public sealed class ClusterMember
     private readonly CancellationTokenSource stopping = new();
     private readonly Task registering;
     private readonly Task controlling;
+    private readonly NodeWatchdog watchdog;
+    private readonly Task watching;
 
     private ClusterMember(
         NodeId self,
@@ -40,7 +45,8 @@ public sealed class ClusterMember
         ILogDirectory data,
         IMetadataLog metadata,
         IMetadataQuorum quorum,
-        IPeerTransport peers
+        IPeerTransport peers,
+        IReplicaInspector replicas
     )
     {
         this.self = self;
@@ -49,16 +55,28 @@ public sealed class ClusterMember
         this.data = data;
         this.metadata = metadata;
         this.quorum = quorum;
-        requests = new ClusterRequests(self, metadata, quorum);
-        ControllerLoop controller = new(self, controllerOptions, environment, metadata, quorum, peers);
+        watchdog = new NodeWatchdog(controllerOptions, environment, data, metadata, quorum, peers, replicas);
+        requests = new ClusterRequests(self, metadata, quorum) { NodeProblems = watchdog.Problems };
+        RestartElections restarts = new(self, controllerOptions, environment, peers, replicas);
+        ControllerLoop controller = new(self, controllerOptions, environment, metadata, quorum, peers, restarts, watchdog);
         BrokerEpoch stoppedCleanly = CleanStopMarker.Take(data, options.Incarnation);
         registration = new BrokerRegistration(self, options, stoppedCleanly, environment, metadata, quorum, peers, controller);
         controlling = RunAsync("controller", controller.RunAsync);
         registering = RunAsync("registration", registration.RunAsync);
+        watching = RunAsync("watchdog", token => watchdog.RunAsync(() => registration.Acknowledged, token));
         Observe();
     }
 
     public IClusterRequests Requests => requests;
+
+    /// <summary>Why this node cannot serve clients although it is running. Empty if it can.</summary>
+    public IReadOnlyList<string> Unavailability => watchdog.Unavailability;
+
+    /// <summary>True while this node has given up its partitions because its disk is stalled.</summary>
+    public bool IsWithdrawn => watchdog.IsWithdrawn;
+
+    /// <summary>Sets the callback for the moment when <see cref="IsWithdrawn"/> becomes true. It must not block.</summary>
+    public void OnWithdrawal(Action receiver) => watchdog.OnWithdrawal = receiver;
 
     /// <summary>The broker epoch sent with fetches and ISR proposals (R6). None until this process is registered.</summary>
     public BrokerEpoch Epoch => registration.Epoch;
@@ -73,8 +91,9 @@ public sealed class ClusterMember
         ILogDirectory data,
         IMetadataLog metadata,
         IMetadataQuorum quorum,
-        IPeerTransport peers
-    ) => new(self, options, controllerOptions, environment, data, metadata, quorum, peers);
+        IPeerTransport peers,
+        IReplicaInspector replicas
+    ) => new(self, options, controllerOptions, environment, data, metadata, quorum, peers, replicas);
 
     /// <summary>
     /// Completes when this broker is registered and unfenced, and no partition that it could lead is leaderless. A standalone node is then
@@ -138,6 +157,7 @@ public sealed class ClusterMember
         stopping.Cancel();
         await registering;
         await controlling;
+        await watching;
         if (isEverythingFlushed && !registration.Epoch.IsNone)
         {
             try
@@ -213,6 +233,12 @@ public sealed class ClusterMember
             null,
             "Events since the cluster was formed that may have lost acknowledged records.",
             () => metadata.Image.EventCount
+        );
+        metrics.Observe("goqueue.cluster.possible.data.loss", null, "Events of possible data loss that no operator has cleared.", () =>
+            LossRules.Uncleared(metadata.Image).Count()
+        );
+        metrics.Observe("goqueue.storage.disk.stalled", null, "1 while the disk of this node is hung, failing or very slow.", () =>
+            watchdog.IsDiskStalled ? 1 : 0
         );
         metrics.Observe("goqueue.cluster.brokers", null, "Registered brokers.", () => metadata.Image.Brokers.Count);
         metrics.Observe("goqueue.cluster.brokers.fenced", null, "Registered brokers that are fenced (unavailable).", () =>

@@ -36,12 +36,14 @@ internal sealed partial class ClusterRequests
         int underReplicated = 0;
         int notPreferred = 0;
         int unassigned = 0;
+        int unverified = 0;
         foreach (TopicImage topic in image.Topics)
         {
             foreach (PartitionImage partition in topic.Partitions)
             {
                 PartitionInfo info = Describe(topic, partition);
                 offline += partition.IsOffline ? 1 : 0;
+                unverified += partition.IsOffline && partition.Unverified.Count > 0 ? 1 : 0;
                 underMin += !partition.IsOffline && info.IsUnderMinInSync ? 1 : 0;
                 underReplicated += !partition.IsOffline && info.IsUnderReplicated ? 1 : 0;
                 unassigned += !partition.IsOffline && info.IsUnderReplicated && partition.Target.Count < info.ReplicationFactor ? 1 : 0;
@@ -49,9 +51,19 @@ internal sealed partial class ClusterRequests
             }
         }
 
+        QuorumStatus status = quorum.Status;
+        ClusterEvent[] losses = [.. LossRules.Uncleared(image)];
         return new ClusterHealth
         {
-            HasController = quorum.Status.Leader is not null,
+            HasController = status.Leader is not null,
+            UnverifiedPartitions = unverified,
+            NodeProblems = NodeProblems(),
+            PossibleLosses = losses.Length,
+            HasLostRecords = losses.Any(static lost =>
+                lost is { AtRisk: not null, Kind: ClusterEventKind.UnverifiedElection or ClusterEventKind.RecordsLost }
+            ),
+            IsMetadataUnconfirmed = status.IsUnconfirmed,
+            CriticalRack = new VoterZones(status, image).CriticalRack,
             FencedBrokers = [.. image.Brokers.Where(broker => broker.IsFenced).Select(broker => broker.Node)],
             OfflinePartitions = offline,
             UnderMinInSyncPartitions = underMin,

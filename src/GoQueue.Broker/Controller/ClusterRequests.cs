@@ -15,6 +15,26 @@ namespace GoQueue.Broker.Controller;
 /// </summary>
 internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata, IMetadataQuorum quorum) : IClusterRequests
 {
+    /// <summary>Describes the problems that running nodes report about themselves.</summary>
+    public Func<IReadOnlyList<string>> NodeProblems { get; init; } = static () => [];
+
+    public async ValueTask<Result<int>> ClearDataLossAsync(long? through, CancellationToken cancellationToken)
+    {
+        if (!(await quorum.ReadIndexAsync(cancellationToken)).TryGet(out _, out Error unavailable))
+        {
+            return unavailable;
+        }
+
+        long[] versions =
+        [
+            .. LossRules.Uncleared(metadata.Image).Select(static lost => lost.Version).Where(version => !(version > through)),
+        ];
+        return
+            versions.Length > 0 && ErrorOf(await metadata.DecideAsync(new ClearLossCommand(versions[^1]), cancellationToken)) is { } error
+            ? error
+            : versions.Length;
+    }
+
     public async ValueTask<Result<ReassignmentProgress>> StartReassignmentAsync(
         IReadOnlyList<WantedReplicas> moves,
         long? bytesPerSecond,

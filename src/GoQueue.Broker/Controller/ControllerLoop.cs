@@ -1,3 +1,4 @@
+using GoQueue.Broker.Health;
 using GoQueue.Broker.Registration;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
@@ -29,6 +30,8 @@ internal sealed partial class ControllerLoop
     private readonly IMetadataLog metadata;
     private readonly IMetadataQuorum quorum;
     private readonly IPeerTransport peers;
+    private readonly RestartElections restarts;
+    private readonly NodeWatchdog watchdog;
     private readonly AsyncSignal woken = new();
     private readonly Lock livenessGate = new();
     private readonly BrokerLiveness liveness;
@@ -43,6 +46,10 @@ internal sealed partial class ControllerLoop
     private TimeSpan preferredAt;
     private TimeSpan quorumAt;
     private Task quorumStep = Task.CompletedTask;
+    private readonly SortedSet<TopicId> leaderless = []; // topics that the next comparison examines
+    private Task comparing = Task.CompletedTask;
+    private TimeSpan comparedAt;
+    private long comparedTerm = -1;
 
     public ControllerLoop(
         NodeId self,
@@ -50,9 +57,13 @@ internal sealed partial class ControllerLoop
         BrokerEnvironment environment,
         IMetadataLog metadata,
         IMetadataQuorum quorum,
-        IPeerTransport peers
+        IPeerTransport peers,
+        RestartElections restarts,
+        NodeWatchdog watchdog
     )
     {
+        this.restarts = restarts;
+        this.watchdog = watchdog;
         this.self = self;
         this.options = options;
         this.environment = environment;
@@ -85,6 +96,7 @@ internal sealed partial class ControllerLoop
             await images;
             await statuses;
             await quorumStep;
+            await comparing;
         }
     }
 
@@ -183,6 +195,7 @@ internal sealed partial class ControllerLoop
         List<MetadataCommand> commands = [.. PlanBrokerChanges(image), .. PlanLevelUpgrade(image)];
         List<PartitionChange> changes = ControllerPolicy.Partitions(dirty, view);
         List<AlterTopicCommand> minimums = [.. ReplicationPolicy.Due(dirty, image)];
+        CompareRestarted(status, view, cancellationToken);
         dirty.Clear();
         if (changes.Count == 0 && IsPreferredDue())
         {
@@ -199,6 +212,43 @@ internal sealed partial class ControllerLoop
 
         dirty.UnionWith(changes.Select(change => change.Partition.Topic).Concat(minimums.Select(static command => command.Id)));
         return options.RetryInterval;
+    }
+
+    /// <summary>Runs the elections among restarted replicas in the background, because they wait for other brokers.</summary>
+    private void CompareRestarted(QuorumStatus status, ClusterView view, CancellationToken cancellationToken)
+    {
+        leaderless.UnionWith(
+            dirty.Where(id =>
+                view.Image.TryGetTopic(id, out TopicImage? topic) && topic.Partitions.Any(partition => LogComparison.IsDue(partition, view))
+            )
+        );
+        if (!comparing.IsCompleted || !(leaderless.Count > 0 || (restarts.IsWaiting && Now - comparedAt >= 2 * options.TickInterval)))
+        {
+            return;
+        }
+
+        if (comparedTerm != status.Term)
+        {
+            comparedTerm = status.Term;
+            restarts.Reset();
+        }
+
+        comparedAt = Now;
+        comparing = ElectAsync([.. leaderless]);
+        leaderless.Clear();
+
+        async Task ElectAsync(TopicId[] topics)
+        {
+            try
+            {
+                List<PartitionChange> elections = await restarts.DecideAsync(view, topics, status.IsUnconfirmed, cancellationToken);
+                await ProposeAsync([.. ControllerPolicy.Batches(elections)], cancellationToken);
+            }
+            catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
+            {
+                // The next controller compares the logs again.
+            }
+        }
     }
 
     private void BeginTerm(long newTerm, MetadataImage image)
@@ -226,7 +276,13 @@ internal sealed partial class ControllerLoop
         seenVersion = image.Version;
         foreach (BrokerImage broker in image.Brokers)
         {
-            BrokerState state = new(broker.Epoch, view.IsGone(broker.Node), broker.IsStopping, broker.IsDraining);
+            BrokerState state = new(
+                broker.Epoch,
+                view.IsGone(broker.Node),
+                broker.IsStopping,
+                broker.IsDraining,
+                view.Silent.Contains(broker.Node)
+            );
             if (!brokersSeen.TryGetValue(broker.Node, out BrokerState before) || before != state)
             {
                 brokersSeen[broker.Node] = state;
@@ -306,6 +362,11 @@ internal sealed partial class ControllerLoop
                     environment.UncleanElections?.Invoke(change);
                 }
 
+                foreach (PartitionChange change in alter.Changes.Where(static change => change.Verification == Verification.Inconclusive))
+                {
+                    DiskLog.UnverifiedElection(environment.Logger, change.Partition, change.Leader ?? default);
+                }
+
                 break;
             default:
                 Log.ProposalRefused(environment.Logger, command.GetType().Name, outcome.Error ?? default);
@@ -325,13 +386,18 @@ internal sealed partial class ControllerLoop
     private ClusterView View(MetadataImage image)
     {
         TimeSpan now = Now;
+        NodeList withdrawn = watchdog.WithdrawnPeers;
         lock (livenessGate)
         {
+            liveness.Withdrawn = withdrawn;
             SortedSet<NodeId> gone =
             [
                 .. image.Brokers.Select(broker => broker.Node).Where(node => node != self && liveness.IsGone(node, now)),
             ];
-            return new ClusterView(image, broker => gone.Contains(broker.Node));
+            return new ClusterView(image, broker => gone.Contains(broker.Node))
+            {
+                Silent = NodeList.From(image.Brokers.Where(broker => !liveness.HasHeartbeat(broker)).Select(static broker => broker.Node)),
+            };
         }
     }
 
@@ -368,5 +434,5 @@ internal sealed partial class ControllerLoop
     }
 
     /// <summary>A broker's state as of the last round.</summary>
-    private readonly record struct BrokerState(BrokerEpoch Epoch, bool IsGone, bool IsStopping, bool IsDraining);
+    private readonly record struct BrokerState(BrokerEpoch Epoch, bool IsGone, bool IsStopping, bool IsDraining, bool IsSilent);
 }

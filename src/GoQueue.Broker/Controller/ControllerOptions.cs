@@ -1,3 +1,5 @@
+using GoQueue.Replication;
+
 namespace GoQueue.Broker.Controller;
 
 /// <summary>Controller timeouts and limits. Defaults are specific to this project unless noted.</summary>
@@ -34,4 +36,16 @@ public sealed record ControllerOptions
 
     /// <summary>Interval between checks of the voter set. Default 1 s.</summary>
     public TimeSpan QuorumInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a restarted replica waits for a second log before it leads alone (L7). Default 60 s.</summary>
+    public TimeSpan RestartWait { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>How long two restarted replicas wait for the others while the metadata is unconfirmed. Default 20 s.</summary>
+    public TimeSpan UnconfirmedWait { get; init; } = TimeSpan.FromSeconds(20);
+
+    /// <summary>How long a disk write may take before the node gives up its partitions. Default 3 s; zero disables the probe.</summary>
+    public TimeSpan StallTimeout { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>Holds the deliberate bugs of tests (ADR 0015).</summary>
+    internal ReplicaOptions Replica { get; init; } = new();
 }

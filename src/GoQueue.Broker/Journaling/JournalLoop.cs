@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Storage.Directories;
@@ -42,6 +44,7 @@ internal sealed class JournalLoop : ITurn, ITurnScheduler, IDisposable
     private readonly ILogDirectory partitions;
     private readonly Lock gate = new();
     private readonly List<JournalLink> ended = [];
+    private readonly ConcurrentDictionary<string, bool> damagedFiles = new(StringComparer.Ordinal);
     private List<PartitionLoop> queued = [];
     private List<PartitionLoop> running = [];
     private bool isScheduled;
@@ -73,6 +76,8 @@ internal sealed class JournalLoop : ITurn, ITurnScheduler, IDisposable
                 LogStopped(environment.Logger, failure);
                 environment.Metrics.Journal.Failed();
             },
+            OnDamage = LogDamageOnce,
+            CopiesManifest = () => metadata.Image.Level >= FormatLevel.Three,
         };
         environment.Metrics.Journal.Observe(Journal);
     }
@@ -171,6 +176,14 @@ internal sealed class JournalLoop : ITurn, ITurnScheduler, IDisposable
 
         Journal.Close();
         Journal.Dispose();
+    }
+
+    private void LogDamageOnce(string path)
+    {
+        if (damagedFiles.TryAdd(path, true))
+        {
+            DiskLog.FileDamaged(environment.Logger, path);
+        }
     }
 
     private void RunPartitions()

@@ -26,6 +26,7 @@ internal sealed class FollowerWriter(
 )
 {
     private readonly List<PublishOperation> noPublishes = [];
+    private readonly LeaderEpoch epochAtOpen = partitionLog.Epochs.Latest;
     private bool hasFetched; // this turn appended replicated data
 
     public void ApplyFetched(in PartitionFetchResponse response, FetchedRun? run)
@@ -84,9 +85,12 @@ internal sealed class FollowerWriter(
     {
         Offset before = partitionLog.EndOffset;
         LeaderEpoch lastEpoch = partitionLog.Epochs.EpochAt(new Offset(before.Value - 1));
-        if (step.IsBelowHighWatermark)
+        bool isLoss =
+            step.TruncateTo < before
+            && (step.IsBelowHighWatermark || replication.Losses.MayBeCommitted(loop.Partition, lastEpoch, lastEpoch <= epochAtOpen));
+        if (isLoss && partitionLog.KeepCopy(step.TruncateTo) is null)
         {
-            partitionLog.KeepCopy(step.TruncateTo);
+            throw new DiskFullException($"partition {loop.Partition}, which must keep a copy of its diverging records");
         }
 
         loop.Synchronized.BeginTruncation();
@@ -110,9 +114,9 @@ internal sealed class FollowerWriter(
         fold.Tier.CheckAfterTruncation(loop.Status.LogStart, step.IsBelowHighWatermark);
         loop.Synchronized.EndTruncation(partitionLog.EndOffset);
         Log.Truncated(environment.Logger, loop.Partition, before, partitionLog.EndOffset);
-        if (partitionLog.EndOffset < before)
+        if (isLoss)
         {
-            replication.ReportTruncation(loop, new OffsetRange(partitionLog.EndOffset, before), lastEpoch);
+            replication.Losses.ReportTruncation(loop.Partition, new OffsetRange(partitionLog.EndOffset, before), lastEpoch);
         }
     }
 

@@ -7,6 +7,7 @@ using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
@@ -220,6 +221,12 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     /// <summary>Whether this follower must resend its position because the leader does not know about the corruption.</summary>
     public bool MustReportDamage => IsDamaged && Synchronized.IsDamageUnreported;
 
+    /// <summary>The offsets that recovery found corrupt or missing; null if there are none.</summary>
+    public OffsetRange? LostAtOpen { get; private init; }
+
+    /// <summary>Describes the log for an election among restarted replicas. Thread-safe.</summary>
+    public ReplicaLog Description => HasEnded ? ReplicaLog.Unusable : RecoveryFindings.Describe(partitionLog, Status.HighWatermark);
+
     /// <summary>The first corrupt offset in the retained log; None if none is known.</summary>
     public Offset DamagedAt => partitionLog.FirstCorruptOffset;
 
@@ -286,6 +293,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             PartitionFold fold = new(partition, partitionLog, environment.Logger);
             fold.Tier.Open(options.Topic);
             partitionLog.Opened();
+            OffsetRange? lost = RecoveryFindings.Review(partitionLog, directory, fold, options, environment.Logger);
             PartitionReplica replica = new(self, options.Replica);
             replica.Open(
                 partitionLog.FirstRetained,
@@ -294,7 +302,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
                 partitionLog.PromisedStart,
                 partitionLog.ReportedStart
             );
-            return new PartitionLoop(partition, options, partitionLog, fold, replica, environment, replication);
+            return new PartitionLoop(partition, options, partitionLog, fold, replica, environment, replication) { LostAtOpen = lost };
         }
         catch
         {

@@ -54,6 +54,9 @@ internal sealed record PartitionLoopOptions
     /// <summary>An offset known to be corrupt, regardless of what recovery finds, or None. Used only on open.</summary>
     public Offset KnownDamage { get; init; } = Offset.None;
 
+    /// <summary>What the log held before the node restarted; null if the inventory does not list it. Used only on open.</summary>
+    public InventoryEntry? Inventory { get; init; }
+
     /// <summary>Bound of the topic's segment size; see <see cref="BrokerOptions.MaxSegmentBytes"/>.</summary>
     public required int MaxSegmentBytes { get; init; }
 
@@ -96,6 +99,7 @@ internal sealed record PartitionLoopOptions
         new()
         {
             FirstOffset = FirstOffset,
+            KnownEnd = Inventory?.End ?? Offset.Zero,
             SegmentBytes = SegmentBytesOf(Topic, MaxSegmentBytes),
             SegmentMillis = Math.Min(
                 PerSegment(Topic, Topic.SegmentMillis, Topic.RetentionMillis, SmallestSegmentMillis),

@@ -24,7 +24,7 @@ internal sealed partial class PartitionTable
     private const string DamagedSuffix = ".damaged";
     private const string IncomingSuffix = ".incoming";
 
-    private readonly ConcurrentQueue<TopicPartition> pendingRebuilds = new();
+    private readonly ConcurrentQueue<(TopicPartition[] Partitions, TaskCompletionSource Done)> pendingRebuilds = new();
     private readonly PrunedMap<TopicPartition, TimeSpan> reported = new(
         (_, at) => environment.Time.GetElapsedTime(0) - at >= reportInterval
     );
@@ -37,7 +37,7 @@ internal sealed partial class PartitionTable
 
     /// <summary>
     /// Returns the unopenable, failed or corrupt partitions that are due to be reported for failover. Reports repeat while the replica is
-    /// the leader or in the ISR, because a report can be lost and a later registration can reinstate the replica. Thread-safe.
+    /// in the ISR or the ELR, because a report can be lost and a later registration can reinstate the replica. Thread-safe.
     /// </summary>
     public IReadOnlyList<TopicPartition> TakeUnusableToReport()
     {
@@ -59,7 +59,7 @@ internal sealed partial class PartitionTable
             {
                 bool counts =
                     image.TryGetPartition(id, out PartitionImage? partition)
-                    && (partition.Leader == options.Node || partition.InSync.Contains(options.Node));
+                    && (partition.InSync.Contains(options.Node) || partition.EligibleLeaders.Contains(options.Node));
                 bool isDue = !reported.TryGetValue(id, out TimeSpan last) || Now - last >= reportInterval;
                 if (counts && isDue)
                 {
@@ -158,16 +158,18 @@ internal sealed partial class PartitionTable
     }
 
     /// <summary>
-    /// Requests that a corrupt log be quarantined and replaced by an empty one. The metadata image must show that the old log is no longer
+    /// Quarantines corrupt logs and replaces them with empty ones. The metadata image must show that the old logs are no longer
     /// needed (<see cref="DamagedReplicas"/>). Thread-safe.
     /// </summary>
-    public void RequestRebuild(TopicPartition partition)
+    public Task RebuildAsync(TopicPartition[] partitions)
     {
-        pendingRebuilds.Enqueue(partition);
+        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        pendingRebuilds.Enqueue((partitions, done));
         retryRequested.TrySetResult();
+        return done.Task;
     }
 
-    private async Task RebuildAsync(TopicPartition id)
+    private async Task RebuildOneAsync(TopicPartition id)
     {
         // Use the latest image, not the last applied one, which could make this node the leader with an empty log.
         MetadataImage image = metadata.Image;
@@ -187,7 +189,7 @@ internal sealed partial class PartitionTable
         await loop.CloseAsync();
         try
         {
-            await environment.Readers.RunAsync(() =>
+            await (environment.Openers ?? environment.Readers).RunAsync(() =>
             {
                 string aside = id + DamagedSuffix;
                 PartitionLog.Delete(directory, aside); // delete any earlier quarantine
@@ -244,7 +246,7 @@ internal sealed partial class PartitionTable
         }
     }
 
-    private bool IsRegisteredIn(MetadataImage image) =>
+    public bool IsRegisteredIn(MetadataImage image) =>
         !environment.Registration.Value.IsNone
         && image.TryGetBroker(options.Node, out BrokerImage? self)
         && self.Epoch == environment.Registration.Value;

@@ -25,7 +25,8 @@ internal sealed partial class PartitionTable(
     BrokerEnvironment environment,
     ILogDirectory directory,
     IMetadataLog metadata,
-    BrokerReplication replication
+    BrokerReplication replication,
+    ReplicaInventory inventory
 )
 {
     private readonly ConcurrentDictionary<TopicPartition, PartitionLoop> loops = new();
@@ -41,6 +42,14 @@ internal sealed partial class PartitionTable(
     public IEnumerable<PartitionLoop> Loops => loops.Values;
 
     public int Count => loops.Count;
+
+    public ReplicaInventory Inventory => inventory;
+
+    /// <summary>Increases whenever a partition is opened or removed.</summary>
+    public int Changes => Volatile.Read(ref changes);
+
+    /// <summary>The partitions that failed to open, with their errors.</summary>
+    public IReadOnlyDictionary<TopicPartition, Error> Unopenable => unopenable;
 
     /// <summary>Gets a partition's loop, or the error that explains its absence.</summary>
     public bool TryGet(
@@ -95,9 +104,10 @@ internal sealed partial class PartitionTable(
                 await TryUnopenableAgainAsync(); // between two images, so that the two never race
                 await RemoveStraysAsync();
                 await ReopenStoppedAsync();
-                while (pendingRebuilds.TryDequeue(out TopicPartition damaged))
+                while (pendingRebuilds.TryDequeue(out (TopicPartition[] Partitions, TaskCompletionSource Done) damaged))
                 {
-                    await RebuildAsync(damaged);
+                    await TaskWaiting.AllAsync(damaged.Partitions.Select(RebuildOneAsync));
+                    damaged.Done.SetResult();
                 }
 
                 while (startingOver.TryDequeue(out (TopicPartition Partition, LeaderSnapshot Snapshot) over))
@@ -229,6 +239,7 @@ internal sealed partial class PartitionTable(
                     PartitionLog.KeepEpochBefore(own, LogIdentity.Of(id), snapshot.Before);
                 }
 
+                PartitionLog.KeepStart(own, LogIdentity.Of(id), first);
                 PartitionLog.KeepIncomingState(own, LogIdentity.Of(id), snapshot.At, snapshot.State);
                 return true;
             });
@@ -285,11 +296,19 @@ internal sealed partial class PartitionTable(
         try
         {
             PartitionLoop loop = await (on ?? environment.Openers ?? environment.Committers).RunAsync(() =>
-                PartitionLoop.Open(partition, options.Node, DirectoryOf(partition), loopOptions, environment, replication)
+                PartitionLoop.Open(
+                    partition,
+                    options.Node,
+                    DirectoryOf(partition),
+                    inventory.AddTo(loopOptions, partition),
+                    environment,
+                    replication
+                )
             );
             unopenable.TryRemove(partition, out _);
             kept.TryRemove(partition, out _);
             Add(loop);
+            inventory.Forget(partition);
             await loop.ApplyAsync(view, null);
         }
         catch (Exception failure)
@@ -343,6 +362,7 @@ internal sealed partial class PartitionTable(
             await loop.CloseAsync();
         }
 
+        inventory.Forget(partition);
         unopenable.TryRemove(partition, out _);
         kept.TryRemove(partition, out _);
         await RemoveFilesAsync(partition.ToString(), partition);

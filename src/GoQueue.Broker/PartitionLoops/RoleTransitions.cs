@@ -22,6 +22,7 @@ internal sealed class RoleTransitions(
 {
     private readonly LeaderEpoch epochAtOpen = partitionLog.Epochs.Latest; // from before this open; must not be led again
     private volatile PartitionView? deferredView;
+    private bool hasLed;
 
     /// <summary>The view that a full disk has blocked, if any. Thread-safe.</summary>
     public PartitionView? DeferredView => deferredView;
@@ -79,6 +80,12 @@ internal sealed class RoleTransitions(
                 loop.ApplyEffects(loop.Synchronized.ChangeView(view, loop.Now));
                 environment.Metrics.InSyncChanged(view.InSyncCount - known.InSyncCount);
             }
+            else if (!loop.DamagedAt.IsNone && view.EligibleCount > 1)
+            {
+                // The followers would truncate to this log (storage rule 4). The node's failure report moves the leadership.
+                DiskLog.LeadershipDeclined(environment.Logger, loop.Partition);
+                BecomeInactive(view);
+            }
             else
             {
                 BecomeLeader(view);
@@ -127,6 +134,12 @@ internal sealed class RoleTransitions(
             fold.Forget();
         }
 
+        if (!hasLed && loop.LostAtOpen is { } lost)
+        {
+            replication.Losses.Report(loop.Partition, lost); // no other replica can restore these records
+        }
+
+        hasLed = true;
         commit.EndOfMessages = partitionLog.EndOffset; // an upper bound; costs at most one spurious wake-up
         loop.ApplyEffects(loop.Synchronized.Lead(view, partitionLog.EndOffset, loop.Now));
         if (view.Replicas.Count > 1)

@@ -37,10 +37,14 @@ internal sealed class BrokerRegistration(
     private readonly AsyncSignal woken = new();
     private readonly TaskCompletionSource mayStop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long epoch;
+    private long acknowledged;
     private volatile bool wantsToStop;
 
     /// <summary>The current broker epoch; None before the first registration.</summary>
     public BrokerEpoch Epoch => new(Volatile.Read(ref epoch));
+
+    /// <summary>The number of heartbeats that a controller has acknowledged.</summary>
+    public long Acknowledged => Volatile.Read(ref acknowledged);
 
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -161,6 +165,7 @@ internal sealed class BrokerRegistration(
             Result<ControllerHeartbeatReply> answered = await SendAsync(beat, cancellationToken);
             if (answered.TryGet(out ControllerHeartbeatReply ack, out Error error))
             {
+                Interlocked.Increment(ref acknowledged);
                 ack.Clock.ApplyTo(environment.Agreed, environment.Time.GetElapsedTime(0));
                 if (ack.MayStop && beat.WantsToStop)
                 {

@@ -18,7 +18,7 @@ internal sealed class BrokerReplication
     private readonly BrokerEnvironment environment;
     private readonly FetcherTable? fetchers;
     private readonly InSyncProposals proposals;
-    private readonly LossReports losses;
+
     private readonly DamagedReplicas damaged;
     private readonly CancellationTokenSource stopping = new();
     private PartitionTable? partitions;
@@ -35,7 +35,7 @@ internal sealed class BrokerReplication
         Throttle = new ReassignmentThrottle(environment.Time);
         fetchers = environment.Peers is { } peers ? new FetcherTable(options.Replication, environment, peers, Throttle) : null;
         proposals = new InSyncProposals(options.Node, options.Replication, environment, metadata);
-        losses = new LossReports(options.Replication, environment, metadata);
+        Losses = new LossReports(options.Node, options.Replication, environment, metadata);
         damaged = new DamagedReplicas(options.Node, options.Replication, environment, metadata, Positioned);
         Proofs = new LeadershipProofs(options.Replication, environment, metadata);
     }
@@ -44,6 +44,8 @@ internal sealed class BrokerReplication
     public ReassignmentThrottle Throttle { get; }
 
     public LeadershipProofs Proofs { get; }
+
+    public LossReports Losses { get; }
 
     public IMetadataLog Metadata { get; }
 
@@ -77,10 +79,6 @@ internal sealed class BrokerReplication
     public void Positioned(PartitionLoop loop) => fetchers?.Positioned(loop);
 
     public void RetryLater(PartitionLoop loop) => fetchers?.RetryLater(loop);
-
-    /// <summary>Reports that a local replica truncated its log to match the leader's.</summary>
-    public void ReportTruncation(PartitionLoop loop, OffsetRange range, LeaderEpoch lastEpoch) =>
-        losses.ReportTruncation(loop.Partition, range, lastEpoch);
 
     public void Proposes(PartitionLoop loop) => proposals.Add(loop);
 
@@ -129,7 +127,7 @@ internal sealed class BrokerReplication
         }
 
         await proposals.StopAsync();
-        await losses.StopAsync();
+        await Losses.StopAsync();
         await damaged.StopAsync();
         await Proofs.StopAsync();
         damaged.Dispose();

@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Replication;
@@ -31,10 +32,12 @@ internal sealed class DamagedReplicas(
     private readonly CancellationTokenSource stopping = new();
     private Task working = Task.CompletedTask;
 
-    /// <summary>Reports corrupt replicas and rebuilds them one at a time. Called on every tick.</summary>
+    /// <summary>Reports corrupt replicas, and rebuilds all that are ready together. Called on every tick.</summary>
     public void Tick(PartitionTable table, IReadOnlyList<PartitionLoop> watched)
     {
         MetadataImage image = metadata.Image;
+        bool isIdle = working.IsCompleted && !stopping.IsCancellationRequested;
+        List<PartitionChange> changes = [];
         foreach (PartitionLoop loop in watched)
         {
             if (loop.MustReportDamage)
@@ -42,14 +45,27 @@ internal sealed class DamagedReplicas(
                 positioned(loop);
             }
             else if (
-                working.IsCompleted
-                && !stopping.IsCancellationRequested
+                isIdle
                 && loop is { IsDamaged: true, Synchronized.HasReportedDamage: true }
-                && CanRebuild(image, loop.Partition, self, out _)
+                && CanRebuild(image, loop.Partition, self, out PartitionImage? partition)
             )
             {
-                working = RebuildAsync(table, loop);
+                changes.Add(
+                    new PartitionChange
+                    {
+                        Partition = loop.Partition,
+                        Expected = partition.PartitionEpoch,
+                        Leader = partition.Leader,
+                        InSync = partition.InSync,
+                        Distrusted = NodeList.Of(self),
+                    }
+                );
             }
+        }
+
+        if (changes.Count > 0)
+        {
+            working = RebuildAsync(table, changes);
         }
     }
 
@@ -75,47 +91,25 @@ internal sealed class DamagedReplicas(
 
     public void Dispose() => stopping.Dispose();
 
-    private async Task RebuildAsync(PartitionTable table, PartitionLoop loop)
+    private async Task RebuildAsync(PartitionTable table, List<PartitionChange> changes)
     {
         try
         {
-            if (
-                CanRebuild(metadata.Image, loop.Partition, self, out PartitionImage? partition)
-                && await IsDecidedAsync(loop.Partition, partition)
-            )
+            foreach (AlterPartitionsCommand command in ControllerPolicy.Batches(changes))
             {
-                table.RequestRebuild(loop.Partition);
+                Task<Result<MetadataOutcome>> proposed = metadata.ProposeAsync(command, stopping.Token).AsTask();
+                Result<MetadataOutcome> decided = await proposed.WithinAsync(options.ProposalTimeout, environment.Time, stopping.Token);
+                if (decided is { IsOk: true, Value: MetadataOutcome.PartitionsAltered altered })
+                {
+                    IEnumerable<TopicPartition> rejected = altered.Rejections.Select(static rejection => rejection.Partition);
+                    TopicPartition[] ready = [.. command.Changes.Select(static change => change.Partition).Except(rejected)];
+                    await table.RebuildAsync(ready).UnlessCancelledAsync(stopping.Token);
+                }
             }
-
-            await Task.Delay(options.ProposalTimeout, environment.Time, stopping.Token); // back off in case the rebuild did not start
         }
-        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException)
+        catch (Exception end) when (end is OperationCanceledException or ObjectDisposedException or TimeoutException)
         {
-            // Shutting down.
-        }
-    }
-
-    private async Task<bool> IsDecidedAsync(TopicPartition id, PartitionImage partition)
-    {
-        PartitionChange change = new()
-        {
-            Partition = id,
-            Expected = partition.PartitionEpoch,
-            Leader = partition.Leader,
-            InSync = partition.InSync,
-            Distrusted = NodeList.Of(self),
-        };
-        try
-        {
-            Task<Result<MetadataOutcome>> proposed = metadata.ProposeAsync(new AlterPartitionsCommand([change]), stopping.Token).AsTask();
-            return (await proposed.WithinAsync(options.ProposalTimeout, environment.Time, stopping.Token)).TryGet(
-                    out MetadataOutcome? outcome,
-                    out _
-                ) && outcome is MetadataOutcome.PartitionsAltered { Rejections.Count: 0 };
-        }
-        catch (TimeoutException)
-        {
-            return false;
+            // The node is shutting down, or a later tick retries.
         }
     }
 }

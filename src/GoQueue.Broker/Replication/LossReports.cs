@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
@@ -7,52 +8,53 @@ using GoQueue.Metadata.Events;
 namespace GoQueue.Broker.Replication;
 
 /// <summary>
-/// Reports ranges truncated after an unclean election, so that the election's cluster event lists the offsets at risk (L5). Reports are
-/// sent one at a time and retried until committed. A crash loses unsent reports, but the log line and the copy of any truncated committed
-/// records remain.
+/// Reports lost and truncated records, so that a cluster event lists the offsets at risk (L5, L8). Reports are sent one at a time and
+/// retried until committed. A crash loses unsent reports, but the log line and the copy of the truncated records remain.
 /// </summary>
-internal sealed class LossReports(ReplicationOptions options, BrokerEnvironment environment, IMetadataLog metadata)
+internal sealed class LossReports(NodeId self, ReplicationOptions options, BrokerEnvironment environment, IMetadataLog metadata)
 {
     /// <summary>Exceeds the number of retained events. Further reports are only logged.</summary>
     private const int MaxWaiting = 10_000;
 
     private readonly Lock gate = new();
-    private readonly Queue<ReportLossCommand> waiting = new();
+    private readonly Queue<MetadataCommand> waiting = new();
     private readonly CancellationTokenSource stopping = new();
     private Task working = Task.CompletedTask;
 
-    /// <summary>
-    /// Attributes truncated records to the first unclean election after their epoch, if any. Whether they were committed cannot be known.
-    /// Thread-safe.
-    /// </summary>
+    /// <summary>Returns whether records that a follower must truncate may have been committed under an earlier leader. Thread-safe.</summary>
+    /// <param name="lastEpoch">The epoch of the newest record.</param>
+    /// <param name="predateProcess">Whether the records were on disk when this process started.</param>
+    public bool MayBeCommitted(TopicPartition partition, LeaderEpoch lastEpoch, bool predateProcess)
+    {
+        MetadataImage image = metadata.Image;
+        bool mayLackEvent = image.EventCount > image.Events.Count && image.Events[0].Version > image.LossClearedThrough;
+        return CauseOf(image, partition, lastEpoch) is not null
+            || (predateProcess && (mayLackEvent || environment.Quorum?.Status.MissedUnconfirmedStart == true));
+    }
+
+    /// <summary>Adds truncated records to the event of the election that caused it, or else records a new event. Thread-safe.</summary>
     /// <param name="lastEpoch">The epoch of the newest truncated record.</param>
     public void ReportTruncation(TopicPartition partition, OffsetRange range, LeaderEpoch lastEpoch)
     {
-        ClusterEvent? cause = null;
-        foreach (ClusterEvent happened in metadata.Image.Events)
+        MetadataImage image = metadata.Image;
+        if (CauseOf(image, partition, lastEpoch) is { } cause && cause.Version > image.LossClearedThrough)
         {
-            bool isAfter = happened.IsElection && happened.Partition == partition && happened.LeaderEpoch > lastEpoch;
-            cause = isAfter && (cause is null || happened.LeaderEpoch < cause.LeaderEpoch) ? happened : cause;
+            Log.LossFound(environment.Logger, partition, range.First, range.End, cause.LeaderEpoch);
+            Enqueue(new ReportLossCommand(partition, cause.LeaderEpoch, range));
         }
-
-        if (cause is null)
+        else
         {
-            return;
+            Report(partition, range);
         }
+    }
 
-        Log.LossFound(environment.Logger, partition, range.First, range.End, cause.LeaderEpoch);
-        lock (gate)
+    /// <summary>Records an event for records that the partition has lost. Below format level 3, only logs them. Thread-safe.</summary>
+    public void Report(TopicPartition partition, OffsetRange range)
+    {
+        DiskLog.RecordsLost(environment.Logger, partition, range.First, range.End);
+        if (metadata.Image.Level >= FormatLevel.Three && range.End > range.First)
         {
-            if (stopping.IsCancellationRequested || waiting.Count >= MaxWaiting)
-            {
-                return;
-            }
-
-            waiting.Enqueue(new ReportLossCommand(partition, cause.LeaderEpoch, range));
-            if (working.IsCompleted)
-            {
-                working = WorkAsync();
-            }
+            Enqueue(new RecordLossCommand(partition, self, range));
         }
     }
 
@@ -68,6 +70,27 @@ internal sealed class LossReports(ReplicationOptions options, BrokerEnvironment 
 
         await last;
         stopping.Dispose();
+    }
+
+    /// <summary>Returns the first election after the epoch whose leader may have lacked committed records.</summary>
+    private static ClusterEvent? CauseOf(MetadataImage image, TopicPartition partition, LeaderEpoch epoch) =>
+        image.Events.FirstOrDefault(happened => happened.IsElection && happened.Partition == partition && happened.LeaderEpoch > epoch);
+
+    private void Enqueue(MetadataCommand report)
+    {
+        lock (gate)
+        {
+            if (stopping.IsCancellationRequested || waiting.Count >= MaxWaiting)
+            {
+                return;
+            }
+
+            waiting.Enqueue(report);
+            if (working.IsCompleted)
+            {
+                working = WorkAsync();
+            }
+        }
     }
 
     private async Task WorkAsync()
@@ -89,11 +112,11 @@ internal sealed class LossReports(ReplicationOptions options, BrokerEnvironment 
         }
     }
 
-    private ReportLossCommand? Next()
+    private MetadataCommand? Next()
     {
         lock (gate)
         {
-            if (waiting.TryDequeue(out ReportLossCommand? report))
+            if (waiting.TryDequeue(out MetadataCommand? report))
             {
                 return report;
             }
@@ -103,7 +126,7 @@ internal sealed class LossReports(ReplicationOptions options, BrokerEnvironment 
         }
     }
 
-    private async Task<bool> IsDecidedAsync(ReportLossCommand report)
+    private async Task<bool> IsDecidedAsync(MetadataCommand report)
     {
         try
         {

@@ -33,6 +33,9 @@ internal static class PartitionViews
             partition.Leader,
             replicas,
             topic.Settings.MinInSyncReplicas
-        );
+        )
+        {
+            EligibleCount = partition.InSync.Count + partition.EligibleLeaders.Count,
+        };
     }
 }

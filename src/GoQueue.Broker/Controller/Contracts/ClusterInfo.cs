@@ -31,8 +31,17 @@ public sealed record ClusterInfo
 /// <summary>A summary of cluster health.</summary>
 public sealed record ClusterHealth
 {
-    /// <summary>True if there is a controller, no broker is fenced, and no partition is offline or under-replicated.</summary>
-    public bool IsHealthy => HasController && FencedBrokers.Count == 0 && OfflinePartitions == 0 && UnderReplicatedPartitions == 0;
+    /// <summary>
+    /// True if there is a controller, no node is fenced or reports a problem, no partition is offline or under-replicated, and no records
+    /// were lost.
+    /// </summary>
+    public bool IsHealthy =>
+        HasController
+        && FencedBrokers.Count == 0
+        && OfflinePartitions == 0
+        && UnderReplicatedPartitions == 0
+        && NodeProblems.Count == 0
+        && !HasLostRecords;
 
     public required bool HasController { get; init; }
 
@@ -58,6 +67,24 @@ public sealed record ClusterHealth
 
     /// <summary>The number of events that may have lost records since the cluster was formed.</summary>
     public required long UncleanEvents { get; init; }
+
+    /// <summary>The offline partitions whose restarted replicas wait for a second log.</summary>
+    public int UnverifiedPartitions { get; init; }
+
+    /// <summary>What running nodes report about their disks and connections, one sentence each.</summary>
+    public IReadOnlyList<string> NodeProblems { get; init; } = [];
+
+    /// <summary>The events of possible data loss that no operator has cleared.</summary>
+    public int PossibleLosses { get; init; }
+
+    /// <summary>True if one of those events has removed records without an operator or a topic setting having accepted that risk.</summary>
+    public bool HasLostRecords { get; init; }
+
+    /// <inheritdoc cref="QuorumStatus.IsUnconfirmed"/>
+    public bool IsMetadataUnconfirmed { get; init; }
+
+    /// <summary>The rack whose loss would stop the metadata quorum; null if there is none.</summary>
+    public string? CriticalRack { get; init; }
 }
 
 /// <summary>A broker with its roles and its replica and leader counts.</summary>

@@ -28,6 +28,10 @@ public interface IClusterRequests
     /// <summary>Lists the events that may have lost acknowledged records, oldest first (L5).</summary>
     IReadOnlyList<ClusterEvent> Events();
 
+    /// <summary>Stops reporting possible data loss, and returns the number of cleared events (L8).</summary>
+    /// <param name="through">The version of the newest event to clear; null for all.</param>
+    ValueTask<Result<int>> ClearDataLossAsync(long? through, CancellationToken cancellationToken);
+
     /// <summary>
     /// Plans the replica moves that would balance the cluster or the given topics. Changes nothing. Errors: UnknownTopic,
     /// InvalidReplicationFactor.

@@ -1,0 +1,103 @@
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Brokers;
+
+namespace GoQueue.Broker.Health;
+
+/// <summary>
+/// Sends the condition of a node with a problem to the other nodes, which respond with theirs. A cluster without problems sends nothing.
+/// </summary>
+internal sealed class ConditionExchange
+{
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2.5);
+
+    private readonly IPeerTransport peers;
+    private readonly TimeProvider time;
+    private readonly Lock gate = new();
+    private readonly SortedDictionary<NodeId, (NodeCondition Condition, long At)> received = [];
+    private readonly SortedDictionary<NodeId, Task> calls = [];
+    private volatile NodeCondition own = NodeCondition.Sound;
+
+    public ConditionExchange(IPeerTransport peers, TimeProvider time)
+    {
+        this.peers = peers;
+        this.time = time;
+        peers.OnCall(PeerMessageKind.NodeCondition, (call, _) =>
+        {
+            Receive(call.From, call.Payload.Span);
+            return new(new PeerReply(own.Encode()));
+        });
+    }
+
+    /// <summary>Thread-safe.</summary>
+    public NodeCondition Own
+    {
+        get => own;
+        set => own = value;
+    }
+
+    /// <summary>Returns the conditions that other nodes have reported recently. Thread-safe.</summary>
+    public SortedDictionary<NodeId, NodeCondition> Peers()
+    {
+        SortedDictionary<NodeId, NodeCondition> current = [];
+        lock (gate)
+        {
+            foreach ((NodeId node, (NodeCondition condition, long at)) in received)
+            {
+                if (time.GetElapsedTime(at) < Lifetime)
+                {
+                    current.Add(node, condition);
+                }
+            }
+        }
+
+        return current;
+    }
+
+    /// <summary>Calls every broker that has no call in flight, and returns without waiting.</summary>
+    public void Send(MetadataImage image)
+    {
+        foreach (BrokerImage broker in image.Brokers)
+        {
+            if (broker.Node != peers.Self && image.Level >= FormatLevel.Three && calls.GetValueOrDefault(broker.Node)?.IsCompleted != false)
+            {
+                calls[broker.Node] = CallAsync(broker.Node);
+            }
+        }
+    }
+
+    public Task DrainAsync() => TaskWaiting.AllAsync(calls.Values);
+
+    private async Task CallAsync(NodeId node)
+    {
+        Result<SharedBuffer> reply = await peers.CallAsync(
+            node,
+            PeerMessageKind.NodeCondition,
+            PeerChannel.Control,
+            own.Encode(),
+            CallTimeout,
+            CancellationToken.None
+        );
+        if (reply.TryGet(out SharedBuffer? bytes, out _))
+        {
+            using (bytes)
+            {
+                Receive(node, bytes.Span);
+            }
+        }
+    }
+
+    private void Receive(NodeId from, ReadOnlySpan<byte> bytes)
+    {
+        if (NodeCondition.Decode(bytes) is { } condition)
+        {
+            lock (gate)
+            {
+                received[from] = (condition, time.GetTimestamp());
+            }
+        }
+    }
+}

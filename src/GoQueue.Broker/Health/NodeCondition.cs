@@ -1,0 +1,72 @@
+using System.Buffers;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+using GoQueue.Metadata.Cluster;
+
+namespace GoQueue.Broker.Health;
+
+/// <summary>The problems of a running node that its heartbeats do not show (docs/internals/protocols/node-status.md).</summary>
+/// <param name="DiskLatency">The highest recent latency of the disk probe.</param>
+/// <param name="IsDiskHung">A write has not completed for so long that clients time out, or writes fail.</param>
+/// <param name="IsWithdrawn">The node asks to be fenced because of its disk.</param>
+/// <param name="Unserved">The number of partitions that it leads, but whose logs it cannot use.</param>
+/// <param name="Unreachable">The unfenced brokers to which it has no connection.</param>
+internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool IsWithdrawn, int Unserved, NodeList Unreachable)
+{
+    public const int MaxUnreachable = 16;
+
+    public static readonly NodeCondition Sound = new(TimeSpan.Zero, false, false, 0, NodeList.Empty);
+
+    /// <summary>Returns null if the bytes are malformed. Later releases may append fields.</summary>
+    public static NodeCondition? Decode(ReadOnlySpan<byte> bytes)
+    {
+        FieldReader from = new(bytes);
+        TimeSpan latency = new(from.ReadNumber());
+        bool isHung = from.ReadBoolean();
+        bool isWithdrawn = from.ReadBoolean();
+        int unserved = from.ReadInt32();
+        NodeId[] unreachable = new NodeId[from.ReadCount(sizeof(short), MaxUnreachable)];
+        for (int i = 0; i < unreachable.Length; i++)
+        {
+            unreachable[i] = new NodeId(from.ReadName(ClusterName.MaxLength));
+        }
+
+        return from.IsBroken ? null : new NodeCondition(latency, isHung, isWithdrawn, unserved, NodeList.From(unreachable.Distinct()));
+    }
+
+    public SharedBuffer Encode()
+    {
+        ArrayBufferWriter<byte> to = new();
+        to.WriteInt64(DiskLatency.Ticks);
+        to.WriteBoolean(IsDiskHung);
+        to.WriteBoolean(IsWithdrawn);
+        to.WriteInt32(Unserved);
+        to.WriteInt32(Unreachable.Count);
+        foreach (NodeId node in Unreachable)
+        {
+            to.WriteName(node.Value);
+        }
+
+        return SharedBuffer.CopyOf(to.WrittenSpan);
+    }
+
+    /// <summary>The problems for which clients should use another node.</summary>
+    public IEnumerable<string> Unavailability(NodeId node)
+    {
+        if (IsWithdrawn || IsDiskHung)
+        {
+            yield return $"the disk of node {node} is hung, failing or very slow: check the disk; the node rejoins when writes complete again";
+        }
+
+        if (Unreachable.Count > 0)
+        {
+            yield return $"node {node} cannot reach {string.Join(", ", Unreachable)}, so requests through it fail: check the network between them";
+        }
+    }
+
+    public IEnumerable<string> Problems(NodeId node) =>
+        Unserved > 0
+            ? Unavailability(node)
+                .Append($"node {node} cannot use the logs of {Unserved} partitions that it leads: see its log, and restart it")
+            : Unavailability(node);
+}

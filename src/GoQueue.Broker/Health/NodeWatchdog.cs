@@ -1,0 +1,244 @@
+using System.Collections.Concurrent;
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Replication;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Brokers;
+using GoQueue.Metadata.Quorum;
+using GoQueue.Replication;
+using GoQueue.Storage.Directories;
+
+namespace GoQueue.Broker.Health;
+
+/// <summary>
+/// Detects that this node cannot serve clients although it is running: its disk is stalled, or it has lost the controller or another
+/// broker (docs/adr/0071). The loop never waits for the disk or for the metadata log.
+/// </summary>
+/// <remarks>
+/// <code>
+/// serving   --the disk is stalled and a majority has faster disks--> withdrawn  (fenced; leads neither partitions nor the quorum)
+/// withdrawn --for 5 s the disk is sound, or no worse than the rest--> serving
+/// </code>
+/// Durations count ticks, so that a pause of this process is not attributed to its disk or its network.
+/// </remarks>
+internal sealed class NodeWatchdog
+{
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RejoinAfter = TimeSpan.FromSeconds(5);
+
+    /// <summary>Longer than a failover, during which connections and heartbeats fail too.</summary>
+    private static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(5);
+
+    /// <summary>A write that takes this long is reported even if no other node can take over.</summary>
+    private static readonly TimeSpan HungAfter = TimeSpan.FromSeconds(10);
+
+    private readonly ControllerOptions options;
+    private readonly BrokerEnvironment environment;
+    private readonly IMetadataLog metadata;
+    private readonly IMetadataQuorum quorum;
+    private readonly IPeerTransport peers;
+    private readonly IReplicaInspector replicas;
+    private readonly DiskProbe? probe;
+    private readonly ConditionExchange exchange;
+    private readonly ConcurrentDictionary<NodeId, TimeSpan> linksDownAt = new();
+    private long clockTicks;
+    private volatile bool isIsolated;
+    private volatile bool isDiskStalled;
+
+    // Accessed only by the loop.
+    private NodeList reconnected = NodeList.Empty;
+    private TimeSpan? withdrawnUntil;
+    private TimeSpan servedAt;
+
+    public NodeWatchdog(
+        ControllerOptions options,
+        BrokerEnvironment environment,
+        ILogDirectory data,
+        IMetadataLog metadata,
+        IMetadataQuorum quorum,
+        IPeerTransport peers,
+        IReplicaInspector replicas
+    )
+    {
+        this.options = options;
+        this.environment = environment;
+        this.metadata = metadata;
+        this.quorum = quorum;
+        this.peers = peers;
+        this.replicas = replicas;
+        probe =
+            environment.Prober is { } prober
+            && options.StallTimeout > TimeSpan.Zero
+            && !options.Replica.Has(DeliberateBugs.IgnoreStalledDisk)
+                ? new DiskProbe(data, prober, environment.Time, Tick)
+                : null;
+        exchange = new ConditionExchange(peers, environment.Time);
+        peers.OnLinkChange(LinkChanged);
+    }
+
+    public bool IsWithdrawn => exchange.Own.IsWithdrawn;
+
+    public bool IsDiskStalled => isDiskStalled;
+
+    public Action? OnWithdrawal { get; set; }
+
+    /// <summary>The other nodes that ask to be fenced.</summary>
+    public NodeList WithdrawnPeers =>
+        NodeList.From(exchange.Peers().Where(static peer => peer.Value.IsWithdrawn).Select(static peer => peer.Key));
+
+    /// <summary>Why this node is not ready.</summary>
+    public IReadOnlyList<string> Unavailability => [.. exchange.Own.Unavailability(peers.Self), .. Isolation];
+
+    private IEnumerable<string> Isolation =>
+        isIsolated
+            ?
+            [
+                $"no controller responds to the heartbeats of node {peers.Self}: check its network and its log, and that a majority of the voters is running",
+            ]
+            : [];
+
+    private TimeSpan Clock => new(Volatile.Read(ref clockTicks));
+
+    /// <summary>Describes the problems of this node, and those that other nodes report.</summary>
+    public IReadOnlyList<string> Problems() =>
+        [
+            .. exchange.Own.Problems(peers.Self),
+            .. quorum.Status.Leader is null ? [] : Isolation, // a missing controller is reported by itself
+            .. exchange.Peers().SelectMany(static peer => peer.Value.Problems(peer.Key)),
+        ];
+
+    /// <summary>Runs until cancelled.</summary>
+    /// <param name="acknowledged">Returns the number of heartbeats that a controller has acknowledged.</param>
+    public async Task RunAsync(Func<long> acknowledged, CancellationToken cancellationToken)
+    {
+        (long Count, TimeSpan At) heard = (acknowledged(), Clock);
+        try
+        {
+            while (true)
+            {
+                long before = environment.Time.GetTimestamp();
+                await Task.Delay(Tick, environment.Time, cancellationToken);
+                TimeSpan elapsed = environment.Time.GetElapsedTime(before);
+                elapsed = elapsed > 2 * Tick ? Tick / 2 : elapsed;
+                Interlocked.Add(ref clockTicks, elapsed.Ticks);
+
+                heard = acknowledged() is var count && count != heard.Count ? (count, Clock) : heard;
+                isIsolated = Clock - heard.At >= ReportAfter;
+                await CheckAsync(elapsed);
+            }
+        }
+        finally
+        {
+            await exchange.DrainAsync();
+        }
+    }
+
+    private async ValueTask CheckAsync(TimeSpan elapsed)
+    {
+        MetadataImage image = metadata.Image;
+        bool isProbing = probe is not null && image.Level >= FormatLevel.Three;
+        if (isProbing)
+        {
+            await probe!.TickAsync(elapsed);
+            UpdateWithdrawal(probe, image);
+        }
+
+        int unserved = replicas.CountUnserved();
+        servedAt = unserved == 0 ? Clock : servedAt;
+        NodeCondition before = exchange.Own;
+        NodeCondition now = new(
+            probe?.Worst ?? TimeSpan.Zero,
+            probe is { IsFailing: true } || probe?.Pending >= HungAfter,
+            withdrawnUntil is not null,
+            Clock - servedAt >= ReportAfter ? unserved : 0,
+            isIsolated ? NodeList.Empty : FindUnreachable(image)
+        );
+        exchange.Own = now;
+
+        // A probe that is still running asks for the other disks early, so that the responses are there when it times out.
+        if (
+            isDiskStalled
+            || probe?.Pending >= options.StallTimeout / 2
+            || now.Problems(peers.Self).Any()
+            || before.Problems(peers.Self).Any()
+        )
+        {
+            exchange.Send(image);
+        }
+
+        AbandonCallsToWithdrawnPeers(image);
+        if (now.IsWithdrawn != before.IsWithdrawn)
+        {
+            Announce(now);
+        }
+    }
+
+    private void UpdateWithdrawal(DiskProbe disk, MetadataImage image)
+    {
+        bool isHung = disk.Pending >= options.StallTimeout || disk.IsFailing;
+        bool isWithdrawn = withdrawnUntil is not null;
+        TimeSpan latency = isWithdrawn ? disk.Worst : (disk.Pending > disk.Sustained ? disk.Pending : disk.Sustained);
+        isDiskStalled = isHung || (isWithdrawn ? disk.Worst >= options.StallTimeout / 6 : disk.Sustained >= options.StallTimeout / 3);
+        if (
+            (isWithdrawn && isHung)
+            || (isDiskStalled && WithdrawalPolicy.HasHealthierMajority(latency, exchange.Peers(), image, quorum.Status))
+        )
+        {
+            withdrawnUntil = Clock + RejoinAfter;
+        }
+        else if (Clock >= withdrawnUntil)
+        {
+            withdrawnUntil = null;
+        }
+    }
+
+    private void Announce(NodeCondition now)
+    {
+        quorum.Abstain(now.IsWithdrawn);
+        if (now.IsWithdrawn)
+        {
+            OnWithdrawal?.Invoke();
+            DiskLog.Withdrawn(environment.Logger, (long)options.StallTimeout.TotalMilliseconds);
+        }
+        else
+        {
+            DiskLog.Rejoining(environment.Logger, (long)now.DiskLatency.TotalMilliseconds);
+        }
+    }
+
+    /// <summary>Ends the forwarded requests that wait for a hung disk, once their partitions have new leaders.</summary>
+    private void AbandonCallsToWithdrawnPeers(MetadataImage image)
+    {
+        NodeList fenced = WithdrawnPeers.Where(node => image.TryGetBroker(node, out BrokerImage? broker) && broker.IsFenced);
+        foreach (NodeId node in fenced.Without(reconnected))
+        {
+            peers.Reconnect(node);
+        }
+
+        reconnected = fenced;
+    }
+
+    private NodeList FindUnreachable(MetadataImage image) =>
+        NodeList.From(
+            image
+                .Brokers.Where(broker =>
+                    !broker.IsFenced && linksDownAt.TryGetValue(broker.Node, out TimeSpan at) && Clock - at >= ReportAfter
+                )
+                .Select(static broker => broker.Node)
+                .Where(node => image.TopicsOn(node).Any())
+                .Take(NodeCondition.MaxUnreachable)
+        );
+
+    private void LinkChanged(PeerLinkChange change)
+    {
+        if (change.State == PeerLinkState.Up)
+        {
+            linksDownAt.TryRemove(change.Peer, out _);
+        }
+        else
+        {
+            linksDownAt.TryAdd(change.Peer, Clock);
+        }
+    }
+}

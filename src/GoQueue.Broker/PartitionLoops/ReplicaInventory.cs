@@ -1,0 +1,138 @@
+using System.Collections.Concurrent;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Topics;
+using GoQueue.Storage;
+using GoQueue.Storage.Directories;
+
+namespace GoQueue.Broker.PartitionLoops;
+
+/// <summary>
+/// Keeps the <see cref="InventoryFile"/> current, and tells each log what it held before the restart. A log that has lost its directory,
+/// its first segments or its end then counts as corrupt (storage rule 14).
+/// </summary>
+internal sealed class ReplicaInventory
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Bounds the write rate, because the file has a row for every replica.</summary>
+    private const int RowsPerInterval = 1000;
+
+    private readonly ILogDirectory data;
+    private readonly BrokerEnvironment environment;
+    private readonly IMetadataLog metadata;
+    private readonly NodeId self;
+    private readonly ConcurrentDictionary<TopicPartition, InventoryEntry> unopened;
+    private SortedDictionary<TopicPartition, InventoryEntry> stored;
+
+    /// <summary>Reads the inventory. Call it before any partition directory is created.</summary>
+    public ReplicaInventory(NodeId self, ILogDirectory data, ILogDirectory partitions, BrokerEnvironment environment, IMetadataLog metadata)
+    {
+        this.self = self;
+        this.data = data;
+        this.environment = environment;
+        this.metadata = metadata;
+        SortedDictionary<TopicPartition, InventoryEntry>? loaded = InventoryFile.TryLoad(data);
+        if (loaded is null && data.Exists(InventoryFile.FileName))
+        {
+            DiskLog.FileDamaged(environment.Logger, $"{data.Path}/{InventoryFile.FileName}");
+        }
+
+        stored = loaded ?? [];
+        unopened = new ConcurrentDictionary<TopicPartition, InventoryEntry>(stored);
+        foreach (TopicPartition missing in stored.Keys.Where(id => IsAssigned(metadata.Image, id) && !partitions.Exists(id.ToString())))
+        {
+            DiskLog.DirectoryMissing(environment.Logger, $"{partitions.Path}/{missing}");
+        }
+    }
+
+    /// <summary>Adds what the log held before the restart, unless this process has opened the log before. Thread-safe.</summary>
+    public PartitionLoopOptions AddTo(PartitionLoopOptions options, TopicPartition partition) =>
+        unopened.TryGetValue(partition, out InventoryEntry entry) ? options with { Inventory = entry } : options;
+
+    /// <summary>Call when the log has been opened or removed. Thread-safe.</summary>
+    public void Forget(TopicPartition partition) => unopened.TryRemove(partition, out _);
+
+    /// <summary>Runs until cancelled. A change in the set of replicas is stored within a second.</summary>
+    public async Task RunAsync(PartitionTable table, CancellationToken cancellationToken)
+    {
+        using PeriodicTimer timer = new(Interval, environment.LoopTimers);
+        int changes = -1;
+        int skipped = 0;
+        try
+        {
+            while (await timer.WaitForNextTickAsync(cancellationToken))
+            {
+                if (table.Changes != changes || ++skipped >= table.Count / RowsPerInterval)
+                {
+                    changes = table.Changes;
+                    skipped = 0;
+                    await StoreAsync(table);
+                }
+            }
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            // Shutting down.
+        }
+    }
+
+    /// <summary>Writes the file if it is out of date. Calls must not overlap.</summary>
+    public async Task StoreAsync(PartitionTable table)
+    {
+        MetadataImage image = metadata.Image;
+        if (image.Level < FormatLevel.Three)
+        {
+            return;
+        }
+
+        // Until the metadata is current, a replica that it does not list may still be assigned here.
+        bool isCurrent = table.IsRegisteredIn(image);
+        SortedDictionary<TopicPartition, InventoryEntry> current = [];
+        foreach ((TopicPartition id, InventoryEntry entry) in unopened)
+        {
+            if (!isCurrent || IsAssigned(image, id) || image.DeletedTopics.Contains(id.Topic))
+            {
+                current[id] = entry;
+            }
+            else
+            {
+                Forget(id);
+            }
+        }
+
+        foreach (PartitionLoop loop in table.InOrder())
+        {
+            // A missing start stays recorded until the replica is rebuilt, or until it leads and has reported the loss.
+            Offset start = loop.LostAtOpen is { } lost && loop.LeadingEpoch == LeaderEpoch.None ? lost.First : loop.FirstKept;
+            current[loop.Partition] = new InventoryEntry(
+                Offset.Min(start, loop.FirstKept),
+                Offset.Max(Offset.Zero, Offset.Min(loop.Status.HighWatermark, loop.FlushedOffset))
+            );
+        }
+
+        if (current.SequenceEqual(stored))
+        {
+            return;
+        }
+
+        try
+        {
+            await (environment.Openers ?? environment.Readers).RunAsync(() =>
+            {
+                InventoryFile.Store(data, current);
+                return true;
+            });
+            stored = current;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            DiskLog.InventoryNotWritten(environment.Logger, failure);
+        }
+    }
+
+    private bool IsAssigned(MetadataImage image, TopicPartition id) =>
+        image.TryGetPartition(id, out PartitionImage? partition) && partition.Replicas.Contains(self);
+}

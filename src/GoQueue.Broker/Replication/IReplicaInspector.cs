@@ -1,0 +1,14 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Policy;
+
+namespace GoQueue.Broker.Replication;
+
+/// <summary>What the cluster membership needs to know about this node's replicas. Thread-safe, and never waits for the disk.</summary>
+public interface IReplicaInspector
+{
+    /// <summary>Describes a log for an election. Returns null if it is not open yet.</summary>
+    ReplicaLog? Describe(TopicPartition partition);
+
+    /// <summary>Counts the partitions whose leader is this node, but whose log has failed or cannot be opened.</summary>
+    int CountUnserved();
+}
