@@ -27,6 +27,7 @@ internal static class ClusterCommands
         AddBrokers(tree, group);
         AddPartitions(tree, group);
         AddEvents(tree, group);
+        DataLossCommands.AddTo(tree, group);
         ConnectionsCommand.AddTo(tree, group);
         RatesCommand.AddTo(tree, group);
         ReassignCommands.AddTo(tree, group);

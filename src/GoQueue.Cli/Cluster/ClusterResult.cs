@@ -55,6 +55,7 @@ internal static class ClusterResult
                 .Add("non-preferred leaders", Text(health.NotPreferredPartitions))
                 .Add("reassigning", Text(health.ReassigningPartitions))
                 .Add("unclean events (total)", Text(health.UncleanEvents))
+                .Add("possible data loss", Text(health.PossibleDataLoss))
         );
 
     /// <param name="millis">When the problem began; 0 if there is no problem or an older node does not report the time.</param>

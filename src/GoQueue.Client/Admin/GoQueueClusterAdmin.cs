@@ -47,6 +47,12 @@ public sealed class GoQueueClusterAdmin
     public Task<ListEventsResponse> ListEventsAsync(CancellationToken cancellationToken = default) =>
         CallAsync("ListEvents", new ListEventsRequest(), ListEventsResponse.Parser, cancellationToken);
 
+    /// <summary>Stops reporting possible data loss in the cluster's health. The events stay listed.</summary>
+    /// <param name="request">The events to clear.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public Task<ClearDataLossResponse> ClearDataLossAsync(ClearDataLossRequest request, CancellationToken cancellationToken = default) =>
+        CallAsync("ClearDataLoss", request, ClearDataLossResponse.Parser, cancellationToken);
+
     /// <summary>Computes the replica moves that would balance the cluster. Error codes: UnknownTopic, InvalidReplicationFactor.</summary>
     /// <param name="request">The topics to plan for.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

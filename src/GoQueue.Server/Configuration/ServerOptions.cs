@@ -167,7 +167,13 @@ internal sealed record ServerOptions
                     ReassignmentBytesPerSecond = values.Get(OptionCatalog.ReassignmentRate),
                 },
             },
-            Controller = new ControllerOptions { PreferredLeaderInterval = values.Get(OptionCatalog.LeaderBalanceInterval) },
+            Controller = new ControllerOptions
+            {
+                PreferredLeaderInterval = values.Get(OptionCatalog.LeaderBalanceInterval),
+                RestartWait = values.Get(DiskOptionCatalog.ReplicaRestartWait),
+                UnconfirmedWait = values.Get(DiskOptionCatalog.VoterRestartWait),
+                StallTimeout = values.Get(DiskOptionCatalog.StallTimeout),
+            },
             Threads = new BrokerThreads
             {
                 Committers = BrokerThreads.ResolveCommitters(values.Get(OptionCatalog.StorageCommitterThreads)),

@@ -18,6 +18,7 @@ using GoQueue.Server.Observability;
 using GoQueue.Server.Peers.Formation;
 using GoQueue.Server.Protocols.Connections;
 using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
 using GoQueue.Server.Security.Audit;
 
 namespace GoQueue.Server.Hosting;
@@ -55,6 +56,7 @@ internal static class BrokerComposition
             TurnThreads committers = Owned(new TurnThreads("committer", options.Threads.Committers), closing);
             TurnThreads readers = Owned(new TurnThreads("reader", options.Threads.Readers), closing);
             TurnThreads openers = Owned(new TurnThreads("opener", OpenerThreads), closing);
+            TurnThreads prober = Owned(new TurnThreads("disk-probe", 1), closing);
             IdleFiles idle = new(claim.Files, openers, time);
             closing.Push(idle.DisposeAsync);
             claim.Files.OnShortage = () => services.GetRequiredService<NodeShortages>().Record(Shortage.Handles);
@@ -81,6 +83,7 @@ internal static class BrokerComposition
                 Committers = committers,
                 Readers = readers,
                 Openers = openers,
+                Prober = prober,
                 Time = services.GetRequiredService<NodeClocks>().Messages,
                 Sessions = time,
                 EarlyTimers = services.GetRequiredService<NodeClocks>() == NodeClocks.System ? new CoalescingTimeProvider() : null,
@@ -140,6 +143,7 @@ internal static class BrokerComposition
                 Quorum = cluster.Metadata,
                 Cluster = member.Requests,
                 HasReachedQuorum = () => !member.Epoch.IsNone || cluster.Metadata.Status.Members.Count == 1,
+                Unavailability = () => member.Unavailability,
                 PublishRefused = metrics.PublishRejected,
                 PeerEndpoint = cluster.Transport.Endpoint,
                 HandOverAsync = () => HandOverAsync(options.NodeId, cluster.Metadata, member),
@@ -199,8 +203,19 @@ internal static class BrokerComposition
             claim.Directory,
             cluster.Metadata,
             cluster.Metadata,
-            cluster.Transport
+            cluster.Transport,
+            node.Inspector
         );
+        services.GetRequiredService<NodeState>().IsWithdrawn = () => member.IsWithdrawn;
+        OpenConnections connections = services.GetRequiredService<OpenConnections>();
+        member.OnWithdrawal(() =>
+        {
+            // The requests in flight would wait for the disk until the clients time out.
+            foreach (ClientConnection connection in connections.List().Where(static open => open.Listener != ListenerKind.Metrics))
+            {
+                connection.Close();
+            }
+        });
         node.OnPartitionFailure(partition => _ = member.ReportFailureAsync(partition));
         cluster.Transport.OnLinkChange(change =>
         {

@@ -40,7 +40,7 @@ internal sealed class ClusterComposition(
 
     private readonly TimeProvider time = services.GetRequiredService<TimeProvider>();
     private readonly ILoggerFactory logging = services.GetRequiredService<ILoggerFactory>();
-    private readonly RaftOptions raft = new();
+    private readonly RaftOptions raft = new() { RestartWait = options.Controller.UnconfirmedWait };
 
     /// <param name="closing">Receives the cleanup actions. The caller runs them in reverse order, even if this method fails.</param>
     public async Task<OpenedCluster> OpenAsync(Stack<Func<ValueTask>> closing, CancellationToken cancellationToken)
@@ -70,8 +70,21 @@ internal sealed class ClusterComposition(
         PeerRediscovery? moved = environment.Finder is { } finder ? new PeerRediscovery(finder, transport, time) : null;
         StartLoop(moved is null ? null : moved.RunAsync, closing);
 
+        NodeId[] others =
+        [
+            .. Addresses(record.Genesis)
+                .Concat(formation.Known)
+                .Select(static peer => peer.Node)
+                .Distinct()
+                .Where(node => node != options.NodeId),
+        ];
+        RaftEnvironment raftSide = RaftEnvironment(transport) with
+        {
+            MissedUnconfirmedStart = wasFormed && await RestartQuery.FindUnconfirmedQuorumAsync(transport, others, time, cancellationToken),
+        };
+
         // Reading the metadata blocks on disk I/O, and the listeners must stay responsive.
-        RaftMetadataLog metadata = await Task.Run(() => OpenMetadata(record.Genesis, transport), cancellationToken);
+        RaftMetadataLog metadata = await Task.Run(() => OpenMetadata(record.Genesis, raftSide), cancellationToken);
         closing.Push(metadata.DisposeAsync);
         state.StartupStep = NodeState.WaitingForQuorum;
         StartLoop(stopping => guard.WatchAsync(claim.Directory, transport, metadata, stopping), closing);
@@ -97,6 +110,11 @@ internal sealed class ClusterComposition(
             new FormClusterCommand(record.Genesis.ClusterId) { Level = isNew ? FormatLevel.Newest : FormatLevel.First },
             cancellationToken
         );
+        if (raftSide.MissedUnconfirmedStart)
+        {
+            await metadata.ReadIndexAsync(cancellationToken); // the image begins at the last snapshot
+        }
+
         return new OpenedCluster(transport, metadata, self);
     }
 
@@ -179,13 +197,13 @@ internal sealed class ClusterComposition(
         return RaftMetadataLog.FindClusterId(claim.Directory.Subdirectory(MetadataDirectory));
     }
 
-    private RaftMetadataLog OpenMetadata(Genesis genesis, IPeerTransport transport)
+    private RaftMetadataLog OpenMetadata(Genesis genesis, RaftEnvironment environment)
     {
         ILogDirectory directory = claim.Directory.Subdirectory(MetadataDirectory);
         claim.Directory.Sync();
         return genesis.Engine == MetadataEngine.DotNext
-            ? DotNextQuorum.Open(directory, genesis, raft, RaftEnvironment(transport))
-            : RaftMetadataLog.Open(directory, genesis, raft, RaftEnvironment(transport));
+            ? DotNextQuorum.Open(directory, genesis, raft, environment)
+            : RaftMetadataLog.Open(directory, genesis, raft, environment);
     }
 
     /// <summary>Checks that the configured engine matches the cluster's. Different engines cannot elect a leader together.</summary>

@@ -70,6 +70,13 @@ internal static class Listeners
                     return next(connection);
                 }
             );
+            if (kind is ListenerKind.Grpc or ListenerKind.Kafka)
+            {
+                // These clients choose another node when a connection fails. HTTP stays open for health checks.
+                NodeState node = kestrel.ApplicationServices.GetRequiredService<NodeState>();
+                listen.Use(next => connection => node.IsWithdrawn() ? Task.CompletedTask : next(connection));
+            }
+
             listen.Use(next => connection => limiter.AdmitAsync(connection, next));
 
             // A plaintext listener supports one protocol, because there is no ALPN negotiation.

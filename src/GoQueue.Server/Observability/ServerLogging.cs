@@ -18,11 +18,15 @@ internal static class ServerLogging
         RecentLog recent = new();
         TopicNameEnricher topicNames = new();
         LoggingLevelSwitch least = new(LevelConvert.ToSerilogLevel(options.Level));
+        Logger console = new LoggerConfiguration()
+            .MinimumLevel.Verbose()
+            .WriteTo.Console(formatter, standardErrorFromLevel: LogEventLevel.Verbose)
+            .CreateLogger();
         Logger writer = new LoggerConfiguration()
             .MinimumLevel.ControlledBy(least)
             .Enrich.FromLogContext()
             .Enrich.With(topicNames)
-            .WriteTo.Console(formatter, standardErrorFromLevel: LogEventLevel.Verbose)
+            .WriteTo.Sink(new StallTolerantSink(console))
             .WriteTo.Sink(recent)
             .CreateLogger();
         LogFilters filters = new(options);

@@ -53,6 +53,14 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
         : outbound.TryGetValue(node, out OutboundLink? link) ? link.Level
         : null;
 
+    public void Reconnect(NodeId node)
+    {
+        if (outbound.TryGetValue(node, out OutboundLink? link))
+        {
+            link.Relink();
+        }
+    }
+
     /// <summary>Whether the node proved a cluster secret when this node last connected to it.</summary>
     public bool HasAuthenticated(NodeId node) => outbound.TryGetValue(node, out OutboundLink? link) && link.HasAuthenticated;
 

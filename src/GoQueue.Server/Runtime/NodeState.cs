@@ -29,6 +29,13 @@ internal sealed class NodeState : IDisposable
     /// <summary>Whether shutdown has begun while the node still serves. Load balancers should stop sending new requests.</summary>
     public bool IsHandingOver => isHandingOver;
 
+    /// <summary>Returns true while the node has given up its partitions because its disk is stalled. It then turns clients away.</summary>
+    public Func<bool> IsWithdrawn
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = static () => false;
+
     /// <summary>Cancelled when shutdown is close to its timeout. Work that the next startup can redo is then skipped.</summary>
     public CancellationToken ShutdownDeadline => late.Token;
 

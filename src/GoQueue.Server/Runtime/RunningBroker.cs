@@ -33,6 +33,9 @@ internal sealed record RunningBroker : BrokerApi
 
     /// <summary>False until this process has reached the quorum. The local metadata can be arbitrarily old until then.</summary>
     public Func<bool> HasReachedQuorum { get; init; } = static () => true;
+
+    /// <summary>Returns why the node cannot serve clients although it is running, such as a stalled disk or a lost connection.</summary>
+    public Func<IReadOnlyList<string>> Unavailability { get; init; } = static () => [];
 }
 
 /// <summary>Opens and recovers a broker. Throws <see cref="StartupException"/> when the data directory must not be used.</summary>

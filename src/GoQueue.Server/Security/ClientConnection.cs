@@ -76,6 +76,19 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
     /// <summary>Returns the user of a request; null when authentication is off.</summary>
     public static string? UserOf(HttpContext request) => request.Features.Get<Caller>() is { User.Length: > 0 } caller ? caller.User : null;
 
+    /// <summary>Closes the connection, so that the client fails its requests and connects again.</summary>
+    public void Close()
+    {
+        try
+        {
+            socket?.Shutdown(SocketShutdown.Both);
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            // The connection has already ended.
+        }
+    }
+
     public void SubscriptionBegan() => Interlocked.Increment(ref subscriptions);
 
     public void SubscriptionEnded() => Interlocked.Decrement(ref subscriptions);

@@ -21,6 +21,12 @@ public sealed class TaskTests
             ["M:System.Threading.Tasks.Task.Wait(System.TimeSpan)", "M:System.Threading.Tasks.Task.WaitAny(System.Threading.Tasks.Task[])"],
             "waits on a dedicated thread, so that the shutdown deadline holds when the thread pool is starved"
         ),
+        new(
+            "GoQueue.Server",
+            "GoQueue.Server.Observability.StallTolerantSink",
+            ["M:System.Threading.Tasks.Task.Wait(System.TimeSpan)"],
+            "replaces a blocking write to standard error with a bounded wait for the thread that writes"
+        ),
     ];
 
     public static TheoryData<string> Projects => [.. Rings.Projects.Select(project => project.Name)];

@@ -75,6 +75,7 @@ internal sealed partial class ClusterAdmin(
         response.Problems.AddRange(shortages.Problems());
         response.Problems.AddRange(disks.Problems(DiskLevel.Full));
         response.Healthy &= response.Problems.Count == 0;
+        response.Problems.AddRange(HealthProblems.Warnings(health));
         response.Problems.AddRange(disks.Problems(DiskLevel.Low));
         response.Problems.AddRange(peerPort.Warnings()); // not part of Healthy: a rolling upgrade waits for that flag
         return response;
@@ -107,6 +108,20 @@ internal sealed partial class ClusterAdmin(
         V1.ListEventsResponse response = new() { Total = image.EventCount };
         response.Events.AddRange(cluster.Events().Select(each => ClusterMapping.ToWire(each, image)));
         return response;
+    }
+
+    public async ValueTask<Result<V1.ClearDataLossResponse>> ClearDataLossAsync(
+        V1.ClearDataLossRequest request,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!Find(out IClusterRequests? cluster, out Error error))
+        {
+            return error;
+        }
+
+        Result<int> cleared = await cluster.ClearDataLossAsync(request.HasThrough ? request.Through : null, cancellationToken);
+        return cleared.TryGet(out int count, out error) ? new V1.ClearDataLossResponse { Cleared = count } : error;
     }
 
     public async ValueTask<Result<V1.TransferLeaderResponse>> TransferLeaderAsync(

@@ -47,6 +47,11 @@ internal sealed class ClusterCalls(ClusterAdmin admin) : IFeature
             .Unary<V1.ListEventsRequest, V1.ListEventsResponse>(admin.ListEvents)
             .Needs(AccessActions.Describe, ResourceKind.Cluster)
             .Rest("GET /v1/admin/events", ClusterDocs.Events);
+        calls
+            .Unary<V1.ClearDataLossRequest, V1.ClearDataLossResponse>(admin.ClearDataLossAsync)
+            .Needs(AccessActions.Alter, ResourceKind.Cluster)
+            .Rest("POST /v1/admin/clear-data-loss", ClusterDocs.ClearDataLoss)
+            .FromBody();
 
         calls
             .Unary<V1.ListPartitionsRequest, V1.ListPartitionsResponse>(admin.ListPartitions)

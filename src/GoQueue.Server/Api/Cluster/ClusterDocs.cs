@@ -115,6 +115,16 @@ internal static class ClusterDocs
         [new(200, typeof(V1.ListEventsResponse)), Fails(503)]
     );
 
+    public static readonly EndpointDoc ClearDataLoss = new(
+        "Clear possible data loss",
+        "Stops reporting possible data loss in the cluster's health and metrics. The events stay listed.",
+        Tag,
+        [new(200, typeof(V1.ClearDataLossResponse)), Fails(503)]
+    )
+    {
+        Body = new Takes(typeof(V1.ClearDataLossRequest), "{}"),
+    };
+
     public static readonly EndpointDoc Plan = new(
         "Plan a reassignment",
         "Returns the moves that would balance the cluster or the given topics, and changes nothing. The response can be sent "

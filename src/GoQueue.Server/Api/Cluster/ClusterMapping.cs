@@ -47,6 +47,7 @@ internal static class ClusterMapping
             NotPreferredPartitions = health.NotPreferredPartitions,
             ReassigningPartitions = health.ReassigningPartitions,
             UncleanEvents = health.UncleanEvents,
+            PossibleDataLoss = health.PossibleLosses,
         };
         Add(wire.FencedBrokers, health.FencedBrokers);
         wire.Problems.AddRange(HealthProblems.Of(health));
@@ -180,9 +181,15 @@ internal static class ClusterMapping
                 ClusterEventKind.ForcedElection => V1.ClusterEventKind.ForcedElection,
                 ClusterEventKind.LastReplicaUnclean => V1.ClusterEventKind.LastReplicaUnclean,
                 ClusterEventKind.LastReplicaLost => V1.ClusterEventKind.LastReplicaLost,
+                ClusterEventKind.UnverifiedElection => V1.ClusterEventKind.UnverifiedElection,
+                ClusterEventKind.RecordsLost => V1.ClusterEventKind.RecordsLost,
+                ClusterEventKind.MetadataLost => V1.ClusterEventKind.MetadataLost,
                 _ => V1.ClusterEventKind.Unspecified,
             },
-            Topic = image.TryGetTopic(happened.Partition.Topic, out TopicImage? topic) ? topic.Name : happened.Partition.Topic.ToString(),
+            Topic =
+                happened.Kind == ClusterEventKind.MetadataLost ? string.Empty
+                : image.TryGetTopic(happened.Partition.Topic, out TopicImage? topic) ? topic.Name
+                : happened.Partition.Topic.ToString(),
             Partition = happened.Partition.Partition.Value,
             Leader = happened.Leader.Value,
             LeaderEpoch = happened.LeaderEpoch.Value,

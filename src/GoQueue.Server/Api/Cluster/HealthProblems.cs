@@ -22,6 +22,22 @@ internal static class HealthProblems
             yield return $"{Count(health.OfflinePartitions)} without a leader cannot be read or written: start the nodes that host the replicas (partitions?offline=true lists them)";
         }
 
+        if (health.UnverifiedPartitions > 0)
+        {
+            yield return $"{Count(health.UnverifiedPartitions)} without a leader until two restarted replicas have been compared: start "
+                + "the other nodes; one replica may lead after replication.restart-wait";
+        }
+
+        foreach (string problem in health.NodeProblems)
+        {
+            yield return problem;
+        }
+
+        if (health.HasLostRecords)
+        {
+            yield return PossibleLoss(health);
+        }
+
         if (health.UnderMinInSyncPartitions > 0)
         {
             yield return $"{Count(health.UnderMinInSyncPartitions)} with too few replicas in sync: publishing with acks=all is rejected until more replicas are in sync";
@@ -38,6 +54,31 @@ internal static class HealthProblems
             yield return $"{Count(lagging)} with a replica out of sync: wait for the replicas to catch up, or check the unavailable nodes";
         }
     }
+
+    /// <summary>The conditions that need attention although the cluster works.</summary>
+    public static IEnumerable<string> Warnings(ClusterHealth health)
+    {
+        if (health is { PossibleLosses: > 0, HasLostRecords: false })
+        {
+            yield return PossibleLoss(health);
+        }
+
+        if (health.IsMetadataUnconfirmed)
+        {
+            yield return "the metadata quorum restarted without one of its voters, so changes are lost if another voter has an older copy "
+                + "of its disk: start the missing node, or remove it";
+        }
+
+        if (health.CriticalRack is { } rack)
+        {
+            yield return $"the loss of rack {rack} would stop the cluster, because the other racks have no majority of the voters: run "
+                + "nodes in at least three racks";
+        }
+    }
+
+    private static string PossibleLoss(ClusterHealth health) =>
+        $"acknowledged data may have been lost ({health.PossibleLosses} {(health.PossibleLosses == 1 ? "event" : "events")}): see "
+        + "`goqueue cluster events`, export the messages with `goqueue cluster export-truncated`, then run `goqueue cluster clear-data-loss`";
 
     private static string Count(int partitions) => partitions == 1 ? "1 partition" : $"{partitions} partitions";
 }

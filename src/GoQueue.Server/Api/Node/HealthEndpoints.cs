@@ -42,13 +42,19 @@ internal sealed class HealthEndpoints(
             node.Phase == NodePhase.Starting ? "starting"
             : node.Phase == NodePhase.Draining || node.IsHandingOver ? "draining"
             : shortages.Has(Shortage.Heap) ? "overloaded"
+            : broker.IfOpen is { } running && running.HasReachedQuorum() && running.Unavailability().Count > 0 ? "unavailable"
             : "joining";
         return RespondAsync(context, StatusCodes.Status503ServiceUnavailable, new HealthAnswer { Status = status, Reasons = reasons });
     }
 
     private HealthAnswer HealthOf(IssuerKeys? issuer)
     {
-        IReadOnlyList<string> problems = [.. shortages.Problems(), .. disks.LocalProblems(DiskLevel.Full)];
+        IReadOnlyList<string> problems =
+        [
+            .. shortages.Problems(),
+            .. disks.LocalProblems(DiskLevel.Full),
+            .. broker.IfOpen?.Unavailability() ?? [],
+        ];
         string[] warnings =
         [
             .. peerPort.Warnings(),

@@ -6,7 +6,7 @@ namespace GoQueue.Server.Api.Node;
 /// <summary>The response of /health and /ready.</summary>
 internal sealed record HealthAnswer
 {
-    [Description("ok, ready, starting, joining, overloaded or draining.")]
+    [Description("ok, ready, starting, joining, overloaded, unavailable or draining.")]
     public required string Status { get; init; }
 
     [Description("Why the node is not ready. For /health: the resources that the node ran out of in the last 30 seconds.")]

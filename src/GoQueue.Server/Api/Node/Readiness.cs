@@ -9,7 +9,8 @@ namespace GoQueue.Server.Api.Node;
 
 /// <summary>
 /// Decides whether the node is ready: recovered, registered, not fenced, and its replicas have caught up once since startup. Later replica
-/// lag affects only cluster health. Running out of memory makes the node unready.
+/// lag affects only cluster health. Running out of memory, a stalled disk and lost connections to other nodes make
+/// the node unready.
 /// </summary>
 internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortages shortages, ServerOptions options)
 {
@@ -42,6 +43,11 @@ internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortage
         if (!running.HasReachedQuorum())
         {
             return [NodeState.WaitingForQuorum];
+        }
+
+        if (running.Unavailability() is { Count: > 0 } reasons)
+        {
+            return reasons;
         }
 
         if (!image.TryGetBroker(options.NodeId, out BrokerImage? self))

@@ -70,6 +70,12 @@ internal sealed class HttpMiddleware(
                 return;
             }
 
+            if (node.IsWithdrawn() && NeedsDisk(context.Request))
+            {
+                await Problem.WriteAsync(context, ErrorCode.ShuttingDown, "the disk of this node is stalled; use another node");
+                return;
+            }
+
             await next(context);
             if (
                 !context.Response.HasStarted
@@ -115,6 +121,14 @@ internal sealed class HttpMiddleware(
             await Problem.WriteAsync(context, ErrorCode.Internal, "internal server error; search the server log for the trace id");
         }
     }
+
+    /// <summary>An operator can still read the state of a node whose disk is stalled.</summary>
+    private static bool NeedsDisk(HttpRequest request) =>
+        request.Path.StartsWithSegments("/schemas", StringComparison.Ordinal)
+        || (
+            request.Path.StartsWithSegments("/v1", StringComparison.Ordinal)
+            && !(HttpMethods.IsGet(request.Method) && request.Path.StartsWithSegments("/v1/admin", StringComparison.Ordinal))
+        );
 
     private static Error ErrorForStatus(HttpContext context) =>
         new(
