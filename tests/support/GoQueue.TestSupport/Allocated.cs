@@ -5,10 +5,7 @@ public static class Allocated
 {
     private const int Rounds = 5;
 
-    /// <summary>
-    /// Bytes of the round with the fewest. The first one makes tables grow, and the count of a thread jumps now and then while other tests
-    /// run beside it.
-    /// </summary>
+    /// <summary>Returns the bytes of the round with the fewest. Early rounds make tables grow and fill shared pools.</summary>
     public static long By(Action work)
     {
         long least = long.MaxValue;

@@ -1,3 +1,4 @@
+using System.Reflection;
 using GoQueue.Core.Scheduling;
 using GoQueue.Testing;
 
@@ -19,4 +20,24 @@ public sealed class TaskWaitingTests
         time.Advance(TimeSpan.FromMilliseconds(1));
         await Assert.ThrowsAsync<TimeoutException>(() => waiting);
     }
+
+    /// <summary>The server has no synchronization context, so the waits run on the thread pool.</summary>
+    [Fact]
+    public Task A_wait_that_has_ended_leaves_nothing_registered_with_the_other_task() =>
+        Task.Run(static () =>
+        {
+            TaskCompletionSource longLived = new();
+            for (int i = 0; i < 100; i++)
+            {
+                TaskCompletionSource change = new();
+                Task either = TaskWaiting.EitherAsync(change.Task, longLived.Task);
+                change.SetResult();
+                Assert.True(either.IsCompleted);
+            }
+
+            object? registered = typeof(Task)
+                .GetField("m_continuationObject", BindingFlags.Instance | BindingFlags.NonPublic)!
+                .GetValue(longLived.Task);
+            Assert.Equal(0, (registered as IEnumerable<object?>)?.Count(static one => one is not null) ?? 0);
+        });
 }
