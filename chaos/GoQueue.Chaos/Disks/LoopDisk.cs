@@ -78,6 +78,15 @@ internal sealed class LoopDisk : IAsyncDisposable
         await MountAsync();
     }
 
+    /// <summary>Blocks all writes until <see cref="ThawAsync"/>.</summary>
+    public Task FreezeAsync() => Tool.RunAsync("fsfreeze", "--freeze", Folder);
+
+    /// <summary>Does nothing if the file system is not frozen.</summary>
+    public Task ThawAsync() => Tool.TryAsync("fsfreeze", "--unfreeze", Folder);
+
+    /// <summary>The kernel refuses to freeze a file system twice.</summary>
+    public async Task<bool> IsFrozenAsync() => !(await Tool.TryAsync("fsfreeze", "--freeze", Folder)).IsOk;
+
     /// <summary>Fills all free disk space.</summary>
     public void Fill()
     {

@@ -62,6 +62,11 @@ internal static class Leftovers
     public static async Task<int> CleanAsync()
     {
         CleaningPlan plan = CleaningPlan.For(await TakeStockAsync(), process => Processes.IsThere(process));
+        foreach (string folder in plan.Unmounts)
+        {
+            await Tool.TryAsync("fsfreeze", "--unfreeze", folder); // a process that waits for a frozen disk cannot exit
+        }
+
         foreach (int server in plan.Servers)
         {
             TryKill(server);

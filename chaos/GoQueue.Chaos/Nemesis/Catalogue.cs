@@ -79,7 +79,12 @@ internal static class Catalogue
         new("disk-old", "a node restarts with the disk of an earlier incarnation", FaultScope.DamagedNode, Long, (bed, random) =>
             new OldDisk(bed, random)
         ),
+        new("disk-hung", "every write to a disk blocks", FaultScope.SomeNodes, (20, 25), (bed, random) => new HungDisk(bed, random))
+        {
+            Needs = Needs.Disk,
+        },
         .. DamageKinds(),
+        .. FullStops(),
         new("cut-one", "one node isolated from the others", FaultScope.Cuts, Usual, Cut(Patterns.Single))
         {
             Needs = Needs.Network,
@@ -228,15 +233,35 @@ internal static class Catalogue
 
     private static int Majority(int nodes) => (nodes / 2) + 1;
 
-    private static IEnumerable<FaultKind> DamageKinds() =>
-        from how in new (CorruptionMethod How, string Name, string Title)[]
-        {
+    private static (CorruptionMethod How, string Name, string Title)[] Methods() =>
+        [
             (CorruptionMethod.FlipBits, "flip", "bits flipped in files"),
             (CorruptionMethod.Truncate, "truncate", "truncated files"),
             (CorruptionMethod.Zero, "zero", "zeroed ranges in files"),
             (CorruptionMethod.Swap, "swap", "swapped contents of files"),
-        }
+            (CorruptionMethod.Delete, "delete", "deleted files"),
+        ];
+
+    private static IEnumerable<FaultKind> FullStops() =>
+        [
+            .. Methods().Select(how => Stop(how.Name, how.Title, StopDamage.Files, how.How)),
+            Stop("older", "an older copy of the disk", StopDamage.OlderCopy),
+            Stop("hung", "a hung disk", StopDamage.Hang) with
+            {
+                Needs = Needs.Disk,
+            },
+        ];
+
+    private static FaultKind Stop(string name, string title, StopDamage damage, CorruptionMethod method = default) =>
+        new($"stop-{name}", $"SIGKILL of all nodes, with {title} of one node", FaultScope.AllNodes, Short, (bed, random) =>
+            new FullStop(bed, random, damage, method)
+        );
+
+    // A running node keeps using a deleted file through its open handle.
+    private static IEnumerable<FaultKind> DamageKinds() =>
+        from how in Methods()
         from isRunning in new[] { false, true }
+        where !isRunning || how.How != CorruptionMethod.Delete
         select new FaultKind(
             $"damage-{how.Name}{(isRunning ? "-running" : "")}",
             $"{how.Title} of one node, {(isRunning ? "while it runs" : "while it is down")}",

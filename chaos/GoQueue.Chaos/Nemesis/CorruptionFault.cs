@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using GoQueue.Harness.Clusters;
 
 namespace GoQueue.Chaos.Nemesis;
@@ -10,10 +9,7 @@ namespace GoQueue.Chaos.Nemesis;
 /// </summary>
 internal sealed class CorruptionFault(TestBed bed, Random random, CorruptionMethod method, bool isRunning) : NodeFault(bed, random, 1)
 {
-    private const int MaxFiles = 2;
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan FileTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The log text of a server that lost its vote file. It only follows until an operator wipes its disk.</summary>
     private const string VotesNoMore = "does not vote in it; remove it from the cluster";
@@ -23,41 +19,22 @@ internal sealed class CorruptionFault(TestBed bed, Random random, CorruptionMeth
     /// </summary>
     private const string MetadataStopped = "The metadata log failed and takes no more commands; restart the node";
 
-    private readonly List<string> damaged = [];
-    private readonly List<string> unchanged = [];
-
-    private string Data => Victims[0].Node.Data;
-
     protected override IReadOnlyList<TestNodeResources> Choose() => [Bed.Take(Bed.DamagedNode)];
 
     protected override async Task InjectAsync(CancellationToken cancellationToken)
     {
-        // A recently wiped node has no segments yet.
-        await DataFiles.AreThereAsync(Data, CorruptionTarget.Segments, cancellationToken);
+        Node node = Victims[0].Node;
+        await DataFiles.AreThereAsync(node.Data, CorruptionTarget.Segments, cancellationToken); // a recently wiped node has none
         if (!isRunning)
         {
-            await Victims[0].Node.KillAsync();
+            await node.KillAsync();
         }
 
-        long began = Stopwatch.GetTimestamp();
-        while (!Corrupt() && Stopwatch.GetElapsedTime(began) < FileTimeout)
-        {
-            await Task.Delay(PollInterval, cancellationToken);
-        }
-
-        Target = $"{Victims[0].Node.Id}: {string.Join(", ", damaged)}";
-        if (damaged.Count == 0)
-        {
-            throw new NoFaultTargetException(
-                $"no file of {Victims[0].Node.Id} could be changed this way ({string.Join(", ", unchanged.Distinct())})"
-            );
-        }
+        Target = await NodeDamage.ApplyAsync(Bed, node, method, Random, cancellationToken);
     }
 
-    public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(
-            damaged.Count > 0 ? null : $"no file of {Victims[0].Node.Id} was changed ({string.Join(", ", unchanged.Distinct())})"
-        );
+    /// <summary>The injection has already compared the changed bytes.</summary>
+    public override Task<string?> VerifyEffectAsync(CancellationToken cancellationToken) => Task.FromResult<string?>(null);
 
     protected override Task HealAsync(CancellationToken cancellationToken) => RepairAsync(Bed, Victims[0].Node, cancellationToken);
 
@@ -92,34 +69,5 @@ internal sealed class CorruptionFault(TestBed bed, Random random, CorruptionMeth
             await WipedDisk.ReplaceAsync(node);
             Launch(node);
         }
-    }
-
-    /// <summary>Corrupts one file of each of up to two kinds. Returns whether any file changed.</summary>
-    private bool Corrupt()
-    {
-        CorruptionTarget[] sorts = Enum.GetValues<CorruptionTarget>();
-        Random.Shuffle(sorts);
-        foreach (CorruptionTarget sort in sorts)
-        {
-            string[] files = [.. DataFiles.Of(Data, sort).Where(DataFiles.IsUsed)];
-            Random.Shuffle(files);
-            foreach (string file in files)
-            {
-                FileChange change = FileCorruption.Corrupt(file, Data, method, Random);
-                (change.IsChanged ? damaged : unchanged).Add($"{Path.GetRelativePath(Data, file)} ({change.Words})");
-                if (change.IsChanged)
-                {
-                    Bed.Damaged(Victims[0].Node.Id);
-                    break;
-                }
-            }
-
-            if (damaged.Count == MaxFiles)
-            {
-                break;
-            }
-        }
-
-        return damaged.Count > 0;
     }
 }

@@ -26,6 +26,9 @@ internal static class DataFiles
             ],
             CorruptionTarget.RaftLog => Files(metadata, "*.log"),
             CorruptionTarget.Vote => Files(metadata, "raft-state"),
+            CorruptionTarget.Journal => [.. Files(Path.Combine(data, "journal"), "*").Except(Of(data, CorruptionTarget.Manifest))],
+            CorruptionTarget.Manifest => Files(Path.Combine(data, "journal"), "manifest*"),
+            CorruptionTarget.Inventory => Files(data, "inventory"),
             _ => Files(metadata, "snapshot-*"),
         };
     }

@@ -7,6 +7,7 @@ internal enum CorruptionMethod
     Truncate,
     Zero,
     Swap,
+    Delete,
 }
 
 /// <summary>The kinds of file to corrupt.</summary>
@@ -18,6 +19,9 @@ internal enum CorruptionTarget
     RaftLog,
     Vote,
     Snapshots,
+    Journal,
+    Manifest,
+    Inventory,
 }
 
 /// <summary>
@@ -39,6 +43,12 @@ internal static class FileCorruption
             if (!DataFiles.IsUsed(file))
             {
                 return new FileChange(false, "empty");
+            }
+
+            if (method == CorruptionMethod.Delete)
+            {
+                File.Delete(file);
+                return new FileChange(!File.Exists(file), "deleted");
             }
 
             using FileStream stream = Open(file, FileAccess.ReadWrite);

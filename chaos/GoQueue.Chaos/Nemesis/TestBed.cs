@@ -25,6 +25,7 @@ internal sealed class TestBed(
     private readonly ConcurrentDictionary<string, byte> damagedFiles = new(StringComparer.Ordinal);
     private readonly HashSet<string> taken = [];
     private readonly Lock gate = new();
+    private int fullStops;
 
     public Cluster Cluster => cluster;
 
@@ -69,6 +70,9 @@ internal sealed class TestBed(
 
     /// <summary>Returns whether a node's files were deliberately corrupted.</summary>
     public bool WasDamaged(string node) => damagedFiles.ContainsKey(node);
+
+    /// <summary>Counts a stop of all nodes with a bad disk, and returns the number of earlier ones.</summary>
+    public int CountFullStop() => Interlocked.Increment(ref fullStops) - 1;
 
     /// <summary>Adds a note to the run's report.</summary>
     public void Note(string what) => notes.Enqueue(what);

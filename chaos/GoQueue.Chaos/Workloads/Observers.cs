@@ -6,7 +6,7 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Workloads;
 
-/// <summary>Continuously records each node's view of the partition leaders and its applied metadata version.</summary>
+/// <summary>Continuously records each node's view of the partition leaders, its applied metadata version and the health that it reports.</summary>
 internal sealed class Observers(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder)
 {
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(500);
@@ -52,11 +52,24 @@ internal sealed class Observers(Cluster cluster, WorkloadPlan plan, IHistoryReco
             WaitTimeout,
             CancellationToken.None
         );
+        NodeRestResponse health = await cluster.Rest.SendAsync(
+            node,
+            HttpMethod.Get,
+            "/v1/admin/health",
+            null,
+            WaitTimeout,
+            CancellationToken.None
+        );
         if (state.IsOk)
         {
             recorder.Observe(
                 Operation.Metadata,
-                new MetadataValue { Version = state.Body.GetProperty("metadataVersion").GetInt64(), Boot = boot },
+                new MetadataValue
+                {
+                    Version = state.Body.GetProperty("metadataVersion").GetInt64(),
+                    Boot = boot,
+                    IsHealthy = health.IsOk && health.Body.GetProperty("healthy").GetBoolean(),
+                },
                 node.Id
             );
             JsonElement quorum = state.Body.GetProperty("quorum");

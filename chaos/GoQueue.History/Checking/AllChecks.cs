@@ -23,6 +23,7 @@ internal static class AllChecks
             new RetentionCheck(context),
             new ReplicaCheck(context),
             new LivenessCheck(context),
+            new HealthCheck(context),
             new TransactionCheck(context),
             new CycleCheck(context),
             new PipelineCheck(context),

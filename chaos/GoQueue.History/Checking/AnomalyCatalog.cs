@@ -76,6 +76,12 @@ public static class AnomalyCatalog
         ),
         new("L15", "stuck", Error, "A partition does not accept and deliver messages within the time limit after the last fault."),
         new(
+            "L16",
+            "false health",
+            Error,
+            "A node reports a healthy cluster although clients have been unable to write to a partition for 15 s."
+        ),
+        new(
             "O1",
             "lost commit",
             Error,

@@ -87,6 +87,9 @@ public sealed record MetadataValue : OperationValue
     /// <summary>Digest of the applied state.</summary>
     public string? Hash { get; init; }
 
+    /// <summary>Whether the node reports a healthy cluster (L16); null if it was not asked.</summary>
+    public bool? IsHealthy { get; init; }
+
     /// <summary>Identifies the node's process.</summary>
     public string? Boot { get; init; }
 }

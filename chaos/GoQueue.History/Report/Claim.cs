@@ -97,9 +97,10 @@ public sealed record Claim(string Api, string Words, string NotClaimed, IReadOnl
         ),
         new(
             "recovery",
-            "Within the time limit after the last fault, every partition accepts and delivers messages again without operator " + "action.",
+            "Within the time limit after the last fault, every partition accepts and delivers messages again without operator action. "
+                + "Until then, health reports a problem.",
             "Availability while a majority of the nodes is down, or while a partition has fewer replicas than its minimum.",
-            ["L15"],
+            ["L15", "L16"],
             static trial => trial.Faults.Count > 0
         ),
         new(

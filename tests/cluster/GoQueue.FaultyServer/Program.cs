@@ -29,6 +29,7 @@ return await ServerProcess.RunAsync(
     options =>
         options with
         {
+            Controller = options.Controller with { Replica = options.Controller.Replica with { Bugs = bug } },
             Broker = options.Broker with
             {
                 Replication = options.Broker.Replication with { Replica = options.Broker.Replication.Replica with { Bugs = bug } },

@@ -4,7 +4,7 @@ using static GoQueue.History.Tests.Checking.Case;
 
 namespace GoQueue.History.Tests.Checking.Cases;
 
-/// <summary>The partition log, L1 to L15.</summary>
+/// <summary>The partition log, L1 to L16.</summary>
 internal static class LogCases
 {
     public static readonly Case[] All =
@@ -333,5 +333,20 @@ internal static class LogCases
         Clean("L15", "it works again in time", static h =>
             h.Fault(1, FaultEdge.Begin).Wait(500).Fault(1, FaultEdge.End).As(EventType.Info).Probe().Wait(50).Probe()
         ),
+        Flagged("L16", "sends fail for 16 s", static h => Outage(h, 16, static _ => true)),
+        Clean("L16", "sends fail for 14 s", static h => Outage(h, 14, static _ => true)),
+        Clean("L16", "health reports the outage", static h => Outage(h, 30, static second => second < 12)),
+        Clean("L16", "clients have not noticed the recovery yet", static h => Outage(h, 30, static second => second > 25)),
     ];
+
+    private static Script Outage(Script history, int seconds, Func<int, bool> isHealthy)
+    {
+        for (int second = 0; second < seconds; second++)
+        {
+            history.Fails().Send(0, $"0-{second}").Wait(1000);
+            history.See(Operation.Metadata, new MetadataValue { Version = 1, IsHealthy = isHealthy(second) });
+        }
+
+        return history;
+    }
 }
