@@ -75,6 +75,8 @@ public sealed class DeliberateBugTests
         new()
         {
             { "lone", "AckBeforeFlush", 60, ["L1", "L3", "T11"] },
+            { "damage", "ElectFirstToReturn", 60, ["L1"] },
+            { "damage", "IgnoreStalledDisk", 10, ["L15"] },
             { "cluster", "AckBeforeReplication", 60, ["L1", "L2"] },
             { "cluster", "ServeAboveHighWatermark", 60, ["L2"] },
             { "cluster", "TruncateToHighWatermark", 60, ["L1", "L2"] },

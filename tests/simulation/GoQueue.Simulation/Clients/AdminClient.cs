@@ -56,7 +56,7 @@ internal sealed class AdminClient(ClientWorld world, int number, int maxTopics, 
             SegmentMillis = Random.Coin() ? 1000 : 3_600_000,
             ReplicationFactor =
                 nodes == 1 ? 1
-                : Random.Below(4) == 0 ? 2
+                : Random.Below(4) == 0 && !World.HasFullReplication ? 2
                 : 3,
             DeduplicationWindowMillis = 30L * 86_400_000, // clocks jump by hours
         };
@@ -95,7 +95,7 @@ internal sealed class AdminClient(ClientWorld world, int number, int maxTopics, 
     private async Task AlterAsync(TopicImage topic)
     {
         TopicSettingsPatch settings =
-            Random.Below(4) > 0 || nodes == 1
+            Random.Below(4) > 0 || nodes == 1 || World.HasFullReplication
                 ? new TopicSettingsPatch { SegmentBytes = 1 << (20 + Random.Below(3)) }
                 : new TopicSettingsPatch { MinInSyncReplicas = 1 + Random.Below(2) };
         long before = World.Ledger.VersionOf(topic.Id);

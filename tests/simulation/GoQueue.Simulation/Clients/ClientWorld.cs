@@ -68,6 +68,9 @@ internal sealed class ClientWorld(SimulationLoop loop, IReadOnlyList<SimulatedHo
     /// <summary>Whether the topics that are not compacted are tiered.</summary>
     public bool HasTiering { get; init; }
 
+    /// <summary>Whether every topic has three replicas, of which two must be in sync.</summary>
+    public bool HasFullReplication { get; init; }
+
     public required GroupLoad GroupLoad { get; init; }
 
     /// <summary>Messages for groups have priorities and fairness keys.</summary>

@@ -53,6 +53,9 @@ internal sealed record FaultMix
     /// <summary>A disk is lost: the node comes back with an empty one, as another incarnation.</summary>
     public bool WipedDisk { get; init; }
 
+    /// <summary>One disk hangs, or loses data while all nodes are down. See <see cref="Faults.BadDisks"/>.</summary>
+    public bool BadDisks { get; init; }
+
     /// <summary>Requests of clients arrive late, after later ones.</summary>
     public bool LateRequests { get; init; }
 

@@ -43,8 +43,10 @@ internal sealed record ClusterShape
     /// <summary>Small ones make logs roll, and followers that were away take segments whole.</summary>
     public int MaxSegmentBytes { get; init; } = 1 << 30;
 
-    /// <summary>Null turns the shared journal off.</summary>
-    public JournalOptions? Journal { get; init; }
+    public required JournalOptions Journal { get; init; }
+
+    /// <summary>Null lets each start of a node choose a mode.</summary>
+    public JournalMode? JournalMode { get; init; }
 
     /// <summary>Planted between the metadata log and everything that uses it.</summary>
     public MetadataFault MetadataFault { get; init; }
@@ -135,7 +137,18 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Logger = new ProcessLogger(launch.Process),
             Meters = null,
         };
-        metadata = RaftMetadataLog.Open(directory, shape.Genesis, shape.Raft, raftSide);
+        try
+        {
+            metadata = RaftMetadataLog.Open(directory, shape.Genesis, shape.Raft, raftSide);
+        }
+        catch (MetadataLogUnusableException) when (launch.Host.IsDamaged)
+        {
+            // The runbook's step for a corrupt metadata log.
+            launch.Data.DeleteSubdirectory("metadata");
+            metadata = RaftMetadataLog.Open(launch.Data.Subdirectory("metadata"), shape.Genesis, shape.Raft, raftSide);
+            launch.Data.Sync();
+        }
+
         used = shape.MetadataFault == MetadataFault.None ? metadata : new FaultyMetadata(metadata, shape.MetadataFault, launch.Host.Node);
         ClusterJoining.Serve(launch.Peers, metadata, raftSide.Logger);
         launch.Peers.SetPeers([.. launch.Hosts.Select(host => SimulatedNetwork.AddressOf(host.Node, host.Index))]);
@@ -144,6 +157,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
         {
             Committers = launch.Process.Turns,
             Readers = launch.Process.Turns,
+            Prober = launch.Process.Turns,
             Time = launch.Process.Time,
             NewId = launch.Random.NextGuid,
             Logger = new ProcessLogger(launch.Process),
@@ -159,8 +173,8 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Node = launch.Host.Node,
             TailCacheBytesPerPartition = Math.Min(1 << 20, shape.MaxSegmentBytes / 2),
             MaxSegmentBytes = shape.MaxSegmentBytes,
-            JournalMode = shape.Journal is null ? JournalMode.Off : JournalMode.On,
-            Journal = shape.Journal ?? new JournalOptions(),
+            JournalMode = shape.JournalMode ?? SimulatedJournal.DrawMode(launch),
+            Journal = shape.Journal,
             MaintenanceInterval = shape.MaintenanceInterval,
             ProducerIdle = shape.ProducerIdle,
             Replication = shape.Replication,
@@ -190,7 +204,8 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             launch.Data,
             used,
             metadata,
-            launch.Peers
+            launch.Peers,
+            node.Inspector
         );
         node.OnPartitionFailure(partition => _ = member.ReportFailureAsync(partition));
         BrokerNode opened = node;

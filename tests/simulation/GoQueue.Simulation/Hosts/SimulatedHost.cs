@@ -40,6 +40,9 @@ internal sealed class SimulatedHost
     /// <summary>The cluster took this disk in after it was formed; a node keeps that on the disk.</summary>
     public bool HasJoined { get; set; }
 
+    /// <summary>Whether a fault has changed or deleted files on the disk.</summary>
+    public bool IsDamaged { get; set; }
+
     /// <summary>The node serves: it has joined the cluster and opened what it has.</summary>
     public bool HasServed => Program is { IsServing: true };
 

@@ -24,7 +24,7 @@ internal sealed record RunOptions
     /// <summary>A deliberate bug, for the tests of the simulator; empty for none.</summary>
     public string Bug { get; init; } = "";
 
-    /// <summary>Whether the brokers use the shared journal, with sizes that the seed chooses.</summary>
+    /// <summary>Whether the brokers always use the shared journal. Otherwise, each start chooses a mode.</summary>
     public bool UsesJournal { get; init; }
 
     /// <summary>Whether topics are tiered, without local retention and with a faulty object store.</summary>

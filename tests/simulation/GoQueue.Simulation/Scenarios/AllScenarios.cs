@@ -11,6 +11,7 @@ internal static class AllScenarios
         BrokerScenarios.Lone,
         BrokerScenarios.Cluster,
         BrokerScenarios.Disks,
+        BrokerScenarios.Damage,
         BrokerScenarios.Large,
         BrokerScenarios.Groups,
         BrokerScenarios.Redrives,

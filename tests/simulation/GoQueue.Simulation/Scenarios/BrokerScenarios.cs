@@ -24,7 +24,7 @@ internal static class BrokerScenarios
 
     public static readonly Scenario Journal = new(
         "journal",
-        "one or three whole brokers that use the shared journal",
+        "one or three whole brokers that always use the shared journal",
         (seed, options, built) => Run("journal", seed % 2 == 0 ? 1 : 3, seed, options with { UsesJournal = true }, built)
     );
 
@@ -41,6 +41,25 @@ internal static class BrokerScenarios
                     SlowDisk = false,
                     MaxMillisBetween = 200,
                 }
+            )
+    );
+
+    /// <summary>The checker of replicas assumes that a disk keeps its data, so only the history judges these runs.</summary>
+    public static readonly Scenario Damage = new(
+        "damage",
+        "three whole brokers, of which one has a disk that hangs or loses data during a stop of all nodes",
+        (seed, options, built) =>
+            Run(
+                "damage",
+                3,
+                seed,
+                options with
+                {
+                    IsJudgedByHistoryAlone = true,
+                },
+                built,
+                mix => new FaultMix { BadDisks = true, LostAnswers = mix.LostAnswers },
+                groups: new SeededStream(seed, "damage-load").Pick([GroupLoad.None, GroupLoad.Shared, GroupLoad.Exclusive])
             )
     );
 

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Tiering;
@@ -21,7 +22,6 @@ using GoQueue.Simulation.Invariants;
 using GoQueue.Simulation.Network;
 using GoQueue.Simulation.Running;
 using GoQueue.Simulation.World;
-using GoQueue.Storage.Journal;
 
 namespace GoQueue.Simulation.Scenarios;
 
@@ -63,6 +63,7 @@ internal sealed class ClusterRun
     private readonly string? historyFile;
     private MetadataImage newest = MetadataImage.Empty;
     private long acknowledgedUnderFaults;
+    private string badDisk = "";
 
     /// <param name="change">What the scenario wants of the mix of faults.</param>
     /// <param name="hasDelays">Messages are published for later.</param>
@@ -114,6 +115,7 @@ internal sealed class ClusterRun
             NewestImage = options.IsJudgedByHistoryAlone ? NewestKnown : () => checker.Newest,
             HasCleaning = hasCleaning,
             HasTiering = options.UsesTiering,
+            HasFullReplication = mix.BadDisks,
             GroupLoad = groups,
             IsJudging = !options.IsJudgedByHistoryAlone,
         };
@@ -140,12 +142,12 @@ internal sealed class ClusterRun
         world.LookAtLeaders = observer.Look;
         int topics = 1 + shape.Below(3);
         clients.Add(new AdminClient(world, 0, topics, nodes));
-        int workers = hasRedrives ? 0 : 1 + shape.Below(3); // other traffic would use up the steps before the first redrive
+        int workers = hasRedrives ? 0 : 1 + shape.Below(mix.BadDisks ? 1 : 3); // other traffic would use up the steps before the first redrive
         SeededStream ids = new(loop.Seed, "message ids");
         for (int i = 0; i < workers; i++)
         {
             // a queue knows messages by their names: none may stand there twice
-            bool isIdempotent = shape.Below(4) > 0 || groups != GroupLoad.None;
+            bool isIdempotent = shape.Below(4) > 0 || groups != GroupLoad.None || mix.BadDisks;
             Acks acks = isIdempotent ? Acks.All : (Acks)shape.Below(3);
             bool hasIds = ids.Below(3) == 0;
             clients.Add(new ProducerClient(world, clients.Count, isIdempotent && !hasIds, hasIds ? Acks.All : acks, hasIds));
@@ -267,7 +269,7 @@ internal sealed class ClusterRun
             clients.OfType<StoreFaults>().Select(static one => $" {one.Store.Puts} uploads and {one.Store.Reads} downloads,")
         );
         return $"{hosts.Count} nodes,{settled}{ended}{(delayed > 0 ? $" {delayed} messages for later, {clients.OfType<RecurringClient>().Sum(client => client.Runs)} runs of schedules," : "")}{(removals > 0 ? $" {removals} removed and replaced," : "")}{(hasCleaning ? " logs are cleaned," : "")} {world.Operations} operations, {acknowledgedUnderFaults} of {world.Histories.Sum(history => history.Acknowledged)} acknowledged under faults, "
-            + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {mix}";
+            + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {badDisk}{mix}";
     }
 
     private void Work(RunOptions options)
@@ -276,7 +278,14 @@ internal sealed class ClusterRun
         clients.ForEach(static client => client.Start());
         nemesis.Begin();
         clockSlips?.Begin();
-        loop.Run(long.MaxValue, options.Steps);
+        if (mix.BadDisks)
+        {
+            badDisk = new BadDisks(loop, hosts, world).Run();
+        }
+        else
+        {
+            loop.Run(long.MaxValue, options.Steps);
+        }
 
         clockSlips?.End();
         nemesis.Heal();
@@ -411,16 +420,6 @@ internal sealed class ClusterRun
             );
     }
 
-    /// <summary>Tiny sizes make a short run reuse files, fill the journal and mix both write paths.</summary>
-    private JournalOptions DrawJournal(string bug) =>
-        new()
-        {
-            MaxBytes = (64 << 10) << shape.Below(4),
-            BufferBytes = (4 << 10) << shape.Below(8),
-            DirectBytes = 256 << shape.Below(8),
-            Bugs = Enum.TryParse(bug, ignoreCase: true, out JournalBugs known) ? known : JournalBugs.None,
-        };
-
     /// <summary>Tiny sizes and times make a short run upload, evict, download and delete.</summary>
     private ClusterShape WithTiering(ClusterShape cluster)
     {
@@ -447,6 +446,10 @@ internal sealed class ClusterRun
         QuorumMember[] members = [.. hosts.Select(host => new QuorumMember(host.Node, host.Incarnation, "sim", host.Index + 1))];
         RaftFaults raftBug = Enum.TryParse(options.Bug, ignoreCase: true, out RaftFaults knownFault) ? knownFault : RaftFaults.None;
         DeliberateBugs bug = Enum.TryParse(options.Bug, ignoreCase: true, out DeliberateBugs knownBug) ? knownBug : DeliberateBugs.None;
+
+        // Crashes alone must lose nothing however short the wait for absent voters is.
+        bool isImpatient = !mix.BadDisks && new SeededStream(loop.Seed, "restart-wait").Below(4) > 0;
+        TimeSpan restartWait = isImpatient ? TimeSpan.FromMilliseconds(100) : new RaftOptions().RestartWait;
         return new ClusterShape
         {
             Fault = Enum.TryParse(options.Bug, ignoreCase: true, out PlantedFault knownLie) ? knownLie : PlantedFault.None,
@@ -454,12 +457,20 @@ internal sealed class ClusterRun
                 ? metadataFault
                 : MetadataFault.None,
             RunsRedrives = hasRedrives,
-            Journal = options.UsesJournal ? DrawJournal(options.Bug) : null,
+            Journal = SimulatedJournal.DrawSizes(loop.Seed, options.Bug),
+            JournalMode = options.UsesJournal ? JournalMode.On : null,
             IsMachineBusy = () => busyMachines?.IsBusy() ?? false,
             Genesis = new Genesis("simulated", [.. members.Take(Genesis.MaxVoters)], [.. members.Skip(Genesis.MaxVoters)]),
-            Raft = new RaftOptions { SnapshotEveryEntries = 5 + shape.Below(200), Faults = raftBug },
+            Raft = new RaftOptions
+            {
+                SnapshotEveryEntries = 5 + shape.Below(200),
+                Faults = raftBug,
+                RestartWait = restartWait,
+            },
             Controller = new ControllerOptions
             {
+                UnconfirmedWait = restartWait,
+                Replica = new ReplicaOptions { Bugs = bug },
                 PreferredLeaderInterval = shape.Below(4) == 0 ? TimeSpan.FromMilliseconds(400) : TimeSpan.FromMinutes(1),
             },
             Replication = new ReplicationOptions

@@ -185,6 +185,7 @@ internal sealed class RestoreRun
                     MaxLag = TimeSpan.FromSeconds(1),
                 },
             },
+            Journal = SimulatedJournal.DrawSizes(loop.Seed, options.Bug),
             MaxSegmentBytes = 2048,
             MaintenanceInterval = TimeSpan.FromMilliseconds(300),
             ProducerIdle = TimeSpan.FromDays(1),
