@@ -18,8 +18,8 @@ ANALYZERS ?= false
 BUILD := dotnet build -c Release -p:RunAnalyzers=$(ANALYZERS)
 TEST := env DOTNET_TieredPGO=0 dotnet test -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
 SIMULATE := dotnet tests/simulation/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll
-# The release that `make nightly` upgrades from.
-PREVIOUS_RELEASE := 480ce61e
+# The release that `make upgrade-test` upgrades from.
+PREVIOUS_RELEASE := 2fd11a71
 
 ifdef SEED
 SIM_ARGS := $(SEED)
@@ -84,7 +84,7 @@ acceptance: solution ## stock tools against real brokers, faults on real cluster
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
 
 nightly: chaos-bugs solution ## the long checks: planted bugs, a rolling upgrade, tests with stalled threads, installation (hours, as root)
-	@$(MAKE) --no-print-directory upgrade-test FROM=$(PREVIOUS_RELEASE)
+	@$(MAKE) --no-print-directory upgrade-test
 	@for suite in Broker Client Server; do .ci/quiet "$$suite tests with stalled threads" tests/support/stalls/run $(TEST) tests/*/GoQueue.$$suite.Tests; done
 	@tests/acceptance/run $(patsubst tests/acceptance/%/by-name,%,$(wildcard tests/acceptance/*/by-name))
 
@@ -104,8 +104,8 @@ cluster-test: build ## faults on clusters of real processes, about 15 minutes; `
 	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj
 	@dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin $(CLUSTER)
 
-upgrade-test: build ## a rolling upgrade from an older release under load, a few minutes: `make upgrade-test FROM=COMMIT`
-	@tests/cluster/upgrade/run $(or $(FROM),$(error specify the release to upgrade from: make upgrade-test FROM=COMMIT))
+upgrade-test: build ## a rolling upgrade from the previous release under load, a few minutes; `make upgrade-test FROM=COMMIT` picks another
+	@tests/cluster/upgrade/run $(or $(FROM),$(PREVIOUS_RELEASE))
 
 quorum: build ## test a metadata quorum engine in three rounds (two hours, as root): `make quorum ENGINE=dotnext`
 	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj

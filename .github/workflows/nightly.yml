@@ -24,3 +24,25 @@ jobs:
       - run: sudo git config --system --add safe.directory '*'
       # As root, because the faults use network namespaces.
       - run: sudo --preserve-env=CI,DOTNET_ROOT env "PATH=$PATH" make nightly
+  # Real clusters under faults: both engines of the metadata quorum, tiered topics and bad disks.
+  faults:
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        target:
+          - quorum ENGINE=dotnext
+          - quorum ENGINE=builtin
+          - chaos CHAOS="--tiered --faults kill-all,power-all,disk-wiped --mixtures 3 --seconds 180"
+          - chaos ENGINE=dotnext CHAOS="--faults disk-hung,stop-older,stop-hung,stop-delete,stop-flip,stop-truncate --seconds 180"
+          - chaos ENGINE=builtin CHAOS="--faults disk-hung,stop-older,stop-hung,stop-delete,stop-flip,stop-truncate --seconds 180"
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - run: sudo --preserve-env=CI,DOTNET_ROOT env "PATH=$PATH" make ${{ matrix.target }}
