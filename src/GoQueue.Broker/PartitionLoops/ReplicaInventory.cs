@@ -127,7 +127,7 @@ internal sealed class ReplicaInventory
             });
             stored = current;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure)
         {
             DiskLog.InventoryNotWritten(environment.Logger, failure);
         }

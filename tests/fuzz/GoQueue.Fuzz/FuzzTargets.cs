@@ -34,6 +34,7 @@ public static class FuzzTargets
         new RaftMessageTarget(),
         new RaftFileTarget(),
         new FormationViewTarget(),
+        new NodeStatusTarget(),
         new ReplicaFetchTarget(),
         new SegmentFetchTarget(),
         new PeerFrameTarget(),

@@ -33,6 +33,31 @@ public sealed class DamagedReplicaTests
         Assert.True(Partitions(node).Exists(cluster.Partition + ".damaged"), "the damaged files are kept");
     }
 
+    /// <summary>Without the inventory, the empty log would pass for a new replica.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_log_that_has_disappeared_counts_as_corrupt_and_is_copied_again(bool isDirectoryGone)
+    {
+        await using TestCluster cluster = await StartAsync();
+        ClusterNode node = cluster["n3"];
+        await Eventually.TrueAsync(() => node.Broker.Replicas.Single().HighWatermark == new Offset(3), "it learns the high watermark");
+        await node.StopAsync();
+        await cluster.FenceAsync("n3");
+        if (isDirectoryGone)
+        {
+            Partitions(node).DeleteSubdirectory(cluster.Partition.ToString());
+        }
+        else
+        {
+            Partitions(node).Subdirectory(cluster.Partition.ToString()).Delete($"{0:D20}.log");
+        }
+
+        await node.StartAsync();
+
+        await ComesBackWholeAsync(cluster, node);
+    }
+
     [Fact]
     public async Task A_follower_whose_reader_finds_damage_leaves_the_in_sync_set_and_comes_back_whole()
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
@@ -178,16 +179,19 @@ public sealed class FailureTests
     /// acknowledged batch on, as a client does.
     /// </summary>
     [Theory]
-    [InlineData(CrashMode.KeepAll)]
-    [InlineData(CrashMode.DropUnflushed)]
-    [InlineData(CrashMode.Tear)]
-    public async Task I5_acknowledged_batches_survive_power_loss_at_every_operation_without_duplicates(CrashMode mode)
+    [InlineData(CrashMode.KeepAll, JournalMode.On)]
+    [InlineData(CrashMode.DropUnflushed, JournalMode.On)]
+    [InlineData(CrashMode.Tear, JournalMode.On)]
+    [InlineData(CrashMode.KeepAll, JournalMode.Off)]
+    [InlineData(CrashMode.DropUnflushed, JournalMode.Off)]
+    [InlineData(CrashMode.Tear, JournalMode.Off)]
+    public async Task I5_acknowledged_batches_survive_power_loss_at_every_operation_without_duplicates(CrashMode mode, JournalMode journal)
     {
         const int Count = 12;
         for (int cut = 1; cut <= 60; cut++)
         {
             VirtualDisk disk = new(cut);
-            TestBroker before = TestBroker.Open(disk);
+            TestBroker before = TestBroker.Open(disk, options => options with { JournalMode = journal });
             TopicPartition partition = await before.CreateAsync("orders");
             disk.CrashAtOperation = disk.Operations + cut;
             int acknowledged = 0;

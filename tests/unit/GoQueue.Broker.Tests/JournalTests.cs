@@ -49,6 +49,22 @@ public sealed class JournalTests
         await CrashAndExpectAsync(broker, partitions, "0=a");
     }
 
+    [Theory]
+    [InlineData("manifest")]
+    [InlineData("manifest-copy")]
+    public async Task A_missing_manifest_loses_nothing(string name)
+    {
+        await using TestBroker broker = Open();
+        TopicPartition[] partitions = await CreateAndPublishAsync(broker);
+        broker.Disk.Crash(CrashMode.DropUnflushed);
+        ILogDirectory journal = broker.Disk.Root.Subdirectory(SharedJournal.DirectoryName);
+        Assert.True(journal.Exists(name));
+        journal.Delete(name);
+        journal.Sync();
+
+        await CrashAndExpectAsync(broker, partitions, "0=a");
+    }
+
     [Fact]
     public async Task Offline_recovery_includes_journaled_messages()
     {
@@ -127,7 +143,7 @@ public sealed class JournalTests
     private static async Task CrashAndExpectAsync(TestBroker broker, TopicPartition[] partitions, params string[] expected)
     {
         broker.Disk.Crash(CrashMode.DropUnflushed);
-        await using TestBroker restarted = TestBroker.Open(broker.Disk);
+        await using TestBroker restarted = TestBroker.Open(broker.Disk, TestBroker.WithoutJournal);
         Assert.False(broker.Disk.Root.Exists(SharedJournal.DirectoryName));
         foreach (TopicPartition partition in partitions)
         {

@@ -283,7 +283,12 @@ public sealed class MaintenanceTests
     public async Task A_log_that_fails_while_it_is_compacted_does_not_hold_up_the_rounds()
     {
         // rests for a quarter of an hour before the swap
-        await using TestBroker broker = TestBroker.Open(configure: options => options with { CompactionBytesPerSecond = 1024 });
+        await using TestBroker broker = TestBroker.Open(configure: options =>
+            TestBroker.WithoutJournal(options) with
+            {
+                CompactionBytesPerSecond = 1024,
+            }
+        );
         TopicPartition compacted = await broker.CreateAsync(
             "orders",
             new() { SegmentBytes = 1 << 20, CleanupPolicy = CleanupPolicy.Compact }

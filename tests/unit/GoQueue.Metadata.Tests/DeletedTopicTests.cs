@@ -86,6 +86,7 @@ public sealed class DeletedTopicTests
         Assert.Equal(TestCluster.Nodes(2), Assert.Single(Kept(cluster).Topic.Partitions).InSync);
 
         cluster.Apply<MetadataOutcome.TopicRestored>(Restore(1, "topic-00001"));
+        cluster.Settle(); // the replica has restarted, so the controller elects it
         Assert.Equal((TestCluster.Node(2), TestCluster.Nodes(2)), (cluster.Partition().Leader, cluster.Partition().InSync));
     }
 

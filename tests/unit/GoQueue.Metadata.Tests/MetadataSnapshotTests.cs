@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
@@ -92,7 +93,7 @@ public sealed class MetadataSnapshotTests
 
     [Theory]
     [InlineData(1, ErrorCode.CorruptLog)]
-    [InlineData(3, ErrorCode.UnsupportedBatchVersion)]
+    [InlineData(FormatLevel.Newest + 1, ErrorCode.UnsupportedBatchVersion)]
     public void Version_7_with_another_level_is_rejected(byte level, ErrorCode expected)
     {
         byte[] snapshot = new MetadataState().Snapshot();

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Registration;
+using GoQueue.Broker.Replication;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
@@ -30,6 +31,8 @@ internal sealed class TestMembers : IDisposable
     public SharedMetadata Metadata { get; } = new();
 
     public PeerSwitch Peers { get; } = new();
+
+    public IReplicaInspector Replicas { get; } = new EmptyReplicas();
 
     /// <summary>As controllers told them.</summary>
     public List<PartitionChange> UncleanElections { get; } = [];
@@ -82,19 +85,24 @@ internal sealed class TestMembers : IDisposable
             Incarnation = incarnation,
             Endpoints = new(new(node.Value, 7000), new(node.Value, 8080), new(node.Value, 9000)),
         };
+        HeldScheduler prober = new();
         ClusterMember member = Context.Run(() =>
             ClusterMember.Start(
                 node,
                 options,
                 new ControllerOptions { PreferredLeaderInterval = TimeSpan.FromSeconds(5) },
-                Environment(),
+                Environment() with
+                {
+                    Prober = prober,
+                },
                 disk.Root,
                 metadata,
                 metadata,
-                port
+                port,
+                Replicas
             )
         );
-        hosts[node] = new Host(disk, incarnation, metadata, port, member);
+        hosts[node] = new Host(disk, incarnation, metadata, port, member, prober);
     }
 
     /// <summary>The process is gone; the others find the port closed when they look.</summary>
@@ -188,7 +196,21 @@ internal sealed class TestMembers : IDisposable
             UncleanElections = UncleanElections.Add,
         };
 
-    internal sealed record Host(VirtualDisk Disk, Guid Incarnation, NodeMetadata Metadata, PeerSwitch.Port Port, ClusterMember Member);
+    internal sealed record Host(
+        VirtualDisk Disk,
+        Guid Incarnation,
+        NodeMetadata Metadata,
+        PeerSwitch.Port Port,
+        ClusterMember Member,
+        HeldScheduler Prober
+    );
+
+    private sealed class EmptyReplicas : IReplicaInspector
+    {
+        public ReplicaLog? Describe(TopicPartition partition) => new(Offset.Zero, Offset.Zero, Offset.None, []);
+
+        public int CountUnserved() => 0;
+    }
 
     private sealed class TestMeters : IMeterFactory
     {

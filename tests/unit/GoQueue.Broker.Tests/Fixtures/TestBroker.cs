@@ -27,6 +27,7 @@ using GoQueue.Metadata.Quorum;
 using GoQueue.Metadata.Topics;
 using GoQueue.Replication;
 using GoQueue.Storage.Directories;
+using GoQueue.Storage.Journal;
 using GoQueue.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -77,7 +78,8 @@ internal sealed class TestBroker : IAsyncDisposable
         // on a clock that stands still
         BrokerOptions options = new()
         {
-            JournalMode = JournalMode.Off, // with Auto, the target of an injected disk fault would depend on timing
+            JournalMode = JournalMode.On, // with Auto, the write path would depend on timing
+            Journal = new JournalOptions { MaxBytes = 4 << 20 }, // the virtual disk is in memory
             Node = new NodeId("n1"),
             Groups = new GroupOptions { QuietBeforeJoin = TimeSpan.Zero },
         };
@@ -187,6 +189,9 @@ internal sealed class TestBroker : IAsyncDisposable
     public ITransactionRequests Transactions => node.Api.Transactions;
 
     public ILocalReplicas LocalReplicas => node.Api.LocalReplicas;
+
+    /// <summary>For tests that aim a disk fault at a segment.</summary>
+    public static BrokerOptions WithoutJournal(BrokerOptions options) => options with { JournalMode = JournalMode.Off };
 
     public static TestBroker Open(
         VirtualDisk? disk = null,

@@ -14,6 +14,7 @@ using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Replication;
 using GoQueue.Storage.Directories;
+using GoQueue.Storage.Journal;
 using GoQueue.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -184,6 +185,10 @@ internal sealed class TestCluster : IAsyncDisposable
                     Leader = leader,
                     InSync = inSync,
                     Election = kind,
+                    Verification =
+                        kind == ElectionKind.Clean && image.Unverified.Any(node => node == leader)
+                            ? Verification.Compared
+                            : Verification.None,
                 },
             ])
         );
@@ -261,7 +266,8 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
         };
         BrokerOptions options = new()
         {
-            JournalMode = JournalMode.Off, // with Auto, the target of an injected disk fault would depend on timing
+            JournalMode = JournalMode.On, // with Auto, the write path would depend on timing
+            Journal = new JournalOptions { MaxBytes = 4 << 20 }, // the virtual disk is in memory
             Node = Id,
             Replication = new ReplicationOptions
             {

@@ -34,6 +34,48 @@ public class ClusterTests
         AssertAllEqual(cluster);
     }
 
+    /// <summary>Only the first node has the second topic. The other two would form a majority without it.</summary>
+    [Fact]
+    public async Task An_older_copy_and_a_lagging_voter_wait_for_the_third_voter()
+    {
+        await using TestCluster cluster = await StartAsync();
+        Action restore = await CopyWithOneTopicAsync(cluster[2]);
+        await TestCluster.CatchUpAsync(cluster[3]);
+        cluster[3].Crash(CrashMode.DropUnflushed);
+        await cluster[1].Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(2));
+        cluster[1].Crash(CrashMode.DropUnflushed);
+        cluster[2].Crash(CrashMode.DropUnflushed);
+        restore();
+
+        cluster[2].Start();
+        cluster[3].Start();
+        Assert.False((await cluster[2].Log.ReadIndexAsync(CancellationToken.None)).IsOk);
+        cluster[1].Start();
+
+        foreach (TestNode node in cluster.Nodes)
+        {
+            await TestCluster.CatchUpAsync(node);
+            Assert.True(node.Log.Image.TryGetTopic(Id(2), out _));
+        }
+    }
+
+    [Fact]
+    public async Task An_older_copy_catches_up_with_a_leader_that_has_seen_its_newer_log()
+    {
+        await using TestCluster cluster = await StartAsync();
+        TestNode follower = await cluster.FollowerAsync();
+        Action restore = await CopyWithOneTopicAsync(follower);
+        await follower.Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(2));
+        follower.Crash(CrashMode.DropUnflushed);
+        restore();
+
+        follower.Start();
+
+        await TestCluster.CatchUpAsync(follower);
+        Assert.True(follower.Log.Image.TryGetTopic(Id(2), out _));
+        await follower.Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(3));
+    }
+
     [Fact]
     public async Task A_read_on_a_follower_sees_what_was_answered_elsewhere_before_it()
     {
@@ -295,5 +337,15 @@ public class ClusterTests
         }
 
         Assert.All(images, image => Assert.Equal(images[0], image));
+    }
+
+    private static async Task<Action> CopyWithOneTopicAsync(TestNode node)
+    {
+        await node.Log.DecideAsync(Create(1));
+        await node.StopAsync();
+        Action restore = node.CopyDisk();
+        node.Start();
+        await TestCluster.CatchUpAsync(node);
+        return restore;
     }
 }

@@ -180,5 +180,7 @@ internal class TracedEngine(IRaftEngine engine, RaftStart start, CommitTrace tra
 
     public void End() => engine.End();
 
+    public void Abstain(bool abstains) => engine.Abstain(abstains);
+
     public ValueTask StopAsync() => engine.StopAsync();
 }

@@ -63,6 +63,34 @@ internal sealed class TestNode(MemoryNetwork network, QuorumMember member, Genes
         Log = open(Disk.Root, genesis, options, environment);
     }
 
+    /// <summary>Copies the disk of a stopped node. The result puts the copy in place of the disk.</summary>
+    public Action CopyDisk()
+    {
+        VirtualDisk copy = new(Member.Port);
+        Copy(Disk.Root, copy.Root);
+        copy.Root.SyncTree();
+        return () => Disk = copy;
+
+        static void Copy(ILogDirectory from, ILogDirectory to)
+        {
+            foreach (LogDirectoryEntry entry in from.List())
+            {
+                if (entry.IsDirectory)
+                {
+                    Copy(from.Subdirectory(entry.Name), to.Subdirectory(entry.Name));
+                    continue;
+                }
+
+                using ILogFile source = from.Open(entry.Name, writable: false);
+                using ILogFile target = to.Create(entry.Name);
+                byte[] bytes = new byte[source.Length];
+                source.Read(0, bytes);
+                target.Write(0, bytes);
+                target.Flush();
+            }
+        }
+    }
+
     public async Task StopAsync()
     {
         await Log.DisposeAsync();

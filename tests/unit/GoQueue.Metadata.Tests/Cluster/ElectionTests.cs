@@ -37,7 +37,8 @@ public sealed class ElectionTests
 
         cluster.ComeBack(0);
         Assert.Null(cluster.Partition().Leader);
-        cluster.ComeBack(1);
+
+        cluster.Reappear(1);
 
         Assert.Equal(
             (Node(1), Nodes(1), Nodes(2)),
@@ -272,7 +273,7 @@ public sealed class ElectionTests
 
             cluster.Settle();
             Assert.NotNull(cluster.Partition().Leader);
-            Assert.Equal(mode == TopicFlushMode.Flush ? Nodes(0, 1, 2) : Nodes(order[2]), cluster.Partition().InSync);
+            Assert.Equal(mode == TopicFlushMode.Flush ? Nodes(0, 1, 2) : Nodes(order[2]), cluster.Partition().Eligible);
         }
     }
 

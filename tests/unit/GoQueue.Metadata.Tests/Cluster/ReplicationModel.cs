@@ -16,13 +16,17 @@ internal sealed class ReplicationModel
 {
     private readonly Random random;
     private readonly bool flushes;
+    private readonly bool hasBadDisk;
     private readonly TestCluster cluster;
     private readonly Replica[] replicas;
     private readonly List<int> acknowledged = [];
-    private int nextRecord;
+    private readonly List<LeaderEpoch> epochOfRecord = [];
+    private readonly List<(int[] Log, LeaderEpoch Led)> copies = [([], LeaderEpoch.None)];
 
-    public ReplicationModel(int seed, TopicFlushMode mode)
+    /// <param name="hasBadDisk">Whether the first replica sometimes restarts with an older copy of its disk.</param>
+    public ReplicationModel(int seed, TopicFlushMode mode, bool hasBadDisk = false)
     {
+        this.hasBadDisk = hasBadDisk;
         random = new Random(seed);
         flushes = mode == TopicFlushMode.Flush;
         int brokers = random.Next(3, 6);
@@ -38,6 +42,7 @@ internal sealed class ReplicationModel
                     Epoch = cluster.Epoch(i),
                 }),
         ];
+        cluster.LogOf = node => Describe(replicas.Single(replica => replica.Node == node));
         int factor = random.Next(3, brokers + 1);
         cluster.Create(1, NodeList.From(Enumerable.Range(0, factor).Select(Node)), minInSync: random.Next(4) == 0 ? factor : 2, mode);
         foreach (Replica replica in replicas)
@@ -113,7 +118,8 @@ internal sealed class ReplicationModel
     {
         if (Leads(replica))
         {
-            replica.Log.Add(nextRecord++);
+            replica.Log.Add(epochOfRecord.Count);
+            epochOfRecord.Add(Partition(replica).LeaderEpoch);
         }
     }
 
@@ -141,6 +147,7 @@ internal sealed class ReplicationModel
 
         follower.Log.RemoveRange(common, follower.Log.Count - common);
         follower.Durable = Math.Min(follower.Durable, common);
+        follower.Led = LeaderEpoch.None;
         leader.Ends[follower.Node] = (Counted(follower), follower.Epoch);
         follower.Log.AddRange(leader.Log.Skip(common).Take(random.Next(4)));
     }
@@ -220,6 +227,7 @@ internal sealed class ReplicationModel
         if (now.LeaderEpoch != before)
         {
             replica.Ends.Clear();
+            replica.Led = now.Leader == replica.Node ? now.LeaderEpoch : replica.Led;
             replica.EpochStart = replica.Log.Count;
             replica.Mark = Math.Min(replica.Mark, replica.Log.Count);
         }
@@ -240,6 +248,15 @@ internal sealed class ReplicationModel
     {
         if (!replica.IsUp)
         {
+            if (hasBadDisk && replica.Index == 0)
+            {
+                copies.Add(([.. replica.Log], replica.Led));
+                (int[] log, replica.Led) = copies[random.Next(copies.Count)];
+                replica.Log.Clear();
+                replica.Log.AddRange(log);
+                replica.Durable = log.Length;
+            }
+
             replica.IsUp = true;
             replica.Epoch = cluster.Register(replica.Node).Epoch;
             replica.View = null;
@@ -269,6 +286,20 @@ internal sealed class ReplicationModel
                 cluster.Decide(change);
             }
         }
+    }
+
+    private ReplicaLog Describe(Replica replica)
+    {
+        List<(LeaderEpoch Epoch, Offset Start)> epochs =
+        [
+            .. replica.Log.Select((record, at) => (Epoch: epochOfRecord[record], Start: new Offset(at))).DistinctBy(one => one.Epoch),
+        ];
+        if (replica.Led > (epochs.Count > 0 ? epochs[^1].Epoch : LeaderEpoch.None))
+        {
+            epochs.Add((replica.Led, new Offset(replica.Log.Count)));
+        }
+
+        return new ReplicaLog(new Offset(replica.Log.Count), Offset.Zero, Offset.None, epochs);
     }
 
     private string? FindLoss()
@@ -307,6 +338,9 @@ internal sealed class ReplicationModel
         public List<int> Log { get; } = [];
 
         public int Durable { get; set; }
+
+        /// <summary>The epoch that it has led, until it follows another leader.</summary>
+        public LeaderEpoch Led { get; set; } = LeaderEpoch.None;
 
         public MetadataImage? View { get; set; }
 

@@ -1,5 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Topics;
 using static GoQueue.Metadata.Tests.Cluster.TestCluster;
 
@@ -16,6 +17,7 @@ public sealed class ReplicationModelTests
     public void L6_nothing_acknowledged_is_lost_and_somebody_leads_whatever_was_killed()
     {
         int acknowledged = 0;
+        int inconclusive = 0;
         for (int seed = 0; seed < 250; seed++)
         {
             ReplicationModel model = new(seed, TopicFlushMode.Flush);
@@ -25,11 +27,28 @@ public sealed class ReplicationModelTests
             }
 
             Assert.True(model.Heal() is not { } unhealed, $"seed {seed} after healing");
-            Assert.Empty(model.Image.Events);
+            Assert.All(model.Image.Events, static happened => Assert.Equal(ClusterEventKind.UnverifiedElection, happened.Kind));
+            inconclusive += model.Image.Events.Count > 0 ? 1 : 0;
             acknowledged += model.Acknowledged;
         }
 
         Assert.InRange(acknowledged, 3000, int.MaxValue); // the runs did something
+        Assert.InRange(inconclusive, 0, 0); // diverged logs that an older copy could also explain (docs/adr/0070)
+    }
+
+    [Fact]
+    public void L7_an_older_copy_of_one_disk_loses_nothing()
+    {
+        for (int seed = 0; seed < 250; seed++)
+        {
+            ReplicationModel model = new(seed, TopicFlushMode.Flush, hasBadDisk: true);
+            for (int step = 0; step < 2000; step++)
+            {
+                Assert.True(model.Step() is not { } broken, $"seed {seed}, step {step}");
+            }
+
+            Assert.Null(model.Heal());
+        }
     }
 
     /// <summary>Without flushing, what is lost was lost with the last replica that had it, and that is on record.</summary>

@@ -16,6 +16,11 @@ internal sealed class TestCluster
 
     public MetadataImage Image => State.Image;
 
+    /// <summary>What a restarted replica reports about its log. By default, all logs are equal.</summary>
+    public Func<NodeId, ReplicaLog> LogOf { get; set; } = _ => new ReplicaLog(Offset.Zero, Offset.Zero, Offset.None, []);
+
+    public ComparisonWait Wait { get; set; }
+
     public ClusterView View => new(Image, broker => gone.Contains(broker.Node));
 
     /// <summary>Brokers a, b, c, ... registered and unfenced; racks by name when given.</summary>
@@ -82,6 +87,26 @@ internal sealed class TestCluster
         Settle();
     }
 
+    /// <summary>The broker was only cut off, and returns without a restart.</summary>
+    public void Reappear(int index)
+    {
+        gone.Remove(Node(index));
+        Unfence(Broker(index));
+        Settle();
+    }
+
+    /// <summary>All brokers die at once, so no ISR shrinks.</summary>
+    public void StopAll()
+    {
+        foreach (BrokerImage broker in Image.Brokers)
+        {
+            gone.Add(broker.Node);
+            Apply<MetadataOutcome.BrokerAltered>(new AlterBrokerCommand(broker.Node, broker.Epoch, BrokerChange.Fence));
+        }
+
+        Settle();
+    }
+
     /// <summary>The broker comes back after a SIGKILL or the loss of power.</summary>
     public void ComeBack(int index, int disk = 1, bool isClean = false)
     {
@@ -96,6 +121,7 @@ internal sealed class TestCluster
         for (int round = 0; round < 10; round++)
         {
             List<PartitionChange> changes = ControllerPolicy.Partitions(Image.Topics.Select(topic => topic.Id), View);
+            changes.AddRange(changes.Count == 0 ? CompareLogs() : []);
             if (changes.Count == 0)
             {
                 return total;
@@ -181,4 +207,17 @@ internal sealed class TestCluster
         MetadataOutcome.PartitionsAltered altered = Apply<MetadataOutcome.PartitionsAltered>(new AlterPartitionsCommand([change]));
         return altered.Rejections is [PartitionRejection refusal, ..] ? refusal.Reason : null;
     }
+
+    private IEnumerable<PartitionChange> CompareLogs() =>
+        from topic in Image.Topics
+        from partition in topic.Partitions
+        where LogComparison.IsDue(partition, View)
+        let election = LogComparison.Elect(
+            topic,
+            partition,
+            partition.Unverified.Where(View.MayLead).ToDictionary(node => node, LogOf),
+            Wait
+        )
+        where election is not null
+        select election;
 }

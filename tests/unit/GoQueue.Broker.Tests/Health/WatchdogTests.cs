@@ -1,0 +1,56 @@
+using GoQueue.Broker.Tests.Controller;
+using GoQueue.Metadata.Topics;
+using static GoQueue.Broker.Tests.Controller.TestMembers;
+
+namespace GoQueue.Broker.Tests.Health;
+
+public sealed class WatchdogTests
+{
+    [Theory]
+    [InlineData(1)] // the controller
+    [InlineData(2)]
+    public void A_node_with_a_hung_disk_withdraws_and_rejoins(int hung)
+    {
+        using TestMembers members = Of(3);
+        members[hung].Prober.Hold();
+
+        members.Until(() => members[hung].Member.IsWithdrawn, 6000, "the node withdraws");
+        Assert.Contains("disk", Assert.Single(members[hung].Member.Unavailability), StringComparison.Ordinal);
+        members.Until(() => members.Requests(3).Health().NodeProblems.Count > 0, 2000, "another node reports the problem");
+        Assert.Empty(members[3].Member.Unavailability);
+
+        members[hung].Prober.Release();
+        members.Until(() => !members[hung].Member.IsWithdrawn && !members.Broker(hung).IsFenced, 15_000, "the node rejoins");
+        members.Until(() => members.Requests(3).Health().NodeProblems.Count == 0, 5000, "the report ends");
+    }
+
+    [Fact]
+    public void A_leader_with_a_hung_disk_is_replaced()
+    {
+        using TestMembers members = Of(3);
+        TopicImage topic = members.Create(Nodes(2, 3, 1));
+        members[2].Prober.Hold();
+
+        members.Until(() => members.Topic(topic).Partitions[0].Leader == Node(3), 7000, "another replica leads");
+
+        Assert.Equal(Nodes(3, 1), members.Topic(topic).Partitions[0].InSync);
+    }
+
+    [Fact]
+    public void No_node_withdraws_while_all_disks_hang_but_all_report_it()
+    {
+        using TestMembers members = Of(3);
+        int[] all = [1, 2, 3];
+        Array.ForEach(all, node => members[node].Prober.Hold());
+
+        members.Until(
+            () =>
+            {
+                Assert.All(all, node => Assert.False(members[node].Member.IsWithdrawn || members.Broker(node).IsFenced));
+                return all.All(node => members[node].Member.Unavailability.Count > 0);
+            },
+            15_000,
+            "every node is unavailable"
+        );
+    }
+}

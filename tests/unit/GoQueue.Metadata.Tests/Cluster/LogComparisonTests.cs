@@ -1,0 +1,112 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Events;
+using GoQueue.Metadata.Policy;
+using static GoQueue.Metadata.Tests.Cluster.TestCluster;
+
+namespace GoQueue.Metadata.Tests.Cluster;
+
+/// <summary>Elections after all three replicas of a partition have restarted.</summary>
+public sealed class LogComparisonTests
+{
+    private readonly TestCluster cluster = Of(3);
+    private readonly ReplicaLog[] logs = [Log(100), Log(100), Log(100)];
+
+    public LogComparisonTests()
+    {
+        cluster.Create(1, Nodes(0, 1, 2), minInSync: 2);
+        cluster.LogOf = node => logs[Nodes(0, 1, 2).ToList().IndexOf(node)];
+        cluster.StopAll();
+    }
+
+    [Theory]
+    [InlineData(0, 1, 2)]
+    [InlineData(0, 2, 1)]
+    [InlineData(1, 0, 2)]
+    [InlineData(2, 0, 1)]
+    [InlineData(1, 2, 0)]
+    [InlineData(2, 1, 0)]
+    public void L7_an_older_copy_never_leads_in_any_order_of_return(int first, int second, int third)
+    {
+        logs[0] = Log(40);
+
+        cluster.ComeBack(first);
+        Assert.Null(cluster.Partition().Leader);
+        cluster.ComeBack(second);
+        Assert.Contains(cluster.Partition().Leader, (NodeId?[])[Node(1), Node(2)]);
+        cluster.ComeBack(third);
+
+        Assert.NotEqual(Node(0), cluster.Partition().Leader);
+        Assert.Empty(cluster.Image.Events);
+    }
+
+    [Fact]
+    public void L7_a_clean_shutdown_marker_does_not_verify_a_log()
+    {
+        cluster.ComeBack(0, isClean: true);
+
+        Assert.Null(cluster.Partition().Leader);
+        Assert.Equal(ErrorCode.PreconditionFailed, cluster.Decide(cluster.Change(Node(0), Nodes(0)))?.Code);
+    }
+
+    [Fact]
+    public void L7_a_corrupt_log_loses_to_an_intact_one_and_is_no_longer_eligible()
+    {
+        logs[0] = Log(120) with { DamagedAt = new Offset(10) };
+
+        cluster.Wait = new ComparisonWait(IsOver: true);
+
+        cluster.ComeBack(0);
+        Assert.Null(cluster.Partition().Leader);
+        cluster.ComeBack(1);
+
+        Assert.Equal(Node(1), cluster.Partition().Leader);
+        Assert.DoesNotContain(Node(0), cluster.Partition().Eligible);
+        Assert.Empty(cluster.Image.Events);
+    }
+
+    [Fact]
+    public void L8_a_replica_that_leads_alone_is_reported_until_an_operator_clears_the_event()
+    {
+        cluster.Wait = new ComparisonWait(IsOver: true);
+
+        cluster.ComeBack(1);
+
+        Assert.Equal(Node(1), cluster.Partition().Leader);
+        Assert.Equal(ClusterEventKind.UnverifiedElection, Assert.Single(LossRules.Uncleared(cluster.Image)).Kind);
+        cluster.Apply(new ClearLossCommand(cluster.Image.Version));
+        Assert.Empty(LossRules.Uncleared(cluster.Image));
+        Assert.Single(cluster.Image.Events);
+    }
+
+    [Fact]
+    public void L8_a_repeated_loss_report_is_one_event_that_a_snapshot_keeps()
+    {
+        RecordLossCommand loss = new(new TopicPartition(Sample.Id(1), new PartitionIndex(0)), Node(2), new(new(40), new(100)));
+        cluster.ComeBack(0);
+        cluster.Apply(new ClearLossCommand(long.MaxValue));
+
+        cluster.Apply(loss);
+        cluster.Apply(loss);
+
+        MetadataState restored = MetadataState.ReadSnapshot(cluster.State.Snapshot()).Value;
+        Assert.Equal(cluster.State.Digest, restored.Digest);
+        Assert.Equal(loss.Range, Assert.Single(LossRules.Uncleared(restored.Image)).AtRisk);
+        Assert.Equal(cluster.Image.LossClearedThrough, restored.Image.LossClearedThrough);
+        Assert.Equal(Nodes(0), restored.Image.Topics.Single().Partitions[0].Unverified);
+    }
+
+    [Fact]
+    public void M1_an_election_skips_epochs_that_the_metadata_has_forgotten()
+    {
+        logs[1] = new ReplicaLog(new Offset(120), Offset.Zero, Offset.None, [(new(0), new(0)), (new(7), new(100))]);
+
+        cluster.ComeBack(0);
+        cluster.ComeBack(1);
+
+        Assert.Equal(Node(1), cluster.Partition().Leader);
+        Assert.True(cluster.Partition().LeaderEpoch > new LeaderEpoch(7));
+    }
+
+    private static ReplicaLog Log(long end) => new(new Offset(end), Offset.Zero, Offset.None, [(LeaderEpoch.Zero, Offset.Zero)]);
+}
