@@ -142,7 +142,7 @@ tests:
         job: goqueue
         severity: page
       exp_annotations:
-        summary: An unclean leader election may have lost acknowledged messages
+        summary: Acknowledged messages may have been lost
         runbook_url: docs/runbook.md#goqueuemessagesatrisk
 - name: GoQueueMessagesAtRisk stays silent
   interval: 1m
@@ -152,6 +152,31 @@ tests:
   alert_rule_test:
   - eval_time: 75m
     alertname: GoQueueMessagesAtRisk
+    exp_alerts: []
+- name: GoQueueDiskStalled fires
+  interval: 1m
+  input_series:
+  - series: goqueue_storage_disk_stalled{job="goqueue",instance="n1"}
+    values: 0 1x5
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: GoQueueDiskStalled
+    exp_alerts:
+    - exp_labels:
+        job: goqueue
+        instance: n1
+        severity: page
+      exp_annotations:
+        summary: The disk of n1 is hung, failing or very slow
+        runbook_url: docs/runbook.md#goqueuediskstalled
+- name: GoQueueDiskStalled stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_storage_disk_stalled{job="goqueue",instance="n1"}
+    values: 0 0 1 0 0
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: GoQueueDiskStalled
     exp_alerts: []
 - name: GoQueueDamage fires
   interval: 1m

@@ -39,11 +39,18 @@ groups:
           summary: "The cluster has no controller: partitions cannot fail over"
           runbook_url: docs/runbook.md#goqueuenocontroller
       - alert: GoQueueMessagesAtRisk
-        expr: max by (job) (goqueue_cluster_unclean_events) > max by (job) (goqueue_cluster_unclean_events offset 1h)
+        expr: max by (job) (goqueue_cluster_unclean_events) > max by (job) (goqueue_cluster_unclean_events offset 1h) or max by (job) (goqueue_cluster_possible_data_loss) > 0
         labels: { severity: page }
         annotations:
-          summary: "An unclean leader election may have lost acknowledged messages"
+          summary: "Acknowledged messages may have been lost"
           runbook_url: docs/runbook.md#goqueuemessagesatrisk
+      - alert: GoQueueDiskStalled
+        expr: goqueue_storage_disk_stalled > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is hung, failing or very slow"
+          runbook_url: docs/runbook.md#goqueuediskstalled
       - alert: GoQueueDamage
         expr: increase(goqueue_storage_scrub_damage_total[1h]) > 0 or increase(goqueue_storage_partition_failures_total[1h]) > 0 or increase(goqueue_replication_corrupt_fetches_total[1h]) > 0
         labels: { severity: page }
