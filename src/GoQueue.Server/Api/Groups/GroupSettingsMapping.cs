@@ -10,6 +10,9 @@ namespace GoQueue.Server.Api.Groups;
 /// <summary>Maps group settings to and from their protobuf message. The metadata layer validates their ranges.</summary>
 internal static class GroupSettingsMapping
 {
+    /// <summary>The key in <see cref="GroupSettings.Properties"/> that stores <c>declared_by</c>.</summary>
+    public const string DeclaredByProperty = "goqueue.declared.by";
+
     private static readonly IList<FieldDescriptor> Fields = V1.GroupSettings.Descriptor.Fields.InDeclarationOrder();
 
     public static V1.GroupDefinition ToWire(GroupImage group)
@@ -64,6 +67,11 @@ internal static class GroupSettingsMapping
             wire.DeadLetterTopic = deadLetterTopic;
         }
 
+        if (settings.Properties.TryGetValue(DeclaredByProperty, out string? application))
+        {
+            wire.DeclaredBy = application;
+        }
+
         AddFilterAndLimits(wire, settings);
 
         return wire;
@@ -91,6 +99,9 @@ internal static class GroupSettingsMapping
             KeyRate = wire.HasKeyRate ? DeliveryRate.Parse("keyRate", wire.KeyRate).Value : null,
             KeyConcurrency = wire.HasKeyConcurrency ? wire.KeyConcurrency : null,
             ExpiresWhenIdle = false,
+            Properties = wire.HasDeclaredBy
+                ? stored.Properties.SetItem(DeclaredByProperty, wire.DeclaredBy)
+                : stored.Properties.Remove(DeclaredByProperty),
         };
 
     public static GroupSettings Patch(GroupSettings stored, V1.GroupSettings changes, ICollection<string> unset)

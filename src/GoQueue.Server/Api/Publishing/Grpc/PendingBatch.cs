@@ -84,12 +84,13 @@ internal sealed class PendingBatch : PublishCallback
     /// <summary>
     /// Submits the batch to the broker without allocating a task. The stream is notified on completion, possibly synchronously.
     /// </summary>
-    public void Publish(PublishStreamCall asking, IPartitionRequests partitions)
+    public void Publish(PublishStreamCall asking, IPartitionRequests partitions, StreamForwarder? forwarder)
     {
         stream = asking;
         SharedBuffer bytes = batch!;
         batch = null;
-        WaitFor(partitions.PublishAsync(new PublishRequest(Partition, bytes, Acks) { KnownPartitions = knownPartitions }));
+        PublishRequest request = new(Partition, bytes, Acks) { KnownPartitions = knownPartitions };
+        WaitFor(forwarder is null ? partitions.PublishAsync(request) : forwarder.PublishAsync(request));
     }
 
     /// <summary>Resets the object for reuse by any stream.</summary>

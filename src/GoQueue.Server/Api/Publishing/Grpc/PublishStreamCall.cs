@@ -16,8 +16,8 @@ namespace GoQueue.Server.Api.Publishing.Grpc;
 
 /// <summary>
 /// One <c>PublishStream</c> call. The reader submits batches to the broker without waiting; the writer sends all available responses in one
-/// flush. Batches for another leader are not forwarded; the response redirects the client. At the in-flight byte or batch limit, the reader
-/// pauses and HTTP/2 flow control applies backpressure.
+/// flush. The response to a batch for another leader redirects the client, unless it sent <see cref="ForwardingHeader"/>. At the in-flight
+/// byte or batch limit, the reader pauses and HTTP/2 flow control applies backpressure.
 /// </summary>
 /// <remarks>
 /// The reader and writer loops share the per-partition queues, guarded by <c>gate</c>. A submitted batch cannot be withdrawn: if the call
@@ -37,6 +37,7 @@ internal sealed class PublishStreamCall(
 {
     private readonly Lock gate = new();
     private readonly StreamTopics streamTopics = new(topics, access);
+    private readonly StreamForwarder? forwarder = ForwardingHeader.IsSet(http) ? new StreamForwarder(partitions) : null;
     private readonly PendingBatchQueue rejected = new();
     private readonly TenantShare share = quotas.ShareOf(http);
     private readonly AsyncSignal responsesReady = new(runsInline: true);
@@ -194,7 +195,7 @@ internal sealed class PublishStreamCall(
 
         try
         {
-            request.Publish(this, partitions.Local);
+            request.Publish(this, partitions.Local, forwarder);
         }
         catch (Exception thrown)
         {

@@ -88,7 +88,11 @@ internal sealed class ReadMethods(
         ThrowIfDenied(access.Authorize(request.Topic, ref decided));
         PartitionTarget target = await FindAsync(request.Topic, request.TopicId, request.Partition, call.CancellationToken);
         GrpcResponseStream<ISubscriptionWriter> stream = new(responses, call, new WriteTimeout(call.GetHttpContext(), limits, watchdog));
-        await new SubscribeCall(request, target, stream, MaySendAsync, partitions, limits, time).RunAsync(call.CancellationToken);
+        SubscribeCall subscription = new(request, target, stream, MaySendAsync, partitions, limits, time)
+        {
+            Forwards = ForwardingHeader.IsSet(call.GetHttpContext()),
+        };
+        await subscription.RunAsync(call.CancellationToken);
 
         async ValueTask<TimeSpan> MaySendAsync(long bytes)
         {

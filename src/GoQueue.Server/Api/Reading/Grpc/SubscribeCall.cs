@@ -45,6 +45,11 @@ internal sealed class SubscribeCall(
 
     private readonly int maxBytes = request.MaxBytes == 0 ? DefaultBytes : Math.Min(request.MaxBytes, limits.MaxFetchBytes);
 
+    /// <summary>Whether the client sent <see cref="ForwardingHeader"/>, so that this node fetches from the leader for it.</summary>
+    public bool Forwards { get; init; }
+
+    private IPartitionRequests Source => Forwards ? partitions : partitions.Local;
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         TopicPartition partition = target.Partition;
@@ -68,7 +73,7 @@ internal sealed class SubscribeCall(
 
         // Only the leader can resolve a timestamp or the log end.
         Offset from = (
-            await start.ResolveAsync(request.FromFollower ? partitions : partitions.Local, partition, cancellationToken)
+            await start.ResolveAsync(request.FromFollower ? partitions : Source, partition, cancellationToken)
         ).OrThrowRpc(partitions, partition);
         FetchResult first = await FetchFirstAsync(partition, from, cancellationToken);
         if (!first.IsOk)
@@ -120,14 +125,14 @@ internal sealed class SubscribeCall(
             LastEpoch = request.HasLastEpoch ? new LeaderEpoch(request.LastEpoch) : null,
             MayReadUncommitted = request.Isolation == V1.Isolation.Uncommitted,
         };
-        FetchResult first = await partitions.Local.FetchAsync(fetch, cancellationToken);
+        FetchResult first = await Source.FetchAsync(fetch, cancellationToken);
         if (first.Error.Code != ErrorCode.OffsetNotAvailable)
         {
             return first;
         }
 
         first.Dispose();
-        return await partitions.Local.FetchAsync(fetch with { MaxWait = CatchUpWait }, cancellationToken);
+        return await Source.FetchAsync(fetch with { MaxWait = CatchUpWait }, cancellationToken);
     }
 
     private async Task PumpAsync(
@@ -181,8 +186,8 @@ internal sealed class SubscribeCall(
         LeaderEpoch last,
         CancellationToken cancellationToken
     ) =>
-        partitions
-            .Local.FetchAsync(
+        Source
+            .FetchAsync(
                 new FetchRequest(partition, from, maxBytes, IdleWait)
                 {
                     MayReadFromFollower = request.FromFollower,
