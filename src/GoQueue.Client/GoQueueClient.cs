@@ -166,6 +166,12 @@ public sealed class GoQueueClient : IGoQueueClient, IAsyncDisposable
 
     IGoQueueTransactions IGoQueueClient.Transactions => Transactions;
 
+    IGoQueueRedrives IGoQueueClient.Redrives => Redrives;
+
+    IGoQueueTraces IGoQueueClient.Traces => Traces;
+
+    IGoQueueMessages IGoQueueClient.Messages => Messages;
+
     IGoQueueProducer IGoQueueClient.CreateProducer(ProducerOptions? producer) => CreateProducer(producer);
 
     IGoQueueConsumer IGoQueueClient.CreateConsumer(ConsumerOptions consumer) => CreateConsumer(consumer);

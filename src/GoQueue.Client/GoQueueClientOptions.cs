@@ -65,8 +65,8 @@ public sealed record GoQueueClientOptions
     public ILoggerFactory? LoggerFactory { get; init; }
 
     /// <summary>
-    /// Whether the client sends every request to <see cref="Address"/> and ignores the address that the broker advertises. Use it for a
-    /// single broker behind a mapped container port or a tunnel, not for a cluster. Default false.
+    /// Whether the client sends every request to <see cref="Address"/> and ignores the addresses that the nodes advertise. The node at
+    /// that address forwards requests to the partition leaders. Default false: the client does so only if no advertised address responds.
     /// </summary>
     public bool DirectConnection { get; init; }
 

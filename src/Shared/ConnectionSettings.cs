@@ -20,6 +20,7 @@ internal static class ConnectionSettings
             },
         ["ClientId"] = (options, value) => options with { ClientId = value },
         ["DirectConnection"] = (options, value) => options with { DirectConnection = Boolean(value) },
+        ["Http"] = (options, _) => options, // the REST address, which only the Python client uses
         ["ConnectTimeout"] = (options, value) => options with { ConnectTimeout = Duration(value) },
         ["RequestTimeout"] = (options, value) => options with { RequestTimeout = Duration(value) },
         ["RetryBackoff"] = (options, value) => options with { RetryBackoff = Duration(value) },

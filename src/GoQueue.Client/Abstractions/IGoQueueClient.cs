@@ -1,6 +1,6 @@
 namespace GoQueue.Client;
 
-/// <summary>The application-facing members of <see cref="GoQueueClient"/>, for dependency injection and mocks.</summary>
+/// <summary>The members of <see cref="GoQueueClient"/>, for dependency injection and mocks.</summary>
 public interface IGoQueueClient : IAsyncDisposable
 {
     /// <inheritdoc cref="GoQueueClient.Admin"/>
@@ -23,6 +23,36 @@ public interface IGoQueueClient : IAsyncDisposable
 
     /// <inheritdoc cref="GoQueueClient.Transactions"/>
     IGoQueueTransactions Transactions { get; }
+
+    /// <inheritdoc cref="GoQueueClient.Redrives"/>
+    IGoQueueRedrives Redrives => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueClient.Traces"/>
+    IGoQueueTraces Traces => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueClient.Messages"/>
+    IGoQueueMessages Messages => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueClient.Monitoring"/>
+    GoQueueMonitoring Monitoring => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueClient.Cluster"/>
+    GoQueueClusterAdmin Cluster => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueClient.Nodes"/>
+    GoQueueNodeAdmin Nodes => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueClient.Access"/>
+    GoQueueAccessAdmin Access => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueClient.Tenants"/>
+    GoQueueTenantAdmin Tenants => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueClient.Tiering"/>
+    GoQueueTiering Tiering => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueClient.Backups"/>
+    GoQueueBackups Backups => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueClient.CreateProducer"/>
     IGoQueueProducer CreateProducer(ProducerOptions? producer = null);

@@ -35,4 +35,7 @@ public interface IGoQueueSchedules
 
     /// <inheritdoc cref="GoQueueSchedules.DeleteAsync(string, string, CancellationToken)"/>
     Task<bool> DeleteAsync(string topic, string name, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueSchedules.DeleteAsync(Contracts.V1.SchedulesDeleteRequest, CancellationToken)"/>
+    Task<Contracts.V1.SchedulesDeleteResponse> DeleteAsync(Contracts.V1.SchedulesDeleteRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
 }

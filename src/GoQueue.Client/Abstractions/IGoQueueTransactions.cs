@@ -14,4 +14,7 @@ public interface IGoQueueTransactions
 
     /// <inheritdoc cref="GoQueueTransactions.AbortAsync(string, CancellationToken)"/>
     Task AbortAsync(string transactionalId, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueTransactions.AbortAsync(Contracts.V1.TransactionsCancelRequest, CancellationToken)"/>
+    Task<Contracts.V1.TransactionsCancelResponse> AbortAsync(Contracts.V1.TransactionsCancelRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
 }

@@ -46,4 +46,10 @@ public sealed record ConsumerGroupSettings
 
     /// <summary>The limit on leased messages for each message key in a shared group.</summary>
     public int? KeyConcurrency { get; init; }
+
+    /// <summary>
+    /// The application whose code defines these settings, in at most 256 ASCII characters. <c>GoQueue.Hosting</c> uses it to remove the
+    /// settings when the code no longer has them.
+    /// </summary>
+    public string? DeclaredBy { get; init; }
 }

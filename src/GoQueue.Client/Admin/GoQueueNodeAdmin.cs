@@ -126,7 +126,11 @@ public sealed class GoQueueNodeAdmin
                 ErrorCode.UnknownNode,
                 $"the cluster has no node {node}; its nodes are {string.Join(", ", known.Brokers.Select(each => each.Node))}"
             )
-            : await AskAtAsync(broker, method, request, parser, cancellationToken).ConfigureAwait(false);
+            : await (
+                known.Brokers.Count == 1
+                    ? AskAsync(null, method, request, parser, cancellationToken) // also works through a forwarded port
+                    : AskAtAsync(broker, method, request, parser, cancellationToken)
+            ).ConfigureAwait(false);
     }
 
     private async Task<IReadOnlyList<NodeAnswer<T>>> AskAllAsync<T>(

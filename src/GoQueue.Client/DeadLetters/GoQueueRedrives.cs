@@ -8,7 +8,7 @@ namespace GoQueue.Client;
 /// would be sent to which topics, and is started by its id. To select messages with your own code, use
 /// <see cref="GoQueueDeadLetters.RedriveAsync"/>. This class is thread-safe. Failures throw <see cref="GoQueueException"/>.
 /// </summary>
-public sealed class GoQueueRedrives
+public sealed class GoQueueRedrives : IGoQueueRedrives
 {
     private const string Service = "/goqueue.v1.Redrives/";
 

@@ -9,19 +9,20 @@ internal sealed class DetachedLease(int attempt, Action<MessageOutcome>? onSettl
 
     public bool IsSettled => Volatile.Read(ref settled) != 0;
 
+    public static MessageOutcome OutcomeOf(Settlement settlement) =>
+        settlement switch
+        {
+            Settlement.Ack => MessageOutcome.Acknowledged,
+            Settlement.Nack => MessageOutcome.Nacked,
+            Settlement.Reject => MessageOutcome.Rejected,
+            _ => MessageOutcome.Released,
+        };
+
     public void Settle(Settlement settlement)
     {
         if (Interlocked.Exchange(ref settled, 1) == 0)
         {
-            onSettled?.Invoke(
-                settlement switch
-                {
-                    Settlement.Ack => MessageOutcome.Acknowledged,
-                    Settlement.Nack => MessageOutcome.Nacked,
-                    Settlement.Reject => MessageOutcome.Rejected,
-                    _ => MessageOutcome.Released,
-                }
-            );
+            onSettled?.Invoke(OutcomeOf(settlement));
         }
     }
 }

@@ -17,12 +17,16 @@ namespace GoQueue.Client;
 /// </remarks>
 public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposable
 {
+    /// <summary>The minimum time that a stopping run waits for the broker to confirm its last settlements.</summary>
+    private static readonly TimeSpan MinFlushTime = TimeSpan.FromSeconds(3);
+
     private readonly GroupContext context;
     private readonly GroupMembership? membership;
     private readonly CancellationTokenSource disposing = new();
     private Task renewing = Task.CompletedTask;
     private int isReading;
     private int disposed;
+    private bool hasFlushTimedOut;
 
     internal GoQueueGroupConsumer(GroupContext context)
     {
@@ -75,16 +79,19 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
     /// releases the messages that it has not started, and waits up to <see cref="GroupConsumerOptions.StopTimeout"/> for running handlers.
     /// The run waits for topics that do not exist yet; see <see cref="GroupConsumerOptions.WaitForTopics"/>.
     /// </summary>
-    /// <param name="handler">Processes a message. Its token is cancelled only if stopping times out.</param>
+    /// <param name="handler">
+    /// Processes a message.
+    /// Its token is cancelled when the lease is lost, after <see cref="GroupConsumerOptions.HandlerTimeout"/>, or when stopping times out.
+    /// The run continues without a handler that has not returned two seconds later.
+    /// </param>
     /// <param name="stop">Stops the run gracefully, without an exception.</param>
     /// <exception cref="GoQueueException">See <see cref="ReadAsync"/>.</exception>
     public async Task RunAsync(Func<GroupMessage, CancellationToken, Task> handler, CancellationToken stop = default)
     {
-        MessageSource source = Begin(hasHandler: true);
+        MessageSource source = Begin(hasHandler: true, runsHandlers: true);
         try
         {
-            await new HandlerRunner(context, source, handler).RunAsync(stop).ConfigureAwait(false);
-            await FlushAsync(CancellationToken.None).ConfigureAwait(false);
+            await RunAndFlushAsync(new HandlerRunner(context, source, handler).RunAsync, stop).ConfigureAwait(false);
         }
         finally
         {
@@ -122,10 +129,8 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
         MessageSource source = Begin(hasHandler: true);
         try
         {
-            await new TransactionLoop(context, source, context.Transactions, transactionalId, maxMessages, handler)
-                .RunAsync(stop)
-                .ConfigureAwait(false);
-            await FlushAsync(CancellationToken.None).ConfigureAwait(false);
+            TransactionLoop loop = new(context, source, context.Transactions, transactionalId, maxMessages, handler);
+            await RunAndFlushAsync(loop.RunAsync, stop).ConfigureAwait(false);
         }
         finally
         {
@@ -166,7 +171,9 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
         await disposing.CancelAsync().ConfigureAwait(false);
         await renewing.ConfigureAwait(false);
         context.Leases.GiveBack(alsoInHands: true);
-        await Task.WhenAny(EndAsync(), Task.Delay(context.Options.StopTimeout, context.Client.Time)).ConfigureAwait(false);
+        context.DelayedReleases.ReleaseAll();
+        TimeSpan limit = hasFlushTimedOut ? TimeSpan.Zero : context.Options.StopTimeout;
+        await EndAsync().WaitAsync(limit, context.Client.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         context.Close();
         await context.FlushAsync().ConfigureAwait(false);
         context.Dispose();
@@ -181,7 +188,29 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
         }
     }
 
-    private MessageSource Begin(bool hasHandler)
+    /// <summary>The handlers and the last settlements share one stop timeout, so that a broker outage does not extend it.</summary>
+    private async Task RunAndFlushAsync(Func<CancellationToken, Task> run, CancellationToken stop)
+    {
+        long stoppedAt = long.MaxValue;
+        using (stop.Register(() => Interlocked.Exchange(ref stoppedAt, context.Clock.Ticks)))
+        {
+            await run(stop).ConfigureAwait(false);
+        }
+
+        context.DelayedReleases.ReleaseAll();
+        TimeSpan left = context.Options.StopTimeout - TimeSpan.FromTicks(Math.Max(0, context.Clock.Ticks - Interlocked.Read(ref stoppedAt)));
+        Task flushing = context.FlushAsync();
+        await flushing
+            .WaitAsync(left > MinFlushTime ? left : MinFlushTime, context.Client.Time, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        hasFlushTimedOut = !flushing.IsCompleted;
+        if (hasFlushTimedOut)
+        {
+            context.Log.StoppedUnconfirmed(context.Options.Group);
+        }
+    }
+
+    private MessageSource Begin(bool hasHandler, bool runsHandlers = false)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref disposed) != 0, this);
         if (Interlocked.Exchange(ref isReading, 1) != 0)
@@ -191,6 +220,7 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
             );
         }
 
+        hasFlushTimedOut = false;
         context.WaitsForTopics = context.Options.WaitForTopics ?? hasHandler;
         membership?.Start();
         if (renewing.IsCompleted && membership is null)
@@ -200,7 +230,7 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
 
         MessageSource source = new(context, membership);
         context.Source = source;
-        source.Start();
+        source.Start(runsHandlers);
         return source;
     }
 

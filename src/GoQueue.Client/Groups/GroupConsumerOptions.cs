@@ -95,6 +95,12 @@ public sealed record GroupConsumerOptions
     public TimeSpan RenewFor { get; init; } = TimeSpan.FromMinutes(30);
 
     /// <summary>
+    /// The time after which <see cref="GoQueueGroupConsumer.RunAsync"/> cancels a handler and fails its attempt. Above zero, at most a day.
+    /// Default null: a handler is cancelled only when its lease ends; see <see cref="RenewFor"/>.
+    /// </summary>
+    public TimeSpan? HandlerTimeout { get; init; }
+
+    /// <summary>
     /// The maximum number of prefetched messages. The actual number adapts to the consumer's speed, so that a slow consumer leaves messages
     /// for others. Default 10,000; 1 to 10,000.
     /// </summary>
@@ -159,8 +165,6 @@ public sealed record GroupConsumerOptions
     /// <summary>How often <see cref="AutoCommit"/> commits. Default 5 s; above zero, at most a day.</summary>
     public TimeSpan AutoCommitInterval { get; init; } = TimeSpan.FromSeconds(5);
 
-    internal bool HandlesInOrder => KeepKeyOrder || Order == HandlingOrder.PerKey;
-
     internal bool IsExclusive => Type == ConsumerGroupType.Exclusive;
 
     /// <exception cref="ArgumentException">An option is outside its bounds.</exception>
@@ -192,6 +196,11 @@ public sealed record GroupConsumerOptions
         errors.UnlessBetween(Concurrency, 1, 10_000, nameof(Concurrency));
         errors.Unless(Enum.IsDefined(Order), $"{nameof(Order)} {(int)Order} is not a valid value");
         errors.Unless(Enum.IsDefined(Assignor), $"{nameof(Assignor)} {(int)Assignor} is not a valid value");
+        if (HandlerTimeout is { } handlerTimeout)
+        {
+            errors.UnlessDuration(handlerTimeout, nameof(HandlerTimeout));
+        }
+
         errors.UnlessDuration(StopTimeout, nameof(StopTimeout));
         errors.Unless(
             SessionTimeout >= TimeSpan.FromSeconds(1) && SessionTimeout <= TimeSpan.FromMinutes(30),

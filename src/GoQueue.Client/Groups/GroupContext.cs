@@ -32,9 +32,14 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     /// <summary>Whether the current enumeration or run waits for missing topics.</summary>
     public bool WaitsForTopics { get; set; }
 
+    /// <summary>Whether the broker keeps the order of each key, because this consumer or the group's creator requested it.</summary>
+    public bool KeepsKeyOrder { get; set; } = options.KeepKeyOrder;
+
     public ClientClock Clock { get; } = new(client.Time);
 
     public LeaseBook Leases { get; } = new();
+
+    public DelayedReleases DelayedReleases { get; } = new(client.Time);
 
     /// <summary>Names this consumer to the brokers and their operators.</summary>
     public string Name { get; } = $"{client.ClientId}-{Guid.NewGuid().ToString("N")[..12]}";
@@ -67,7 +72,7 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     }
 
     /// <summary>The consumer's own connection to that node.</summary>
-    public GrpcChannel ChannelTo(Uri address) => channels.GetOrAdd(address, static (at, client) => new GrpcChannel(client, at), client);
+    public GrpcChannel ChannelTo(Uri address) => channels.GetOrAdd(address, at => new GrpcChannel(client, at, caller.Nodes.HasAlternative));
 
     public SettleBatcher BatcherOf(PartitionName partition) =>
         batchers.GetOrAdd(LeaderOf(partition), leader => new SettleBatcher(this, leader));

@@ -72,6 +72,11 @@ internal static class GroupDefinitionMapping
             wire.DurableLeases = durableLeases;
         }
 
+        if (settings.DeclaredBy is { } application)
+        {
+            wire.DeclaredBy = application;
+        }
+
         AddFilterAndLimits(wire, settings);
 
         return wire;
@@ -107,6 +112,7 @@ internal static class GroupDefinitionMapping
             Concurrency = settings.HasConcurrency ? settings.Concurrency : null,
             KeyRate = settings.HasKeyRate ? settings.KeyRate : null,
             KeyConcurrency = settings.HasKeyConcurrency ? settings.KeyConcurrency : null,
+            DeclaredBy = settings.HasDeclaredBy ? settings.DeclaredBy : null,
         };
 
     private static void AddFilterAndLimits(GroupSettings wire, ConsumerGroupSettings settings)

@@ -31,6 +31,12 @@ public sealed class GroupMessage : ConsumedMessage
     /// <summary>Whether this consumer has acknowledged, nacked, released or rejected the message, or has lost its partition.</summary>
     public bool IsSettled => detached?.IsSettled ?? !Lease.IsOpen(Offset);
 
+    /// <summary>How the application settled the message with a method of this class, or null if it has not.</summary>
+    public MessageOutcome? Outcome { get; private set; }
+
+    /// <summary>Whether <see cref="GoQueueGroupConsumer.RunAsync"/> cancelled the message's handler because the lease was lost.</summary>
+    public bool IsLeaseLost { get; internal set; }
+
     internal LeaseRun Lease => lease ?? throw new InvalidOperationException("a message from GoQueueModelFactory has no lease");
 
     /// <summary>Whether the consumer lost the lease before the application settled the message, which will be redelivered.</summary>
@@ -64,6 +70,7 @@ public sealed class GroupMessage : ConsumedMessage
             return;
         }
 
+        Outcome ??= MessageOutcome.Acknowledged;
         SettleBatch batch = Lease.Settle(Offset, SettlementOperation.Ack)
             ?? throw new GoQueueException(
                 ErrorCode.UnknownReceipt,
@@ -119,6 +126,24 @@ public sealed class GroupMessage : ConsumedMessage
         }
     }
 
+    /// <summary>
+    /// Releases the message after a delay, without counting a failed attempt. Use it for a message that another consumer of the group
+    /// should process. The message counts towards this consumer's in-flight limit until the delay ends.
+    /// </summary>
+    /// <param name="delay">At most an hour. Disposing the consumer ends the delay.</param>
+    public void ReleaseAfter(TimeSpan delay)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(delay, TimeSpan.FromHours(1));
+        ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
+        Outcome ??= MessageOutcome.Released;
+        detached?.Settle(Settlement.GiveBack);
+        if (lease?.TryClose(Offset) == true)
+        {
+            lease.Returned?.Add(this);
+            lease.Batcher.DelayedReleases.Add(this, delay);
+        }
+    }
+
     private void Return(in SettlementOperation operation)
     {
         if (lease?.IsOpen(Offset) == true)
@@ -131,6 +156,7 @@ public sealed class GroupMessage : ConsumedMessage
 
     private void Settle(in SettlementOperation operation)
     {
+        Outcome ??= DetachedLease.OutcomeOf(operation.Settlement);
         lease?.Settle(Offset, operation);
         detached?.Settle(operation.Settlement);
     }

@@ -3,62 +3,144 @@ using GoQueue.Client.Telemetry;
 
 namespace GoQueue.Client.Groups;
 
-/// <summary>Runs the application's handler concurrently and settles each message according to the outcome.</summary>
+/// <summary>
+/// Runs the application's handler concurrently and settles each message according to the outcome. A watchdog cancels the handlers that have
+/// lost their lease or exceeded a timeout, and replaces the worker of a handler that ignores the cancellation.
+/// </summary>
 internal sealed class HandlerRunner(GroupContext context, MessageSource source, Func<GroupMessage, CancellationToken, Task> handler)
 {
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly KeyOrder? order = context.Options.HandlesInOrder ? new KeyOrder() : null;
+    /// <summary>How long a cancelled handler may take to return before its message is settled without it.</summary>
+    private static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(2);
+
     private readonly GroupSettingsCache settings = new(context);
     private readonly SemaphoreSlim taking = new(1, 1);
-    private readonly CancellationTokenSource cutting = new(); // cancels handlers that exceed the stop timeout
+    private readonly HandlerAttempt?[] attempts = new HandlerAttempt?[context.Options.Concurrency]; // by worker
+    private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private KeyOrder? order;
+    private int workers = context.Options.Concurrency;
+    private Exception? failure;
 
-    /// <summary>Ends after <paramref name="stop"/>, when no handler runs any more.</summary>
+    /// <summary>Ends after <paramref name="stop"/>, when every handler has returned or was abandoned.</summary>
     /// <exception cref="GoQueueException">Polling failed with a non-retriable error.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
-        Task[] workers =
-        [
-            .. Enumerable.Range(0, context.Options.Concurrency).Select(_ => Task.Run(() => WorkAsync(stop), CancellationToken.None)),
-        ];
-        Task working = Task.WhenAll(workers);
-        TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        using (stop.UnsafeRegister(static state => ((TaskCompletionSource)state!).TrySetResult(), stopped))
+        await source.Prepared.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        order = context.KeepsKeyOrder || context.Options.Order == HandlingOrder.PerKey ? new KeyOrder() : null;
+        for (int worker = 0; worker < attempts.Length; worker++)
         {
-            await Task.WhenAny(working, stopped.Task).ConfigureAwait(false);
+            StartWorker(worker, null, stop);
+        }
+
+        while (!finished.Task.IsCompleted && !stop.IsCancellationRequested)
+        {
+            await finished.Task.WaitAsync(WatchInterval, context.Client.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Watch(isStopOverdue: false, stop);
         }
 
         // Stop polling and immediately release the messages that have not been started.
+        long deadline = context.Clock.Ticks + context.Options.StopTimeout.Ticks;
         await source.StopAsync().ConfigureAwait(false);
-        await Task.WhenAny(working, Task.Delay(context.Options.StopTimeout, context.Client.Time, cutting.Token)).ConfigureAwait(false);
-        if (!working.IsCompleted)
+        for (bool isOverdue = false; !finished.Task.IsCompleted; )
         {
-            context.Log.StopTimedOut(context.Options.Group, context.Options.StopTimeout);
+            if (!isOverdue && context.Clock.Ticks >= deadline)
+            {
+                isOverdue = true;
+                context.Log.StopTimedOut(context.Options.Group, context.Options.StopTimeout);
+            }
+
+            Watch(isOverdue, stop);
+            await finished
+                .Task.WaitAsync(WatchInterval, context.Client.Time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await cutting.CancelAsync().ConfigureAwait(false);
-        await working.ConfigureAwait(false);
+        await finished.Task.ConfigureAwait(false);
     }
 
-    private async Task WorkAsync(CancellationToken stop)
+    private void Watch(bool isStopOverdue, CancellationToken stop)
+    {
+        long now = context.Clock.Ticks;
+        for (int worker = 0; worker < attempts.Length; worker++)
+        {
+            if (Volatile.Read(ref attempts[worker]) is not { HasEnded: false } attempt)
+            {
+                continue;
+            }
+
+            GroupMessage message = attempt.Message;
+            if (attempt.Interruption != Interruption.None)
+            {
+                if (now - attempt.InterruptedAt >= CancellationGrace.Ticks && attempt.TryEnd())
+                {
+                    context.Log.HandlerAbandoned(context.Options.Group, message.Lease.Partition.Name, message.Offset);
+                    StartWorker(worker, attempt, stop);
+                }
+            }
+            else if (isStopOverdue)
+            {
+                attempt.Interrupt(Interruption.Stopped, now);
+            }
+            else if (message.IsTakenAway || (message.Lease.HasEnded(message.Offset, now) && !message.IsSettled))
+            {
+                context.Log.LeaseLost(context.Options.Group, message.Lease.Partition.Name, message.Offset);
+                attempt.Interrupt(Interruption.LeaseLost, now);
+            }
+            else if (now - attempt.StartedAt >= context.Options.HandlerTimeout?.Ticks)
+            {
+                attempt.Interrupt(Interruption.TimedOut, now);
+            }
+        }
+    }
+
+    /// <param name="abandoned">The attempt of the worker that the new one replaces, or null.</param>
+    private void StartWorker(int worker, HandlerAttempt? abandoned, CancellationToken stop) =>
+        _ = Task.Run(() => WorkAsync(worker, abandoned, stop), CancellationToken.None);
+
+    /// <summary>Never throws. The last worker to end completes <see cref="finished"/>.</summary>
+    private async Task WorkAsync(int worker, HandlerAttempt? abandoned, CancellationToken stop)
     {
         try
         {
-            while (!stop.IsCancellationRequested && await NextAsync(stop).ConfigureAwait(false) is { } first)
+            GroupMessage? message = null;
+            if (abandoned is not null)
             {
-                for (GroupMessage? message = first; message is not null; message = order?.End(message))
+                SettleInterrupted(abandoned, null);
+                message = order?.End(abandoned.Message);
+            }
+
+            while (!stop.IsCancellationRequested)
+            {
+                message ??= await NextAsync(stop).ConfigureAwait(false);
+                if (message is null)
                 {
-                    // When stopping, skip unstarted messages; they are released.
-                    if (!stop.IsCancellationRequested && source.TryBegin(message))
-                    {
-                        await HandleAsync(message, stop).ConfigureAwait(false);
-                    }
+                    break;
                 }
+
+                // When stopping, skip unstarted messages; they are released.
+                if (!stop.IsCancellationRequested && source.TryBegin(message) && !await HandleAsync(worker, message, stop).ConfigureAwait(false))
+                {
+                    return; // Another worker has replaced this one.
+                }
+
+                message = order?.End(message);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // nothing was taken
+        }
+        catch (Exception problem)
+        {
+            Interlocked.CompareExchange(ref failure, problem, null);
+            source.Fail(problem);
+        }
+
+        if (Interlocked.Decrement(ref workers) == 0)
+        {
+            _ = Volatile.Read(ref failure) is { } first ? finished.TrySetException(first) : finished.TrySetResult();
         }
     }
 
@@ -89,39 +171,86 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         }
     }
 
-    private async Task HandleAsync(GroupMessage message, CancellationToken stop)
+    /// <summary>Returns false if the watchdog has abandoned the handler.</summary>
+    private async ValueTask<bool> HandleAsync(int worker, GroupMessage message, CancellationToken stop)
     {
         for (int failures = 1; ; failures++)
         {
-            long began = context.Clock.Ticks;
-            Exception? failed = null;
-            using Activity? span = MessageSpans.Process(message, context.Options.Group);
-            try
+            HandlerAttempt attempt = new(message, context.Clock.Ticks);
+            Volatile.Write(ref attempts[worker], attempt);
+            Exception? problem = await InvokeAsync(attempt).ConfigureAwait(false);
+            if (!attempt.TryEnd())
             {
-                await handler(message, cutting.Token).ConfigureAwait(false);
+                return false;
+            }
+
+            Volatile.Write(ref attempts[worker], null);
+            if (problem is null && attempt.Interruption != Interruption.LeaseLost)
+            {
                 message.Ack(); // unless the handler has settled it otherwise
-                return;
+                return true;
             }
-            catch (OperationCanceledException) when (cutting.IsCancellationRequested)
+
+            if (problem is null || attempt.Interruption != Interruption.None)
             {
-                message.Extend(TimeSpan.Zero); // cancellation does not count as a failed attempt
-                return;
+                SettleInterrupted(attempt, problem);
+                return true;
             }
-            catch (Exception problem)
+
+            context.HandlerFailed(message, message.Attempt - 1 + failures, problem);
+            if (!await ShouldRetryAsync(message, problem, failures, stop).ConfigureAwait(false))
             {
-                failed = problem;
-                span.Failed(problem);
-                span?.Dispose(); // exclude failure handling from the span
-                context.HandlerFailed(message, message.Attempt - 1 + failures, problem);
-                if (!await ShouldRetryAsync(message, problem, failures, stop).ConfigureAwait(false))
-                {
-                    return;
-                }
+                return true;
             }
-            finally
-            {
-                MessageMetrics.Processed(message.Topic, context.Options.Group, TimeSpan.FromTicks(context.Clock.Ticks - began), failed);
-            }
+        }
+    }
+
+    /// <summary>Returns the handler's exception, or null.</summary>
+    private async ValueTask<Exception?> InvokeAsync(HandlerAttempt attempt)
+    {
+        Exception? failed = null;
+        using Activity? span = MessageSpans.Process(attempt.Message, context.Options.Group);
+        try
+        {
+            await handler(attempt.Message, attempt.Token).ConfigureAwait(false);
+        }
+        catch (Exception problem)
+        {
+            failed = problem;
+        }
+
+        Exception? reported = attempt.Interruption == Interruption.Stopped && failed is OperationCanceledException ? null : failed;
+        if (reported is not null)
+        {
+            span.Failed(reported);
+        }
+
+        TimeSpan duration = TimeSpan.FromTicks(context.Clock.Ticks - attempt.StartedAt);
+        MessageMetrics.Processed(attempt.Message.Topic, context.Options.Group, duration, reported);
+        return failed;
+    }
+
+    /// <param name="problem">The exception of the cancelled handler; null if it returned or is still running.</param>
+    private void SettleInterrupted(HandlerAttempt attempt, Exception? problem)
+    {
+        GroupMessage message = attempt.Message;
+        if (attempt.Interruption == Interruption.LeaseLost)
+        {
+            message.Lease.Returned?.Add(message);
+            message.Lease.TryTakeAway(message.Offset); // The broker redelivers it.
+        }
+        else if (attempt.Interruption == Interruption.Stopped && problem is null or OperationCanceledException)
+        {
+            message.Extend(TimeSpan.Zero); // cancellation does not count as a failed attempt
+        }
+        else
+        {
+            Exception reason =
+                attempt.Interruption == Interruption.Stopped
+                    ? problem!
+                    : new TimeoutException($"The handler exceeded HandlerTimeout ({context.Options.HandlerTimeout})", problem);
+            context.HandlerFailed(message, message.Attempt, reason);
+            message.Nack(reason: FailureReason.Of(reason, context.Options));
         }
     }
 
@@ -136,7 +265,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         }
 
         ConsumerGroupSettings? group = await settings.GetAsync(stop).ConfigureAwait(false);
-        if (group is not null && context.Options.KeepKeyOrder)
+        if (group is not null && context.KeepsKeyOrder)
         {
             message.Nack(reason: reason); // The broker applies the group's retry settings and holds back the key.
             return false;
@@ -163,6 +292,12 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             message.Nack(reason: reason);
         }
 
-        return !message.IsSettled; // the partition may have been lost during the backoff
+        if (message.Lease.HasEnded(message.Offset, context.Clock.Ticks))
+        {
+            message.Lease.Returned?.Add(message);
+            message.Lease.TryTakeAway(message.Offset);
+        }
+
+        return !message.IsSettled; // the lease or the partition may have been lost during the backoff
     }
 }

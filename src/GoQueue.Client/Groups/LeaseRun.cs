@@ -17,6 +17,7 @@ internal sealed class LeaseRun
     private readonly ulong[] handedOut;
     private readonly ulong[] extended;
     private ulong[]? lost; // allocated on first use
+    private ulong[]? revoked; // allocated on first use
     private int left = 1; // the initial 1 keeps the run registered while it is being filled
     private long expiresAt;
 
@@ -46,6 +47,9 @@ internal sealed class LeaseRun
     /// <summary>Null unless the group keeps the order of keys.</summary>
     public ReturnedKeys? Returned { get; init; }
 
+    /// <summary>The number of the poll that returned the run.</summary>
+    public long Poll { get; init; }
+
     public long First => lease.FirstOffset;
 
     public long End => lease.FirstOffset + lease.Count;
@@ -60,8 +64,21 @@ internal sealed class LeaseRun
     public bool IsOpen(long offset) => (Volatile.Read(ref open[(int)(offset - First) >> 6]) & BitOf(offset)) != 0;
 
     /// <summary>Whether the message was taken away before the user had settled it.</summary>
-    public bool IsLost(long offset) =>
-        Volatile.Read(ref lost) is { } bits && (Volatile.Read(ref bits[(int)(offset - First) >> 6]) & BitOf(offset)) != 0;
+    public bool IsLost(long offset) => IsSet(Volatile.Read(ref lost), offset);
+
+    /// <summary>Whether the broker has rejected a renewal of the message's lease, or the lease has run out without a renewal.</summary>
+    /// <param name="now">Ticks of the client's clock.</param>
+    public bool HasEnded(long offset, long now) => IsSet(Volatile.Read(ref revoked), offset) || (ExpiresAt <= now && !IsSet(extended, offset));
+
+    /// <summary>Records that the broker no longer knows these leases. The messages stay open, so that settling them reports the error.</summary>
+    public void Revoke(long first, int count)
+    {
+        ulong[] bits = LazyInitializer.EnsureInitialized(ref revoked, () => new ulong[open.Length]);
+        for (long offset = first; offset < first + count; offset++)
+        {
+            Interlocked.Or(ref bits[(int)(offset - First) >> 6], BitOf(offset));
+        }
+    }
 
     /// <summary>Marks a message as received. Returns false for a duplicate.</summary>
     public bool TryOpen(long offset)
@@ -84,12 +101,12 @@ internal sealed class LeaseRun
         Interlocked.Or(ref handedOut[(int)(offset - First) >> 6], BitOf(offset));
 
         // Check after setting the bit. Revocation sets its flag and then reads the bits, so at least one side sees the other.
-        if (!Partition.IsRevoked && ExpiresAt > now)
+        if (!Partition.IsRevoked && !HasEnded(offset, now))
         {
             return IsOpen(offset);
         }
 
-        Settle(offset, SettlementOperation.GiveBack);
+        Settle(offset, SettlementOperation.GiveBackUnstarted);
         return false;
     }
 
@@ -152,9 +169,10 @@ internal sealed class LeaseRun
     {
         for (long offset = First; offset < End; offset++)
         {
-            if ((alsoInHands || (Volatile.Read(ref handedOut[(int)(offset - First) >> 6]) & BitOf(offset)) == 0) && TryTakeAway(offset))
+            bool isInHands = IsSet(handedOut, offset);
+            if ((alsoInHands || !isInHands) && TryTakeAway(offset))
             {
-                Batcher.Add(SettlementOperation.GiveBack, this, offset, 1);
+                Batcher.Add(isInHands ? SettlementOperation.GiveBack : SettlementOperation.GiveBackUnstarted, this, offset, 1);
             }
         }
     }
@@ -169,24 +187,21 @@ internal sealed class LeaseRun
         Batcher.Add(SettlementOperation.Extend(visibility), this, offset, 1);
     }
 
-    /// <summary>Returns the ranges that need renewal.</summary>
-    public IEnumerable<LeasePart> OpenParts()
+    /// <summary>Returns the ranges within a part of this run that need renewal.</summary>
+    public IEnumerable<LeasePart> OpenParts(LeasePart within)
     {
-        for (long first = First; first < End; first++)
+        long end = within.First + within.Count;
+        for (long first = within.First; first < end; first++)
         {
             int count = 0;
-            while (
-                first + count < End
-                && IsOpen(first + count)
-                && (Volatile.Read(ref extended[(int)(first + count - First) >> 6]) & BitOf(first + count)) == 0
-            )
+            while (first + count < end && NeedsRenewal(first + count))
             {
                 count++;
             }
 
             if (count > 0)
             {
-                yield return new LeasePart(this, first, count);
+                yield return within with { First = first, Count = count };
                 first += count;
             }
         }
@@ -203,6 +218,11 @@ internal sealed class LeaseRun
             Delivery = lease.Delivery,
             Attempt = lease.Attempt,
         };
+
+    private bool IsSet(ulong[]? bits, long offset) =>
+        bits is not null && (Volatile.Read(ref bits[(int)(offset - First) >> 6]) & BitOf(offset)) != 0;
+
+    private bool NeedsRenewal(long offset) => IsOpen(offset) && !IsSet(extended, offset) && !IsSet(Volatile.Read(ref revoked), offset);
 
     private ulong BitOf(long offset) => 1UL << (int)((offset - First) & 63);
 

@@ -11,12 +11,16 @@ internal sealed partial class MessageSource
 {
     private async Task PollAsync(int messages, int bytes)
     {
+        // Only a small poll waits. A large one would take a whole burst of slow jobs away from the other workers.
+        int small = membership is null ? 2 * context.Options.Concurrency : messages;
+        bool waits = messages <= small || !hasBacklog;
+        long number = await queue.BeginPollAsync(cutting.Token).ConfigureAwait(false);
         GroupsPollRequest request = new()
         {
             Group = context.Options.Group,
-            MaxMessages = messages,
+            MaxMessages = waits ? Math.Min(messages, small) : messages,
             MaxBytes = bytes,
-            WaitMs = (int)Wait.TotalMilliseconds,
+            WaitMs = waits ? (int)Wait.TotalMilliseconds : 0,
             Start = GroupMapping.ToWire(context.Options.Start),
             Order = GroupMapping.OrderOf(context.Options),
             Format = SubscribeFormat.Batches,
@@ -56,7 +60,7 @@ internal sealed partial class MessageSource
             context.Caller.Nodes.Responded(address);
             string next = PolledBatches.ReceivedOf(response.Span);
             context.GroupVisibility = PolledBatches.GroupVisibilityOf(response.Span);
-            if (await TakeAsync(response, request, began).ConfigureAwait(false))
+            if (await TakeAsync(response, request, number, began).ConfigureAwait(false))
             {
                 received = next;
             }
@@ -83,12 +87,14 @@ internal sealed partial class MessageSource
     /// Processes a poll response. Returns false if it includes a partition not known to be assigned, whose messages must be redelivered if
     /// it is.
     /// </summary>
-    private async Task<bool> TakeAsync(SharedBuffer response, GroupsPollRequest request, DateTimeOffset began)
+    private async Task<bool> TakeAsync(SharedBuffer response, GroupsPollRequest request, long poll, DateTimeOffset began)
     {
         bool areOurs = true;
         long now = context.Clock.Ticks;
         List<PolledBatches> partitions = PolledBatches.Parse(response.Span);
-        window.Received(partitions.Sum(partition => partition.Leases.Leases.Sum(lease => lease.Count)), request.MaxMessages);
+        int count = partitions.Sum(partition => partition.Leases.Leases.Sum(lease => lease.Count));
+        hasBacklog = count >= Math.Min(request.MaxMessages, 2 * context.Options.Concurrency);
+        queue.Window.Received(count, request.MaxMessages);
         foreach (PolledBatches one in partitions)
         {
             await DiscoverTopicAsync(one.Topic).ConfigureAwait(false);
@@ -98,7 +104,7 @@ internal sealed partial class MessageSource
             SettleBatcher batcher = context.BatcherOf(partition.Name);
             TimeSpan visibility = request.HasVisibilityMs ? TimeSpan.FromMilliseconds(request.VisibilityMs) : context.Visibility;
             long expiresAt = membership is null ? now + visibility.Ticks : LeaseRun.Never;
-            ReturnedKeys? returned = context.Options.KeepKeyOrder ? new ReturnedKeys() : null;
+            ReturnedKeys? returned = context.KeepsKeyOrder ? new ReturnedKeys() : null;
             LeaseRun[] runs =
             [
                 .. one
@@ -106,6 +112,7 @@ internal sealed partial class MessageSource
                     .Select(lease => new LeaseRun(context.Leases, partition, batcher, one.Leases.TopicId, lease, now, expiresAt)
                     {
                         Returned = returned,
+                        Poll = poll,
                     }),
             ];
             List<GroupMessage>? linked = MessageSpans.AreWanted ? [] : null;
@@ -127,6 +134,7 @@ internal sealed partial class MessageSource
             }
         }
 
+        queue.Filled(poll);
         return areOurs;
     }
 
@@ -192,9 +200,8 @@ internal sealed partial class MessageSource
                 if (at < runs.Length && record.Offset.Value >= runs[at].First && runs[at].TryOpen(record.Offset.Value))
                 {
                     GroupMessage message = new(runs[at], new MessageView(record, header.Lane, header.LeaderEpoch.Value));
-                    window.Received(message);
                     linked?.Add(message);
-                    queue.Writer.TryWrite(message);
+                    queue.Add(message);
                 }
             }
         }

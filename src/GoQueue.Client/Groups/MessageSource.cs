@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Threading.Channels;
 using GoQueue.Client.Topics;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
@@ -20,11 +19,14 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
     /// </summary>
     private static readonly TimeSpan LastPoll = TimeSpan.FromMilliseconds(100);
 
-    // Bounded by the window.
-    private readonly Channel<GroupMessage> queue = Channel.CreateUnbounded<GroupMessage>(
-        new UnboundedChannelOptions { SingleWriter = true }
-    );
-    private readonly PrefetchWindow window = new(context.Options.PrefetchMessages, context.Options.PrefetchBytes, context.Clock);
+    /// <summary>How often a run checks that its handlers keep up with the prefetched messages.</summary>
+    private static readonly TimeSpan HandlerCheckInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>The same for an enumeration or a transaction loop, which may pause to process a batch.</summary>
+    private static readonly TimeSpan ReaderCheckInterval = TimeSpan.FromSeconds(1);
+
+    private readonly PrefetchQueue queue = new(context);
+    private readonly TaskCompletionSource prepared = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource cutting = new();
     private readonly List<IDisposable> watches = [];
     private readonly Dictionary<PartitionName, HeldPartition> shared = [];
@@ -35,94 +37,65 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
     private volatile Uri? polled;
     private CancellationTokenSource? moving;
     private Task running = Task.CompletedTask;
+    private Task releasing = Task.CompletedTask;
+    private bool hasBacklog;
 
-    public void Start() => running = Task.Run(RunAsync);
+    /// <summary>Completes when <see cref="GroupContext.KeepsKeyOrder"/> is known, or polling has ended.</summary>
+    public Task Prepared => prepared.Task;
 
-    /// <summary>Returns the next message, which the caller must start or release, or null at the end.</summary>
-    /// <exception cref="GoQueueException">Polling failed with a non-retriable error.</exception>
-    public async ValueTask<GroupMessage?> NextAsync(CancellationToken cancellationToken)
-    {
-        if (!queue.Reader.TryRead(out GroupMessage? message))
-        {
-            window.RanDry();
-            try
-            {
-                message = await queue.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
-            }
-            catch (ChannelClosedException end)
-            {
-                return end.InnerException switch
-                {
-                    null => null,
-                    GoQueueException failure => throw failure.Copy(),
-                    { } problem => throw problem,
-                };
-            }
-        }
+    /// <param name="runsHandlers">Whether each reader processes one message at a time.</param>
+    public void Start(bool runsHandlers) => running = Task.Run(() => RunAsync(runsHandlers ? HandlerCheckInterval : ReaderCheckInterval));
 
-        window.Took(message);
-        return message;
-    }
+    /// <inheritdoc cref="PrefetchQueue.NextAsync"/>
+    public ValueTask<GroupMessage?> NextAsync(CancellationToken cancellationToken) => queue.NextAsync(cancellationToken);
 
-    /// <summary>Takes the next message if one is available without waiting.</summary>
-    public bool TryNext([MaybeNullWhen(false)] out GroupMessage message)
-    {
-        if (!queue.Reader.TryRead(out message))
-        {
-            window.RanDry(); // Otherwise the window would never grow for a batch reader, whose next message arrives during processing.
-            return false;
-        }
+    /// <inheritdoc cref="PrefetchQueue.TryNext"/>
+    public bool TryNext([MaybeNullWhen(false)] out GroupMessage message) => queue.TryNext(out message);
 
-        window.Took(message);
-        return true;
-    }
-
-    /// <summary>Marks a message as delivered to the application. Returns false if its lease was lost.</summary>
-    public bool TryBegin(GroupMessage message)
-    {
-        window.Began(message);
-        if (message.Lease.Returned?.Holds(message) == true)
-        {
-            message.Lease.TryClose(message.Offset); // redelivered after the returned message with the same key
-        }
-
-        return message.Lease.TryHandOut(message.Offset, context.Clock.Ticks);
-    }
+    /// <inheritdoc cref="PrefetchQueue.TryBegin"/>
+    public bool TryBegin(GroupMessage message) => queue.TryBegin(message);
 
     /// <summary>Stops polling. Readers receive the queued messages and then this exception.</summary>
     public void Fail(Exception problem)
     {
-        queue.Writer.TryComplete(problem);
+        queue.Complete(problem);
         isStopping = true;
-        window.Stop();
+        queue.Window.Stop();
     }
 
     /// <summary>Stops polling and releases unstarted messages. Readers receive no more messages.</summary>
     public async Task StopAsync()
     {
         isStopping = true;
-        window.Stop();
+        queue.Window.Stop();
         await Task.WhenAny(running, Task.Delay(LastPoll, context.Client.Time)).ConfigureAwait(false);
         await cutting.CancelAsync().ConfigureAwait(false);
         await running.ConfigureAwait(false);
-        while (queue.Reader.TryRead(out _))
-        {
-            // released below, in order
-        }
-
+        await releasing.ConfigureAwait(false);
+        queue.Clear();
         context.Leases.GiveBack(alsoInHands: false);
         watches.ForEach(static watch => watch.Dispose());
     }
 
     /// <summary>The poll loop. Never throws; a failure completes the queue.</summary>
-    private async Task RunAsync()
+    private async Task RunAsync(TimeSpan checkInterval)
     {
         try
         {
             await LearnTopicsAsync().ConfigureAwait(false);
+            await LearnOrderAsync().ConfigureAwait(false);
+            prepared.SetResult();
+
+            // Released messages of an exclusive group would only return to this member. Without the broker's key order, a release could
+            // reorder the messages that this consumer must handle in order.
+            if (membership is null && (context.KeepsKeyOrder || context.Options.Order == HandlingOrder.None))
+            {
+                releasing = queue.ReleaseWhenSlowAsync(checkInterval, cutting.Token);
+            }
+
             for (int failures = 0; !isStopping; )
             {
-                (int messages, int bytes) = await window.WaitAsync().ConfigureAwait(false);
+                (int messages, int bytes) = await queue.Window.WaitAsync().ConfigureAwait(false);
                 if (isStopping)
                 {
                     break;
@@ -139,11 +112,12 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
                 }
             }
 
-            queue.Writer.TryComplete();
+            queue.Complete(null);
         }
         catch (Exception end)
         {
-            queue.Writer.TryComplete(cutting.IsCancellationRequested ? null : end);
+            queue.Complete(cutting.IsCancellationRequested ? null : end);
+            prepared.TrySetResult();
         }
     }
 
@@ -192,6 +166,31 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
             }
 
             watches.Add(context.Catalog.Watch(topic, LayoutChanged));
+        }
+    }
+
+    /// <summary>A consumer must keep the key order of an ordered group even if its own options do not request it.</summary>
+    private async Task LearnOrderAsync()
+    {
+        for (int failures = 1; membership is null && !context.KeepsKeyOrder; failures++)
+        {
+            try
+            {
+                ConsumerGroupDescription group = await new GoQueueGroupAdmin(context.Caller)
+                    .DescribeAsync(context.Options.Group, cutting.Token)
+                    .ConfigureAwait(false);
+                context.KeepsKeyOrder = group.KeepsKeyOrder;
+                return;
+            }
+            catch (GoQueueException failure) when (failure.IsRetriable)
+            {
+                context.Log.GroupRetrying(context.Options.Group, failure);
+                await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time, cutting.Token).ConfigureAwait(false);
+            }
+            catch (GoQueueException)
+            {
+                return; // The first poll creates the group, or reports the same error.
+            }
         }
     }
 

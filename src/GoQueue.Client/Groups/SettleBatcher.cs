@@ -28,6 +28,8 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
 
     public string Group => context.Options.Group;
 
+    public DelayedReleases DelayedReleases => context.DelayedReleases;
+
     public SettleBatch Add(in SettlementOperation operation, LeaseRun run, long first, int count)
     {
         lock (gate)
@@ -168,12 +170,7 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
             return; // an unknown receipt after an unknown outcome: it was settled by the first try
         }
 
-        if (
-            part.Count > 1
-            && failure.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired
-            && batch.Operation.Settlement != Settlement.Renew
-            && again is not null
-        )
+        if (part.Count > 1 && failure.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired && again is not null)
         {
             // One message may have caused the whole range to fail, so retry each separately.
             for (int i = 0; i < part.Count; i++)
@@ -203,9 +200,10 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
     private void Fail(SettleBatch batch, in LeasePart part, GoQueueException failure)
     {
         batch.Failed(part, failure);
-        if (batch.Operation.Settlement == Settlement.Renew)
+        bool isRenewal = batch.Operation.Settlement is Settlement.Renew or Settlement.Extend;
+        if (isRenewal && failure.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired)
         {
-            part.Run.Renewed(0); // the lease is lost
+            part.Run.Revoke(part.First, part.Count);
         }
 
         if (batch.Operation.Settlement is Settlement.Renew or Settlement.GiveBack)

@@ -75,6 +75,7 @@ internal static class SettleRequest
                     {
                         Group = group,
                         VisibilityMs = operation.Millis ?? 0,
+                        Unstarted = operation.IsUnstarted,
                         Leases = { leases },
                     }
                 );

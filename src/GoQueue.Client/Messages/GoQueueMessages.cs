@@ -8,7 +8,7 @@ namespace GoQueue.Client;
 /// delivery. Requests and responses are the protocol messages in proto/goqueue/v1/goqueue.proto. This class is thread-safe. Failures throw
 /// <see cref="GoQueueException"/>. A cancelled token throws <see cref="OperationCanceledException"/>.
 /// </summary>
-public sealed class GoQueueMessages
+public sealed class GoQueueMessages : IGoQueueMessages
 {
     private readonly ClusterCaller caller;
 

@@ -58,7 +58,9 @@ internal sealed partial class PublishLoop
 
         if (!links.TryGetValue(target, out PublishLink? link))
         {
-            links[target] = link = new PublishLink(target, new Transport.GrpcChannel(context.Client, target));
+            // A direct link is abandoned when the leader changes. A forwarding link must detect a frozen node itself.
+            bool failsFast = Transport.ForwardingAddress.Matches(target) && context.Nodes.HasAlternative;
+            links[target] = link = new PublishLink(target, new Transport.GrpcChannel(context.Client, target, failsFast));
         }
 
         partition.Link = link;

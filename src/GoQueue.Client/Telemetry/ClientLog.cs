@@ -57,6 +57,22 @@ internal sealed partial class ClientLog(GoQueueClientOptions options)
     [LoggerMessage(20005, LogLevel.Warning, "Cancelling the handlers of group {Group}, which did not stop within {StopTimeout}")]
     public partial void StopTimedOut(string group, TimeSpan stopTimeout);
 
+    [LoggerMessage(20010, LogLevel.Information, "No node responds at its advertised address, so all requests go through {Address}")]
+    public partial void Forwarding(string address);
+
+    [LoggerMessage(20011, LogLevel.Warning, "Group {Group} lost the lease of {Partition} offset {Offset} and cancels its handler")]
+    public partial void LeaseLost(string group, PartitionName partition, long offset);
+
+    [LoggerMessage(
+        20012,
+        LogLevel.Warning,
+        "The handler of group {Group} on {Partition} offset {Offset} ignores its cancellation token; the consumer continues without it"
+    )]
+    public partial void HandlerAbandoned(string group, PartitionName partition, long offset);
+
+    [LoggerMessage(20013, LogLevel.Warning, "Group {Group} stopped before the broker confirmed all settlements; expect redeliveries")]
+    public partial void StoppedUnconfirmed(string group);
+
     [LoggerMessage(EventId = 20006, Message = "{Operation} {Target} failed and will be retried. {Code}: {Detail}")]
     private partial void Retrying(LogLevel level, string operation, string target, ErrorCode code, string detail);
 

@@ -120,7 +120,7 @@ internal sealed class MetadataFeed(ClusterCaller caller, GoQueueClientOptions op
         GetMetadataResponse said = await caller
             .CallAsync("GetMetadata", request, GetMetadataResponse.Parser, isRepeatable: true, cancellationToken)
             .ConfigureAwait(false);
-        caller.Nodes.Learn(said.Nodes.Select(node => (node.Id, node.Endpoint, node.Rack)));
+        await catalog.LearnNodesAsync(said).ConfigureAwait(false);
         foreach (Topic topic in said.Topics)
         {
             catalog.Adopt(topic, said.Version);

@@ -22,6 +22,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
     private readonly ConcurrentDictionary<string, Task<TopicLayout>> asking = new(StringComparer.Ordinal);
     private readonly ClientClock clock;
     private readonly MetadataFeed feed;
+    private readonly AdvertisedAddressProbe probe;
 
     public TopicCatalog(ClusterCaller caller, GoQueueClientOptions options)
     {
@@ -29,6 +30,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
         this.options = options;
         clock = new ClientClock(options.Time);
         feed = new MetadataFeed(caller, options, this);
+        probe = new AdvertisedAddressProbe(options, caller);
     }
 
     public bool IsAged(TopicLayout layout) => clock.Ticks - layout.FetchedAt > options.MetadataMaxAge.Ticks;
@@ -116,6 +118,13 @@ internal sealed class TopicCatalog : IAsyncDisposable
         }
     }
 
+    /// <summary>Records the nodes of a metadata response, and determines whether their addresses are reachable.</summary>
+    public async Task LearnNodesAsync(GetMetadataResponse metadata)
+    {
+        await probe.CheckAsync(metadata).ConfigureAwait(false);
+        caller.Nodes.Learn(metadata.Nodes.Select(node => (node.Id, node.Endpoint, node.Rack)));
+    }
+
     public ValueTask DisposeAsync() => feed.DisposeAsync();
 
     private async Task FetchAsync(string topic, TaskCompletionSource<TopicLayout> response)
@@ -126,7 +135,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
             GetMetadataResponse said = await caller
                 .CallAsync("GetMetadata", request, GetMetadataResponse.Parser, isRepeatable: true, CancellationToken.None)
                 .ConfigureAwait(false);
-            caller.Nodes.Learn(said.Nodes.Select(node => (node.Id, node.Endpoint, node.Rack)));
+            await LearnNodesAsync(said).ConfigureAwait(false);
             if (said.Topics.Count == 0)
             {
                 throw said.DeniedTopics.Count > 0

@@ -9,7 +9,7 @@ namespace GoQueue.Client;
 /// determines which messages are traced; failures are always traced. Each method makes one call to any node within
 /// <see cref="GoQueueClientOptions.RequestTimeout"/>. This class is thread-safe. Failures throw <see cref="GoQueueException"/>.
 /// </summary>
-public sealed class GoQueueTraces
+public sealed class GoQueueTraces : IGoQueueTraces
 {
     private const string Service = "/goqueue.v1.Traces/";
 

@@ -10,7 +10,7 @@ namespace GoQueue.Client.Transport;
 /// </summary>
 internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes nodes) : IDisposable
 {
-    private readonly ConcurrentDictionary<Uri, GrpcChannel> channels = new();
+    private readonly ConcurrentDictionary<(Uri Address, bool FailsFast), GrpcChannel> channels = new();
 
     public ClusterNodes Nodes => nodes;
 
@@ -34,7 +34,7 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
             Uri address = nodes.Any;
             try
             {
-                TResponse response = await ChannelTo(address).CallAsync(method, request, parser, cancellationToken).ConfigureAwait(false);
+                TResponse response = await ChannelTo(address, isRepeatable && nodes.HasAlternative).CallAsync(method, request, parser, cancellationToken).ConfigureAwait(false);
                 nodes.Responded(address);
                 return response;
             }
@@ -60,7 +60,7 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
         MessageParser<TResponse> parser,
         CancellationToken cancellationToken
     )
-        where TResponse : IMessage<TResponse> => ChannelTo(address).CallAsync(method, request, parser, cancellationToken);
+        where TResponse : IMessage<TResponse> => ChannelTo(address, failsFast: false).CallAsync(method, request, parser, cancellationToken);
 
     public void Dispose()
     {
@@ -70,5 +70,6 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
         }
     }
 
-    private GrpcChannel ChannelTo(Uri address) => channels.GetOrAdd(address, static (at, options) => new GrpcChannel(options, at), options);
+    private GrpcChannel ChannelTo(Uri address, bool failsFast) =>
+        channels.GetOrAdd((address, failsFast), static (key, options) => new GrpcChannel(options, key.Address, key.FailsFast), options);
 }

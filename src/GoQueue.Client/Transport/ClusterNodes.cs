@@ -10,18 +10,40 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
 {
     private readonly Lock gate = new();
     private volatile Known entry = new([], [], [.. given]);
+    private volatile Uri[]? forwarding = options.DirectConnection ? [.. given.Select(ForwardingAddress.Of)] : null; // in order of preference
     private volatile Circuit[] circuits = []; // nodes that did not respond to their last request
 
     public ClientLog Log { get; } = new(options);
 
     /// <summary>The preferred address for requests that any node can serve.</summary>
-    public Uri Any => entry.InLine[0];
+    public Uri Any => (forwarding ?? entry.InLine)[0];
 
     /// <summary>Addresses known.</summary>
-    public int Count => entry.InLine.Length;
+    public int Count => (forwarding ?? entry.InLine).Length;
 
-    /// <summary>Returns a node's address, or null if it is unknown.</summary>
-    public Uri? Find(string node) => entry.ById.GetValueOrDefault(node);
+    /// <summary>Whether all requests go to the configured addresses instead of the advertised ones.</summary>
+    public bool IsForwarding => forwarding is not null;
+
+    /// <summary>Whether another node may serve a request that an unresponsive node holds up.</summary>
+    public bool HasAlternative => entry.ById.Count > 1 || given.Count > 1;
+
+    /// <summary>Returns whether the endpoints are distinct and include a configured address.</summary>
+    public bool IsAnyGiven(IEnumerable<string> endpoints)
+    {
+        Uri[] advertised = [.. endpoints.Select(AddressOf).OfType<Uri>()];
+        return advertised.Distinct().Count() == advertised.Length && advertised.Intersect(given).Any();
+    }
+
+    public void SetForwarding(bool isOn)
+    {
+        lock (gate)
+        {
+            forwarding = isOn ? [.. entry.InLine.Intersect(given).Select(ForwardingAddress.Of)] : null;
+        }
+    }
+
+    /// <summary>Returns the address for a node's partitions, or null if it is unknown.</summary>
+    public Uri? Find(string node) => forwarding is { } addresses ? addresses[0] : entry.ById.GetValueOrDefault(node);
 
     /// <summary>Returns a node's rack, or null if it reported none.</summary>
     public string? RackOf(string node) => entry.Racks.GetValueOrDefault(node);
@@ -54,16 +76,16 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
             // Keep the existing order, which reflects past failures.
             Uri[] wanted = [.. byId.Values.Concat(given).Distinct()];
             entry = new Known(byId, racks, [.. entry.InLine.Intersect(wanted), .. wanted.Except(entry.InLine)]);
-            circuits = [.. circuits.Where(one => wanted.Contains(one.Address))];
+            circuits = [.. circuits.Where(one => wanted.Contains(one.Address) || ForwardingAddress.Matches(one.Address))];
         }
     }
 
-    /// <summary>Adds or updates one node that a response names.</summary>
+    /// <summary>Adds or updates one node that a response names. Returns an address that reaches only that node.</summary>
     public Uri? Learn(string node, string endpoint)
     {
         if (AddressOf(endpoint) is not { } address)
         {
-            return Find(node);
+            return entry.ById.GetValueOrDefault(node);
         }
 
         lock (gate)
@@ -148,6 +170,11 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
             {
                 entry = entry with { InLine = [.. line.Where(other => other != address), address] };
             }
+
+            if (forwarding is { } addresses && addresses.Contains(address))
+            {
+                forwarding = [.. addresses.Where(other => other != address), address];
+            }
         }
 
         if (failures == 1)
@@ -157,10 +184,8 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
     }
 
     /// <summary>Builds a node's URI with the bootstrap scheme, because nodes do not advertise whether they use TLS.</summary>
-    private Uri? AddressOf(string endpoint) =>
-        options.DirectConnection ? given[0]
-        : endpoint.Length > 0 && Uri.TryCreate($"{given[0].Scheme}://{endpoint}", UriKind.Absolute, out Uri? address) ? address
-        : null;
+    public Uri? AddressOf(string endpoint) =>
+        endpoint.Length > 0 && Uri.TryCreate($"{given[0].Scheme}://{endpoint}", UriKind.Absolute, out Uri? address) ? address : null;
 
     private static bool AreSame<T>(Dictionary<string, T> one, Dictionary<string, T> other)
         where T : class =>

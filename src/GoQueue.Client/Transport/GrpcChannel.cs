@@ -33,18 +33,20 @@ internal sealed class GrpcChannel : IDisposable
     private readonly HttpMessageInvoker invoker;
     private readonly Http2Channel streams;
 
-    public GrpcChannel(GoQueueClientOptions options, Uri address)
+    /// <param name="failsFast">Whether calls fail within seconds if the node freezes, because the caller can use another node.</param>
+    public GrpcChannel(GoQueueClientOptions options, Uri address, bool failsFast = false)
     {
+        KeepAlive keepAlive = failsFast ? KeepAlive.Fast : KeepAlive.Default;
         this.options = options;
         this.address = address;
-        streams = new Http2Channel(options, address);
+        streams = new Http2Channel(options, address, keepAlive);
         SocketsHttpHandler handler = new()
         {
             ConnectTimeout = options.ConnectTimeout,
             EnableMultipleHttp2Connections = true,
             InitialHttp2StreamWindowSize = CallWindowBytes,
-            KeepAlivePingDelay = TimeSpan.FromSeconds(20), // detects a dead node on an idle stream
-            KeepAlivePingTimeout = TimeSpan.FromSeconds(10),
+            KeepAlivePingDelay = keepAlive.Delay, // detects a dead node on an idle stream
+            KeepAlivePingTimeout = keepAlive.Timeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
             AllowAutoRedirect = false,
@@ -355,6 +357,11 @@ internal sealed class GrpcChannel : IDisposable
         };
         message.Headers.TryAddWithoutValidation("te", "trailers");
         message.Headers.TryAddWithoutValidation("user-agent", options.ClientId);
+        if (ForwardingAddress.Matches(address))
+        {
+            message.Headers.TryAddWithoutValidation(ForwardingAddress.HeaderName, "true");
+        }
+
         if (options.Credential is { } credential)
         {
             message.Headers.TryAddWithoutValidation("authorization", credential.ToHeader());

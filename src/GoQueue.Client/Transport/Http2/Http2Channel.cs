@@ -4,9 +4,9 @@ namespace GoQueue.Client.Transport.Http2;
 /// Carries the publish and subscribe streams to one node. Server-streaming calls share a connection up to the node's stream limit. Each
 /// full-duplex call has its own connection. Thread-safe.
 /// </summary>
-internal sealed class Http2Channel(GoQueueClientOptions options, Uri address) : IDisposable
+internal sealed class Http2Channel(GoQueueClientOptions options, Uri address, KeepAlive? keepAlive = null) : IDisposable
 {
-    private readonly Http2Connector connector = new(options, address);
+    private readonly Http2Connector connector = new(options, address, keepAlive);
     private readonly SemaphoreSlim opening = new(1, 1);
     private readonly Lock gate = new();
     private readonly List<Http2Connection> connections = [];

@@ -3,11 +3,9 @@ namespace GoQueue.Client.Transport.Http2;
 /// <content>Keep-alive pings and the idle timeout.</content>
 internal sealed partial class Http2Connection
 {
-    private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
 
+    private readonly KeepAlive keepAlive;
     private readonly TimeProvider time;
     private readonly ITimer watch;
     private long lastReceived;
@@ -35,12 +33,12 @@ internal sealed partial class Http2Connection
         }
         else if (pingedAt > received)
         {
-            if (time.GetElapsedTime(pingedAt, now) >= PingTimeout)
+            if (time.GetElapsedTime(pingedAt, now) >= keepAlive.Timeout)
             {
-                Close(new IOException($"the server did not respond to a ping within {PingTimeout.TotalSeconds} s"));
+                Close(new IOException($"the server did not respond to a ping within {keepAlive.Timeout.TotalSeconds} s"));
             }
         }
-        else if (time.GetElapsedTime(received, now) >= PingAfter)
+        else if (time.GetElapsedTime(received, now) >= keepAlive.Delay)
         {
             pingedAt = now;
             output.Enqueue(Frame(FrameType.Ping, 0, new byte[8]));

@@ -59,15 +59,17 @@ internal sealed partial class Http2Connection : IDisposable
     /// <param name="socket">The underlying socket; null with TLS.</param>
     /// <param name="time">The clock for pings.</param>
     /// <param name="misunderstood">Invoked when the server violates the protocol.</param>
-    public Http2Connection(Stream stream, Socket? socket, TimeProvider time, Action misunderstood)
+    /// <param name="keepAlive">Null for the default.</param>
+    public Http2Connection(Stream stream, Socket? socket, TimeProvider time, Action misunderstood, KeepAlive? keepAlive = null)
     {
+        this.keepAlive = keepAlive ?? KeepAlive.Default;
         this.stream = stream;
         this.misunderstood = misunderstood;
         this.time = time;
         output = new FrameOutput(stream, socket);
         reader = new FrameReader(this);
         lastReceived = time.GetTimestamp();
-        watch = time.CreateTimer(static state => ((Http2Connection)state!).Watch(), this, WatchInterval, WatchInterval);
+        watch = time.CreateTimer(static state => ((Http2Connection)state!).Watch(), this, this.keepAlive.CheckInterval, this.keepAlive.CheckInterval);
     }
 
     /// <summary>The reason the connection closed, or null while it is open.</summary>

@@ -6,7 +6,7 @@ using System.Net.Sockets;
 namespace GoQueue.Client.Transport.Http2;
 
 /// <summary>Opens connections to one node, as <see cref="HttpClient"/> would with the same options.</summary>
-internal sealed class Http2Connector(GoQueueClientOptions options, Uri address)
+internal sealed class Http2Connector(GoQueueClientOptions options, Uri address, KeepAlive? keepAlive = null)
 {
     private volatile bool hadProtocolError;
 
@@ -53,7 +53,7 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address)
                 stream = await EncryptAsync(stream, cancellationToken).ConfigureAwait(false);
             }
 
-            connection = new Http2Connection(stream, isEncrypted ? null : socket, TimeProvider.System, () => hadProtocolError = true);
+            connection = new Http2Connection(stream, isEncrypted ? null : socket, TimeProvider.System, () => hadProtocolError = true, keepAlive);
             await connection.StartAsync(cancellationToken).ConfigureAwait(false);
             return connection;
         }

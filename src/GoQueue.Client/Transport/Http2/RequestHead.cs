@@ -35,6 +35,13 @@ internal static class RequestHead
             Text(block, authorization);
         }
 
+        if (ForwardingAddress.Matches(address))
+        {
+            Number(block, 0, 4, 0);
+            Text(block, ForwardingAddress.HeaderName);
+            Text(block, "true");
+        }
+
         Number(block, 0, 4, 0);
         Text(block, "te");
         Text(block, "trailers");

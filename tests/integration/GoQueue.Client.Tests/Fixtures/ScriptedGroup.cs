@@ -137,6 +137,8 @@ internal sealed class ScriptedGroup
             case "SetVisibility":
                 GroupsSetVisibilityRequest extend = Note(GroupsSetVisibilityRequest.Parser, request);
                 return (Settle(extend.VisibilityMs == 0 ? "Return" : "Extend", extend.Leases, null, extend.VisibilityMs), ErrorCode.None);
+            case "Describe":
+                return (null, ErrorCode.UnknownGroup);
             case "Join":
                 GroupsJoinRequest join = Note(GroupsJoinRequest.Parser, request);
                 Joins++;

@@ -217,5 +217,35 @@ public sealed class HandlerTests
         );
     }
 
+    [Fact]
+    public async Task One_lost_lease_cancels_only_its_own_handler()
+    {
+        await using ClientFixture fixture = await GroupConsumerTests.StartAsync(8);
+        using CancellationTokenSource stop = new();
+        ConcurrentDictionary<long, (GroupMessage Message, CancellationToken Token)> started = new();
+        TaskCompletionSource finish = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task running = fixture
+            .GroupConsumer(Options with { Concurrency = 8, Visibility = TimeSpan.FromSeconds(8) })
+            .RunAsync(
+                (message, cancel) =>
+                {
+                    started[message.Offset] = (message, cancel);
+                    return finish.Task.WaitAsync(cancel);
+                },
+                stop.Token
+            );
+        await Eventually.TrueAsync(() => started.Count == 8, "all handlers run");
+
+        fixture.Server.Group.OnSettle = (_, lease) =>
+            lease.FirstOffset <= 4 && lease.FirstOffset + lease.Count > 4 ? Core.ErrorCode.LeaseExpired : Core.ErrorCode.None;
+        await Eventually.TrueAsync(() => started[4].Token.IsCancellationRequested, "the handler is cancelled");
+        finish.SetResult();
+        await stop.CancelAsync();
+        await running;
+
+        Assert.Equal([4L], started.Values.Where(one => one.Message.IsLeaseLost).Select(one => one.Message.Offset));
+        Assert.Equal([0L, 1, 2, 3, 5, 6, 7], fixture.Server.Group.Acked(0));
+    }
+
     private static GroupConsumerOptions Options => new() { Group = "g", Topics = ["t"] };
 }
