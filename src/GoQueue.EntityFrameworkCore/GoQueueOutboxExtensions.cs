@@ -1,6 +1,7 @@
 using GoQueue.EntityFrameworkCore;
 using GoQueue.Hosting;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Microsoft.EntityFrameworkCore;
@@ -8,12 +9,19 @@ namespace Microsoft.EntityFrameworkCore;
 /// <summary>Adds the outbox to a model, and messages to the outbox.</summary>
 public static class GoQueueOutboxExtensions
 {
-    /// <summary>Maps the tables <c>goqueue_outbox</c> and <c>goqueue_outbox_lease</c>. Call it in <c>OnModelCreating</c>.</summary>
+    /// <summary>Maps the tables <c>goqueue_outbox</c> and <c>goqueue_outbox_lease</c>. Call it at the end of <c>OnModelCreating</c>.</summary>
     public static ModelBuilder AddGoQueueOutbox(this ModelBuilder model, string? schema = null)
     {
         model.Entity<OutboxMessage>().ToTable("goqueue_outbox", schema).HasIndex(static message => message.RetryAt);
         model.Entity<OutboxLease>().ToTable("goqueue_outbox_lease", schema).Property(static lease => lease.Id).ValueGeneratedNever();
         model.Entity<OutboxLease>().HasData(new OutboxLease());
+        if (model.Entity<OutboxMessage>().Property(static message => message.Id) is { Metadata.ValueGenerated: ValueGenerated.Never } id)
+        {
+            id.ValueGeneratedOnAdd();
+        }
+
+        ModelConventions.Exempt(model.Entity<OutboxMessage>());
+        ModelConventions.Exempt(model.Entity<OutboxLease>());
         return model;
     }
 
@@ -22,7 +30,9 @@ public static class GoQueueOutboxExtensions
     /// has committed. This method does not contact the broker. A delay counts from this call.
     /// </summary>
     /// <returns>The message id, which is generated unless the options contain one.</returns>
-    /// <exception cref="InvalidOperationException">The context was not created by services that have an outbox for it.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The context was not created by services that have an outbox for it, or no relay reads the context's database.
+    /// </exception>
     public static string AddOutboxMessage(this DbContext context, string topic, object message, PublishOptions? options = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(topic);
@@ -30,13 +40,17 @@ public static class GoQueueOutboxExtensions
             .GetService<IDbContextOptions>()
             .FindExtension<CoreOptionsExtension>()
             ?.ApplicationServiceProvider;
-        OutboxSignal signal = services?.GetServices<OutboxSignal>().FirstOrDefault(one => one.ContextType.IsInstanceOfType(context))
+        IOutboxDatabases databases = services?.GetServices<IOutboxDatabases>().FirstOrDefault(one => one.ContextType.IsInstanceOfType(context))
             ?? throw new InvalidOperationException(
                 $"Call AddGoQueue().AddOutbox<{context.GetType().Name}>(), and get the context from dependency injection"
             );
+        OutboxSignal? signal = databases.SignalOf(context);
         OutboxMessage row = services!.GetRequiredService<OutboxWriter>().CreateRow(topic, message, options);
+        IEntityType entity = context.Set<OutboxMessage>().EntityType;
+        ModelConventions.CheckLengths(entity, row);
+        row.Id = ModelConventions.NextOrderedId(context, entity);
         context.Add(row);
-        signal.WakeOnSave(context);
+        signal?.WakeOnSave(context);
         return row.MessageId;
     }
 }

@@ -29,4 +29,16 @@ internal sealed partial class OutboxLog(ILoggerFactory factory)
         "The relay may not read topic {Topic}, so only the topic's deduplication window prevents duplicates of resent messages"
     )]
     public partial void CannotVerify(string topic);
+
+    [LoggerMessage(20206, LogLevel.Warning, "This process neither relays nor monitors the outbox of database {Database}; another process must")]
+    public partial void UnknownDatabase(string database);
+
+    [LoggerMessage(20207, LogLevel.Warning, "{Context} is no longer in the list of tenants; messages that remain in its outbox are not published")]
+    public partial void TenantRemoved(string context);
+
+    [LoggerMessage(20208, LogLevel.Information, "Group {Group} has already processed {Topic}/{Partition} offset {Offset} and skips it")]
+    public partial void Duplicate(string group, string topic, int partition, long offset);
+
+    [LoggerMessage(20209, LogLevel.Warning, "Expired rows could not be deleted from the inbox of {Context}")]
+    public partial void CleanupFailed(Exception exception, string context);
 }

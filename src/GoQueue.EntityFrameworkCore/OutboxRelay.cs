@@ -1,100 +1,124 @@
-using System.Collections.Concurrent;
-using System.Text.Json;
 using GoQueue.Client;
-using GoQueue.Core;
 using GoQueue.Hosting;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.EntityFrameworkCore;
 
-/// <summary>Publishes outbox rows: different keys concurrently, and the messages of one key sequentially.</summary>
-internal sealed class OutboxRelay<TContext>(
-    OutboxStore<TContext> store,
-    IMessagePublisher publisher,
-    PublishedMessageFinder finder,
-    GoQueueClientOptions client,
-    OutboxLog log
-)
+/// <summary>
+/// Publishes the rows of one database: different keys concurrently, and the messages of one key sequentially. A key that the broker does
+/// not acknowledge promptly continues in the background, and its first row is postponed so that the next batches hold other keys. One
+/// instance serves one tenure of the lease. Not thread-safe.
+/// </summary>
+internal sealed class OutboxRelay<TContext>(OutboxStore<TContext> store, IServiceProvider services, OutboxLog log)
     where TContext : DbContext
 {
+    /// <summary>How long a batch waits without any acknowledgement before the relay reads the next batch.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>After this time without an acknowledgement, a partition gets no more keys. That bounds the messages in memory.</summary>
+    private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(2);
+
+    private readonly IMessagePublisher publisher = services.GetRequiredService<IMessagePublisher>();
+    private readonly PublishedMessageFinder finder = services.GetRequiredService<PublishedMessageFinder>();
+    private readonly IGoQueueClient client = services.GetRequiredService<IGoQueueClient>();
+    private readonly TimeProvider time = services.GetRequiredService<GoQueueClientOptions>().Time;
+    private readonly Dictionary<(string Topic, string? Key, long Id), KeyRun> inFlight = [];
+    private readonly Dictionary<string, Task<TopicDescription>> slowTopics = new(StringComparer.Ordinal);
+
     /// <summary>Returns the number of rows that it read.</summary>
     public async Task<int> RelayBatchAsync(CancellationToken cancellationToken)
     {
+        await RecordResultsAsync(cancellationToken).ConfigureAwait(false);
         List<OutboxMessage> batch = await store.ReadBatchAsync(cancellationToken).ConfigureAwait(false);
-        ConcurrentBag<OutboxMessage> published = [.. await finder.FindAsync(batch, cancellationToken).ConfigureAwait(false)];
-        ConcurrentBag<Failure> failures = [];
-        long now = client.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        await store.SetSentAtAsync(batch.Where(static row => row.SentAt is null), now, cancellationToken).ConfigureAwait(false);
+        HashSet<(string Topic, int Partition)> stalled = FindStalledPartitions(cancellationToken);
+        ILookup<bool, KeyRun> mustWait = batch
+            .GroupBy(KeyRun.KeyOf)
+            .Select(static rows => new KeyRun([.. rows]))
+            .ToLookup(run => inFlight.ContainsKey(KeyRun.KeyOf(run.First)) || (stalled.Count > 0 && stalled.Contains(PartitionOf(run))));
+        foreach (IGrouping<(string Topic, int Partition), KeyRun> runs in mustWait[true].GroupBy(PartitionOf))
+        {
+            string where = runs.Key.Partition < 0 ? $"topic '{runs.Key.Topic}'" : $"partition {runs.Key.Partition} of topic '{runs.Key.Topic}'";
+            string? error = stalled.Contains(runs.Key) ? $"The broker has not acknowledged a message for {where}" : null;
+            await store.PostponeAsync(runs.Select(static run => run.First), error, cancellationToken).ConfigureAwait(false);
+        }
 
-        await Task.WhenAll(
-                batch
-                    .Except(published)
-                    .GroupBy(static row => (row.Topic, row.Key, row.Key is null ? row.Id : 0))
-                    .Select(PublishInOrderAsync)
-            )
-            .ConfigureAwait(false);
+        await PublishAsync([.. mustWait[false]], cancellationToken).ConfigureAwait(false);
+        await RecordResultsAsync(cancellationToken).ConfigureAwait(false);
+        return batch.Count;
+    }
 
-        await store.DeleteAsync(published, cancellationToken).ConfigureAwait(false);
+    private async Task PublishAsync(List<KeyRun> runs, CancellationToken cancellationToken)
+    {
+        IEnumerable<OutboxMessage> unsent = runs.SelectMany(static run => run.Rows).Where(static row => row.SentAt is null);
+        await store.SetSentAtAsync(unsent, time.GetUtcNow().ToUnixTimeMilliseconds(), cancellationToken).ConfigureAwait(false);
+        Dictionary<KeyRun, Task<HashSet<OutboxMessage>>> searches = finder.Search(runs, cancellationToken);
+        foreach (KeyRun run in runs)
+        {
+            inFlight.Add(KeyRun.KeyOf(run.First), run);
+            run.Start(publisher, searches.GetValueOrDefault(run), cancellationToken);
+        }
+
+        Task all = Task.WhenAll(runs.Select(static run => run.Completion));
+        while (!all.IsCompleted && runs.Exists(static run => !run.Completion.IsCompleted && run.IdleTime < Patience))
+        {
+            await all.WaitAsync(Patience / 4, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
+        List<KeyRun> slow = runs.FindAll(static run => !run.Completion.IsCompleted);
+        slow.ForEach(run => _ = WakeAfterAsync(run));
+        await store.PostponeAsync(slow.Select(static run => run.First), null, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task WakeAfterAsync(KeyRun run)
+    {
+        await run.Completion.ConfigureAwait(false);
+        store.Signal.Wake();
+    }
+
+    /// <summary>A run stays in <see cref="inFlight"/> until its result is saved, so a failed query publishes nothing twice.</summary>
+    private async Task RecordResultsAsync(CancellationToken cancellationToken)
+    {
+        List<KeyRun> ended = [.. inFlight.Values.Where(static run => run.Completion.IsCompleted)];
+        cancellationToken.ThrowIfCancellationRequested();
+        await store.DeleteAsync(ended.SelectMany(static run => run.Published), cancellationToken).ConfigureAwait(false);
         foreach (
-            IGrouping<(string Topic, string Error), OutboxMessage> rows in failures.GroupBy(
-                static one => (one.Row.Topic, one.Error.Message),
-                static one => one.Row
-            )
+            IGrouping<(string Topic, string Error), OutboxMessage> rows in ended
+                .Where(static run => run.Failure is not null)
+                .Select(static run => run.Failure!.Value)
+                .GroupBy(static one => (one.Row.Topic, one.Error.Message), static one => one.Row)
         )
         {
             log.PublishFailed(rows.Count(), rows.Key.Topic, rows.Min(static row => row.Id), rows.Key.Error);
-            await store.SetFailedAsync(rows, rows.Key.Error, cancellationToken).ConfigureAwait(false);
+            await store.PostponeAsync(rows, rows.Key.Error, cancellationToken).ConfigureAwait(false);
         }
 
-        // Rows that were rejected or never sent are not in doubt, so their retries need not read the topic.
-        IEnumerable<OutboxMessage> inDoubt = failures.Where(static one => one.MayBeStored).Select(static one => one.Row);
-        await store.SetSentAtAsync(batch.Except(published).Except(inDoubt), null, cancellationToken).ConfigureAwait(false);
-        return batch.Count;
-
-        async Task PublishInOrderAsync(IEnumerable<OutboxMessage> rows)
-        {
-            foreach (OutboxMessage row in rows)
-            {
-                try
-                {
-                    cancellationToken.ThrowIfCancellationRequested();
-                    await publisher.PublishAsync(row.Topic, row.Payload, OptionsOf(row), cancellationToken).ConfigureAwait(false);
-                    published.Add(row);
-                }
-                catch (Exception error) when (!cancellationToken.IsCancellationRequested)
-                {
-                    failures.Add(new Failure(row, error));
-                    return;
-                }
-            }
-        }
+        await store.SetSentAtAsync(ended.SelectMany(static run => run.NotStored), null, cancellationToken).ConfigureAwait(false);
+        ended.ForEach(run => inFlight.Remove(KeyRun.KeyOf(run.First)));
     }
 
-    private static PublishOptions OptionsOf(OutboxMessage row) =>
-        new()
-        {
-            Key = row.Key,
-            MessageId = row.MessageId,
-            Priority = row.Priority,
-            Headers = JsonSerializer.Deserialize(row.Headers, OutboxJson.Default.Headers),
-            DeliverAt = row.DeliverAt is { } millis ? DateTimeOffset.FromUnixTimeMilliseconds(millis) : null,
-        };
-
-    private sealed record Failure(OutboxMessage Row, Exception Error)
+    /// <summary>Also requests the partitions of the topics that have runs in the background, without waiting for the response.</summary>
+    private HashSet<(string Topic, int Partition)> FindStalledPartitions(CancellationToken cancellationToken)
     {
-        public bool MayBeStored =>
-            Error
-                is not (
-                    ArgumentException
-                    or JsonException
-                    or GoQueueException
-                    {
-                        Code: ErrorCode.UnknownTopic
-                            or ErrorCode.InvalidTopicName
-                            or ErrorCode.MessageTooLarge
-                            or ErrorCode.SchemaMismatch
-                            or ErrorCode.InvalidArgument
-                    }
-                );
+        HashSet<string> topics = [.. inFlight.Keys.Select(static key => key.Topic)];
+        foreach (string topic in slowTopics.Keys.Where(topic => !topics.Contains(topic) || slowTopics[topic].Exception is not null).ToArray())
+        {
+            slowTopics.Remove(topic);
+        }
+
+        foreach (string topic in topics.Where(topic => !slowTopics.ContainsKey(topic)))
+        {
+            slowTopics[topic] = Task.Run(() => client.Admin.DescribeTopicAsync(topic, cancellationToken), CancellationToken.None);
+        }
+
+        return [.. inFlight.Values.Where(static run => !run.Completion.IsCompleted && run.IdleTime >= StalledAfter).Select(PartitionOf)];
     }
+
+    /// <summary>The partition is -1 while the topic's partitions are unknown.</summary>
+    private (string Topic, int Partition) PartitionOf(KeyRun run) =>
+        (
+            run.First.Topic,
+            slowTopics.GetValueOrDefault(run.First.Topic) is { IsCompletedSuccessfully: true } known ? run.PartitionIn(known.Result).Index : -1
+        );
 }

@@ -6,28 +6,28 @@ using Microsoft.Extensions.Options;
 
 namespace GoQueue.EntityFrameworkCore;
 
-/// <summary>Runs the relay while this instance holds the lease, and otherwise waits as a standby.</summary>
+/// <summary>Runs a lease holder for each database, follows the list of tenants, and refreshes the metrics.</summary>
 internal sealed class OutboxService<TContext>(
-    OutboxStore<TContext> store,
-    OutboxRelay<TContext> relay,
-    IEnumerable<OutboxSignal> signals,
+    OutboxDatabases<TContext> databases,
+    OutboxMetrics<TContext> metrics,
+    IServiceProvider services,
     IOptions<GoQueueOptions> goqueue,
     OutboxLog log
 ) : BackgroundService
     where TContext : DbContext
 {
-    private readonly OutboxSignal signal = signals.First(static one => one.ContextType == typeof(TContext));
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(10);
 
-    private static string Name => typeof(TContext).Name;
+    private readonly Dictionary<OutboxStore<TContext>, (CancellationTokenSource Stop, Task Running)> holders = [];
 
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        if (!await store.IsMappedAsync().ConfigureAwait(false))
+        if (databases.Options.Tenants is null)
         {
-            throw new InvalidOperationException($"{Name} has no outbox tables: call modelBuilder.AddGoQueueOutbox() in OnModelCreating");
+            databases.Refresh(rereadsKnown: false); // A model without the outbox fails the startup.
         }
 
-        if (store.Options.RunRelay && goqueue.Value.Producer.Acks != ProducerAcks.All)
+        if (databases.Options.RunRelay && goqueue.Value.Producer.Acks != ProducerAcks.All)
         {
             throw new InvalidOperationException(
                 "The outbox requires GoQueue:Producer:Acks to be All, because it deletes acknowledged messages"
@@ -39,70 +39,52 @@ internal sealed class OutboxService<TContext>(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (!store.Options.RunRelay)
+        Task measuring = metrics.RunAsync(stoppingToken);
+        while (!stoppingToken.IsCancellationRequested)
         {
-            return;
+            Refresh();
+            if (databases.Options.RunRelay)
+            {
+                await FollowDatabasesAsync(stoppingToken).ConfigureAwait(false);
+            }
+
+            await databases.Added.WaitAsync(RefreshInterval, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await RepeatAsync(CompeteAsync, stoppingToken).ConfigureAwait(false);
-        using CancellationTokenSource limit = new(store.Options.LeaseDuration);
-        await store.ReleaseLeaseAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // After a failure, the lease expires instead.
+        await Task.WhenAll(holders.Values.Select(static holder => holder.Running).Append(measuring)).ConfigureAwait(false);
     }
 
-    private async Task CompeteAsync(CancellationToken stop)
+    private void Refresh()
     {
-        bool holdsLease = await store.TryAcquireLeaseAsync(stop).ConfigureAwait(false);
-        if (!holdsLease)
-        {
-            await Task.Delay(store.Options.PollInterval, stop).ConfigureAwait(false);
-            return;
-        }
-
-        log.LeaseAcquired(Name);
-        using CancellationTokenSource leased = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        CancellationToken token = leased.Token;
-        Task relaying = Task.Run(() => RepeatAsync(RelayAsync, token), CancellationToken.None);
         try
         {
-            while (holdsLease)
-            {
-                await Task.Delay(store.Options.LeaseDuration / 3, stop).ConfigureAwait(false);
-                holdsLease = await store.TryAcquireLeaseAsync(stop).ConfigureAwait(false);
-            }
-
-            log.LeaseLost(Name);
+            databases.Refresh(rereadsKnown: false);
         }
-        finally
+        catch (Exception failure)
         {
-            await leased.CancelAsync().ConfigureAwait(false);
-            await relaying.ConfigureAwait(false);
+            databases.Problem = $"the tenants cannot be listed: {failure.Message}";
+            log.RelayFailed(failure, typeof(TContext).Name);
         }
     }
 
-    private async Task RelayAsync(CancellationToken stop)
+    private async Task FollowDatabasesAsync(CancellationToken stoppingToken)
     {
-        if (await relay.RelayBatchAsync(stop).ConfigureAwait(false) == 0)
+        IReadOnlyCollection<OutboxStore<TContext>> stores = databases.Stores;
+        foreach (OutboxStore<TContext> store in stores.Where(store => !holders.ContainsKey(store)))
         {
-            await signal.WaitAsync(store.Options.PollInterval, stop).ConfigureAwait(false);
+            CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+            OutboxLeaseHolder<TContext> holder = new(store, services, log);
+            holders[store] = (stop, Task.Run(() => holder.RunAsync(stop.Token), CancellationToken.None));
         }
-    }
 
-    private async Task RepeatAsync(Func<CancellationToken, Task> step, CancellationToken stop)
-    {
-        while (!stop.IsCancellationRequested)
+        foreach (OutboxStore<TContext> store in holders.Keys.Except(stores).ToArray())
         {
-            try
-            {
-                await step(stop).ConfigureAwait(false);
-            }
-            catch (Exception failure)
-            {
-                if (!stop.IsCancellationRequested)
-                {
-                    log.RelayFailed(failure, Name);
-                    await Task.Delay(store.Options.RetryBackoff, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                }
-            }
+            log.TenantRemoved(store.Name);
+            (CancellationTokenSource stop, Task running) = holders[store];
+            await stop.CancelAsync().ConfigureAwait(false);
+            await running.ConfigureAwait(false);
+            stop.Dispose();
+            holders.Remove(store);
         }
     }
 }

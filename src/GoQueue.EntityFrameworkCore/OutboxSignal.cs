@@ -3,11 +3,9 @@ using Microsoft.EntityFrameworkCore;
 namespace GoQueue.EntityFrameworkCore;
 
 /// <summary>Wakes this process's relay when a context has saved messages, which avoids the latency of polling.</summary>
-internal sealed class OutboxSignal(Type contextType)
+internal sealed class OutboxSignal
 {
     private readonly SemaphoreSlim saved = new(0);
-
-    public Type ContextType => contextType;
 
     public void WakeOnSave(DbContext context)
     {
@@ -17,11 +15,13 @@ internal sealed class OutboxSignal(Type contextType)
 
     public Task WaitAsync(TimeSpan timeout, CancellationToken cancellationToken) => saved.WaitAsync(timeout, cancellationToken);
 
-    private void OnSaved(object? sender, SavedChangesEventArgs e)
+    public void Wake()
     {
         if (saved.CurrentCount == 0)
         {
             saved.Release();
         }
     }
+
+    private void OnSaved(object? sender, SavedChangesEventArgs e) => Wake();
 }

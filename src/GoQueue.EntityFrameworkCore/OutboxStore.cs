@@ -1,23 +1,73 @@
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 
 namespace GoQueue.EntityFrameworkCore;
 
-/// <summary>The relay's database operations. Each uses its own context, so they can run concurrently.</summary>
-internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, IOptionsMonitor<OutboxOptions> options)
+/// <summary>The state of an outbox table.</summary>
+/// <param name="Error">The error of a failed message, or null.</param>
+/// <param name="HasRelay">Whether an instance holds the lease.</param>
+internal sealed record OutboxBacklog(long Messages, TimeSpan OldestAge, string? Error, bool HasRelay);
+
+/// <summary>The relay's operations on one database. Each uses its own context, so they can run concurrently.</summary>
+/// <param name="tenant">Empty for the context's default database.</param>
+internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, OutboxOptions options, string tenant)
     where TContext : DbContext
 {
+    private const int MaxErrorLength = 1000;
+
+    /// <summary>Fits the column of a table that was created with a model-wide length limit.</summary>
+    private const int ShortErrorLength = 32;
+
     private readonly Guid owner = Guid.NewGuid();
+    private volatile Sighting? oldest;
 
-    public static string OptionsName => typeof(TContext).FullName!;
+    public OutboxOptions Options => options;
 
-    public OutboxOptions Options { get; } = options.Get(OptionsName);
+    public string Tenant => tenant;
+
+    public string Name => tenant.Length == 0 ? typeof(TContext).Name : $"{typeof(TContext).Name} (tenant {tenant})";
+
+    /// <summary>The <see cref="DatabaseIdentity"/>; null before <see cref="Identify"/>.</summary>
+    public string? Identity { get; private set; }
+
+    public OutboxSignal Signal { get; } = new();
+
+    public FailureStreak LeaseFailures { get; } = new();
+
+    public FailureStreak RelayFailures { get; } = new();
+
+    /// <summary>The result of the last <see cref="MeasureAsync"/>; null if it failed.</summary>
+    public OutboxBacklog? Backlog { get; private set; }
 
     private static long Now => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
-    public Task<bool> IsMappedAsync() =>
-        WithContextAsync(static db => Task.FromResult(db.Model.FindEntityType(typeof(OutboxLease)) is not null));
+    /// <summary>Checks the model and sets <see cref="Identity"/>, without connecting to the database.</summary>
+    public void Identify()
+    {
+        AsyncServiceScope scope = scopes.CreateAsyncScope();
+        try
+        {
+            TContext db = ContextIn(scope.ServiceProvider, out bool isOwned);
+            using TContext? owned = isOwned ? db : null;
+            if (db.Model.FindEntityType(typeof(OutboxMessage)) is not { } entity)
+            {
+                throw new InvalidOperationException($"{Name} has no outbox tables: call modelBuilder.AddGoQueueOutbox() in OnModelCreating");
+            }
+
+            if (entity.GetProperty(nameof(OutboxMessage.Id)).ValueGenerated == ValueGenerated.Never)
+            {
+                throw new InvalidOperationException($"The outbox of {Name} needs generated ids: call AddGoQueueOutbox() at the end of OnModelCreating");
+            }
+
+            Identity = DatabaseIdentity.Of<OutboxMessage>(db);
+        }
+        finally
+        {
+            _ = scope.DisposeAsync().AsTask(); // A synchronous call fails if a service has only DisposeAsync.
+        }
+    }
 
     /// <summary>Acquires or renews the lease. Returns false if another instance holds it.</summary>
     public Task<bool> TryAcquireLeaseAsync(CancellationToken cancellationToken) =>
@@ -25,7 +75,7 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, IOption
         {
             long now = Now;
             long expiresAt = now + (long)Options.LeaseDuration.TotalMilliseconds;
-            DbSet<OutboxLease> leases = db.Set<OutboxLease>();
+            IQueryable<OutboxLease> leases = All<OutboxLease>(db);
             int updated = await leases
                 .Where(lease => lease.Owner == owner || lease.ExpiresAt <= now)
                 .ExecuteUpdateAsync(
@@ -41,7 +91,7 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, IOption
             // The seeded row is missing, for example because a test emptied all tables.
             try
             {
-                leases.Add(new OutboxLease { Owner = owner, ExpiresAt = expiresAt });
+                db.Add(new OutboxLease { Owner = owner, ExpiresAt = expiresAt });
                 await db.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
                 return true;
             }
@@ -58,23 +108,24 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, IOption
 
     public Task ReleaseLeaseAsync(CancellationToken cancellationToken) =>
         WithContextAsync(db =>
-            db.Set<OutboxLease>()
+            All<OutboxLease>(db)
                 .Where(lease => lease.Owner == owner)
                 .ExecuteUpdateAsync(static set => set.SetProperty(lease => lease.ExpiresAt, 0L), cancellationToken)
         );
 
     /// <summary>
     /// Reads the oldest rows whose key is not blocked by a failed row, and the failed rows that are due. The separate limits keep failed
-    /// rows from filling every batch.
+    /// rows from filling every batch. A relay that has lost its lease reads nothing.
     /// </summary>
     public Task<List<OutboxMessage>> ReadBatchAsync(CancellationToken cancellationToken) =>
         WithContextAsync(async db =>
         {
             long now = Now;
-            IQueryable<OutboxMessage> rows = db.Set<OutboxMessage>().AsNoTracking();
+            IQueryable<OutboxMessage> rows = All<OutboxMessage>(db);
+            IQueryable<OutboxLease> leases = All<OutboxLease>(db);
             IQueryable<OutboxMessage> failed = rows.Where(row => row.RetryAt != null);
             IQueryable<OutboxMessage> unblocked = rows.Where(row =>
-                !failed.Any(earlier =>
+                leases.Any(lease => lease.Owner == owner) && !failed.Any(earlier =>
                     earlier.Key != null && row.Key != null && earlier.Key == row.Key && earlier.Topic == row.Topic && earlier.Id < row.Id
                 )
             );
@@ -96,35 +147,81 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, IOption
     public Task SetSentAtAsync(IEnumerable<OutboxMessage> messages, long? sentAt, CancellationToken cancellationToken) =>
         ChangeAsync(messages, rows => rows.ExecuteUpdateAsync(set => set.SetProperty(row => row.SentAt, sentAt), cancellationToken));
 
-    public Task SetFailedAsync(IEnumerable<OutboxMessage> messages, string error, CancellationToken cancellationToken)
+    /// <summary>Hides the rows, and the later rows of their keys, from the relay for one backoff.</summary>
+    /// <param name="error">Null if nothing has failed yet.</param>
+    public async Task PostponeAsync(IEnumerable<OutboxMessage> messages, string? error, CancellationToken cancellationToken)
     {
         long retryAt = Now + (long)Options.RetryBackoff.TotalMilliseconds;
-        return ChangeAsync(messages, rows =>
-            rows.ExecuteUpdateAsync(
-                set => set.SetProperty(row => row.RetryAt, retryAt).SetProperty(row => row.LastError, error),
-                cancellationToken
-            )
-        );
+        try
+        {
+            await UpdateAsync(error?[..Math.Min(error.Length, MaxErrorLength)]).ConfigureAwait(false);
+        }
+        catch (DbException) when (error?.Length > ShortErrorLength)
+        {
+            await UpdateAsync(error[..ShortErrorLength]).ConfigureAwait(false);
+        }
+
+        Task UpdateAsync(string? text) =>
+            ChangeAsync(messages, rows =>
+                rows.ExecuteUpdateAsync(
+                    set => set.SetProperty(row => row.RetryAt, retryAt).SetProperty(row => row.LastError, text),
+                    cancellationToken
+                )
+            );
     }
 
     public Task DeleteAsync(IEnumerable<OutboxMessage> messages, CancellationToken cancellationToken) =>
         ChangeAsync(messages, rows => rows.ExecuteDeleteAsync(cancellationToken));
 
-    public Task<string?> FindErrorAsync(CancellationToken cancellationToken) =>
-        WithContextAsync(db =>
-            db.Set<OutboxMessage>()
-                .Where(row => row.RetryAt != null)
-                .OrderBy(row => row.RetryAt)
-                .Select(row => row.LastError)
-                .FirstOrDefaultAsync(cancellationToken)
-        );
+    public async Task<OutboxBacklog> MeasureAsync(CancellationToken cancellationToken)
+    {
+        OutboxBacklog? measured = null;
+        try
+        {
+            return measured = await WithContextAsync(db => QueryBacklogAsync(db, cancellationToken)).ConfigureAwait(false);
+        }
+        finally
+        {
+            Backlog = measured;
+        }
+    }
+
+    /// <summary>A query filter that the application puts on every entity must not hide rows from the relay.</summary>
+    private static IQueryable<T> All<T>(TContext db)
+        where T : class => db.Set<T>().IgnoreQueryFilters().AsNoTracking();
+
+    private async Task<OutboxBacklog> QueryBacklogAsync(TContext db, CancellationToken cancellationToken)
+    {
+        IQueryable<OutboxMessage> rows = All<OutboxMessage>(db);
+        var first = await rows.OrderBy(static row => row.Id)
+            .Select(static row => new { row.MessageId, row.Headers })
+            .FirstOrDefaultAsync(cancellationToken)
+            .ConfigureAwait(false);
+        if (first is null)
+        {
+            return new OutboxBacklog(0, TimeSpan.Zero, null, HasRelay: true);
+        }
+
+        // A row from an earlier release has no time, so its age counts from when this process first saw it.
+        long now = Now;
+        Sighting seen = oldest = oldest?.MessageId == first.MessageId ? oldest : new Sighting(first.MessageId, now);
+        long savedAt = OutboxWriter.SavedAtOf(first.Headers) ?? seen.At;
+        long count = await rows.LongCountAsync(cancellationToken).ConfigureAwait(false);
+        string? error = await rows.Where(static row => row.RetryAt != null && row.LastError != null)
+            .OrderBy(static row => row.RetryAt)
+            .Select(static row => row.LastError)
+            .FirstOrDefaultAsync(cancellationToken)
+            .ConfigureAwait(false);
+        bool hasRelay = await All<OutboxLease>(db).AnyAsync(lease => lease.ExpiresAt > now, cancellationToken).ConfigureAwait(false);
+        return new OutboxBacklog(count, TimeSpan.FromMilliseconds(Math.Max(0, now - savedAt)), error, hasRelay);
+    }
 
     private Task ChangeAsync(IEnumerable<OutboxMessage> messages, Func<IQueryable<OutboxMessage>, Task<int>> change)
     {
         List<long> ids = [.. messages.Select(static message => message.Id)];
         return ids.Count == 0
             ? Task.CompletedTask
-            : WithContextAsync(db => change(db.Set<OutboxMessage>().Where(row => ids.Contains(row.Id))));
+            : WithContextAsync(db => change(All<OutboxMessage>(db).Where(row => ids.Contains(row.Id))));
     }
 
     private async Task<T> WithContextAsync<T>(Func<TContext, Task<T>> work)
@@ -132,16 +229,29 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, IOption
         AsyncServiceScope scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            if (scope.ServiceProvider.GetService<TContext>() is { } scoped)
+            TContext db = ContextIn(scope.ServiceProvider, out bool isOwned);
+            try
             {
-                return await work(scoped).ConfigureAwait(false);
+                return await work(db).ConfigureAwait(false);
             }
-
-            TContext created = scope.ServiceProvider.GetRequiredService<IDbContextFactory<TContext>>().CreateDbContext();
-            await using (created.ConfigureAwait(false))
+            finally
             {
-                return await work(created).ConfigureAwait(false);
+                if (isOwned)
+                {
+                    await db.DisposeAsync().ConfigureAwait(false);
+                }
             }
         }
     }
+
+    /// <param name="isOwned">Whether the caller must dispose the context, because a factory created it.</param>
+    private TContext ContextIn(IServiceProvider scope, out bool isOwned)
+    {
+        options.Tenants?.Select(scope, tenant);
+        TContext? scoped = scope.GetService<TContext>();
+        isOwned = scoped is null;
+        return scoped ?? scope.GetRequiredService<IDbContextFactory<TContext>>().CreateDbContext();
+    }
+
+    private sealed record Sighting(string MessageId, long At);
 }

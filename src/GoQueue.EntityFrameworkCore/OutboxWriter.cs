@@ -10,6 +10,23 @@ namespace GoQueue.EntityFrameworkCore;
 /// <summary>Converts a typed message into an outbox row.</summary>
 internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions client)
 {
+    /// <summary>The table has no column for the time of saving, so the row's headers hold it. The relay does not publish this header.</summary>
+    public const string SavedAtHeader = "outbox-saved-at";
+
+    /// <summary>Returns Unix milliseconds, or null if the row has no readable time.</summary>
+    public static long? SavedAtOf(string headers)
+    {
+        try
+        {
+            string? text = JsonSerializer.Deserialize(headers, OutboxJson.Default.Headers)?.GetValueOrDefault(SavedAtHeader);
+            return long.TryParse(text, out long millis) && millis >= 0 ? millis : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
     public OutboxMessage CreateRow(string topic, object message, PublishOptions? options)
     {
         ProducerMessage encoded = encoder.Encode(message, options);
@@ -20,6 +37,8 @@ internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions 
         {
             headers[FairnessKey.HeaderName] = fairnessKey;
         }
+
+        headers[SavedAtHeader] = $"{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}";
 
         // The consumer's span links to the request that saved the message, not to the relay.
         if (Activity.Current is { IdFormat: ActivityIdFormat.W3C } span)

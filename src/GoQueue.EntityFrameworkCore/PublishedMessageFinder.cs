@@ -14,50 +14,76 @@ internal sealed class PublishedMessageFinder(IGoQueueClient client, OutboxLog lo
     /// <summary>The tolerated clock difference between the instances and the brokers.</summary>
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
 
-    /// <summary>Returns the rows whose messages the broker already has.</summary>
-    public async Task<List<OutboxMessage>> FindAsync(List<OutboxMessage> batch, CancellationToken cancellationToken)
+    /// <summary>
+    /// Starts the searches for the runs that have rows in doubt. Each result holds the rows whose messages the broker already has. Delayed
+    /// messages have a search of their own, because listing them needs every partition.
+    /// </summary>
+    public Dictionary<KeyRun, Task<HashSet<OutboxMessage>>> Search(List<KeyRun> runs, CancellationToken cancellationToken)
     {
-        List<OutboxMessage> found = [];
+        Dictionary<KeyRun, Task<HashSet<OutboxMessage>>> searches = [];
         foreach (
-            IGrouping<string, OutboxMessage> rows in batch.Where(static row => row.SentAt is not null).GroupBy(static row => row.Topic)
+            IGrouping<(string Topic, bool IsDelayed), KeyRun> similar in runs.Where(static run => InDoubt(run).Any())
+                .GroupBy(static run => (run.First.Topic, InDoubt(run).Any(static row => row.DeliverAt is not null)))
         )
         {
-            HashSet<(string? Key, string Id)> missing = [.. rows.Select(static row => (row.Key, row.MessageId))];
-            try
+            Task<SearchResult> search = SearchAsync(similar.Key.Topic, [.. similar.SelectMany(InDoubt)], cancellationToken);
+            foreach (KeyRun run in similar)
             {
-                // Pending messages come first, so that a message that becomes due during the search is found in the log.
-                if (rows.Any(static row => row.DeliverAt is not null))
-                {
-                    await RemovePendingAsync(rows.Key, missing, cancellationToken).ConfigureAwait(false);
-                }
-
-                DateTimeOffset since = DateTimeOffset.FromUnixTimeMilliseconds(rows.Min(static row => row.SentAt!.Value)) - MaxClockSkew;
-                await RemoveStoredAsync(rows.Key, since, missing, cancellationToken).ConfigureAwait(false);
+                searches[run] = ResultOfAsync(run, search);
             }
-            catch (GoQueueException failure) when (failure.Code == ErrorCode.PermissionDenied)
-            {
-                log.CannotVerify(rows.Key);
-            }
-            catch (GoQueueException failure) when (failure.Code is ErrorCode.UnknownTopic or ErrorCode.InvalidTopicName)
-            {
-                // A missing topic has no messages. The publish reports the error.
-            }
-
-            found.AddRange(rows.Where(row => !missing.Contains((row.Key, row.MessageId))));
         }
 
-        return found;
+        return searches;
+    }
+
+    private static IEnumerable<OutboxMessage> InDoubt(KeyRun run) => run.Rows.Where(static row => row.SentAt is not null);
+
+    /// <summary>A partition without a leader cannot be searched, so its rows stay in doubt.</summary>
+    private static async Task<HashSet<OutboxMessage>> ResultOfAsync(KeyRun run, Task<SearchResult> search)
+    {
+        (HashSet<OutboxMessage> found, TopicDescription? topic) = await search.ConfigureAwait(false);
+        return topic is not null && run.PartitionIn(topic) is { Leader: "" } offline
+            ? throw GoQueueModelFactory.Exception(ErrorCode.NotLeader, $"partition {offline.Index} of topic '{topic.Name}' has no leader")
+            : found;
+    }
+
+    private async Task<SearchResult> SearchAsync(string name, List<OutboxMessage> rows, CancellationToken cancellationToken)
+    {
+        HashSet<(string? Key, string Id)> missing = [.. rows.Select(static row => (row.Key, row.MessageId))];
+        TopicDescription? topic = null;
+        try
+        {
+            topic = await client.Admin.DescribeTopicAsync(name, cancellationToken).ConfigureAwait(false);
+
+            // Pending messages come first, so that a message that becomes due during the search is found in the log.
+            if (rows.Exists(static row => row.DeliverAt is not null))
+            {
+                await RemovePendingAsync(topic, missing, cancellationToken).ConfigureAwait(false);
+            }
+
+            DateTimeOffset since = DateTimeOffset.FromUnixTimeMilliseconds(rows.Min(static row => row.SentAt!.Value)) - MaxClockSkew;
+            await RemoveStoredAsync(topic, since, missing, cancellationToken).ConfigureAwait(false);
+        }
+        catch (GoQueueException failure) when (failure.Code == ErrorCode.PermissionDenied)
+        {
+            log.CannotVerify(name);
+        }
+        catch (GoQueueException failure) when (failure.Code is ErrorCode.UnknownTopic or ErrorCode.InvalidTopicName)
+        {
+            // A missing topic has no messages. The publish reports the error.
+        }
+
+        return new SearchResult([.. rows.Where(row => !missing.Contains((row.Key, row.MessageId)))], topic);
     }
 
     private static string IdOf(IReadOnlyList<RecordHeader> headers) =>
         Encoding.UTF8.GetString(headers.LastOrDefault(static header => header.Key == RecordId.HeaderName).Value.Span);
 
-    private async Task RemovePendingAsync(string topic, HashSet<(string? Key, string Id)> missing, CancellationToken cancellationToken)
+    private async Task RemovePendingAsync(TopicDescription topic, HashSet<(string? Key, string Id)> missing, CancellationToken cancellationToken)
     {
-        TopicDescription description = await client.Admin.DescribeTopicAsync(topic, cancellationToken).ConfigureAwait(false);
         await foreach (
             WaitingMessage message in client
-                .Delayed.ReadAllAsync(topic, description.Partitions.Count, cancellationToken)
+                .Delayed.ReadAllAsync(topic.Name, topic.Partitions.Count, cancellationToken)
                 .ConfigureAwait(false)
         )
         {
@@ -66,16 +92,23 @@ internal sealed class PublishedMessageFinder(IGoQueueClient client, OutboxLog lo
     }
 
     private async Task RemoveStoredAsync(
-        string topic,
+        TopicDescription topic,
         DateTimeOffset since,
         HashSet<(string? Key, string Id)> missing,
         CancellationToken cancellationToken
     )
     {
+        int[] available = [.. topic.Partitions.Where(static partition => partition.Leader.Length > 0).Select(static one => one.Index)];
+        if (available.Length == 0)
+        {
+            return;
+        }
+
         IGoQueueConsumer reader = client.CreateConsumer(
             new ConsumerOptions
             {
-                Topic = topic,
+                Topic = topic.Name,
+                Partitions = available,
                 Start = StartPosition.AtTime(since),
                 StopAtEnd = true,
                 IncludeExpired = true,
@@ -95,4 +128,6 @@ internal sealed class PublishedMessageFinder(IGoQueueClient client, OutboxLog lo
             }
         }
     }
+
+    private sealed record SearchResult(HashSet<OutboxMessage> Found, TopicDescription? Topic);
 }

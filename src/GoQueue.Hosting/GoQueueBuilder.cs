@@ -40,20 +40,64 @@ public sealed class GoQueueBuilder
         string group,
         Func<TMessage, MessageContext, CancellationToken, Task> handler,
         Action<GroupOptions>? configure = null
+    ) =>
+        Subscribe(
+            new HandlerRegistration(topic, group, typeof(TMessage))
+            {
+                Invoke = (message, context, cancel) => handler((TMessage)message, context, cancel),
+            },
+            configure
+        );
+
+    /// <summary>
+    /// Handles the messages of one type in batches; see <see cref="GroupOptions.BatchSize"/>. Each batch resolves the handler from a new
+    /// dependency injection scope. The group cannot have another handler on the same topic.
+    /// </summary>
+    public GoQueueBuilder AddBatchHandler<
+        TMessage,
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler
+    >(string topic, string group, Action<GroupOptions>? configure = null)
+        where THandler : class, IBatchHandler<TMessage>
+    {
+        Services.TryAddScoped<THandler>();
+        return AddBatchHandler<TMessage>(
+            topic,
+            group,
+            static (batch, services, cancel) => services.GetRequiredService<THandler>().HandleAsync(batch, cancel),
+            configure
+        );
+    }
+
+    /// <summary>Handles the messages of one type in batches with a delegate, which receives the batch's scope.</summary>
+    public GoQueueBuilder AddBatchHandler<TMessage>(
+        string topic,
+        string group,
+        Func<IReadOnlyList<BatchItem<TMessage>>, IServiceProvider, CancellationToken, Task> handler,
+        Action<GroupOptions>? configure = null
     )
     {
-        ArgumentException.ThrowIfNullOrWhiteSpace(topic);
-        ArgumentException.ThrowIfNullOrWhiteSpace(group);
-        return Configure(options =>
-        {
-            GroupOptions settings = options.Subscribe(group, topic);
-            configure?.Invoke(settings);
-            options.Handlers.Add(
-                new HandlerRegistration(topic, group, typeof(TMessage), (message, context, cancel) =>
-                    handler((TMessage)message, context, cancel)
-                )
-            );
-        });
+        return Subscribe(new HandlerRegistration(topic, group, typeof(TMessage)) { InvokeBatch = InvokeAsync }, configure);
+
+        Task InvokeAsync(IEnumerable<BatchItem<object>> batch, IServiceProvider services, CancellationToken cancellationToken) =>
+            handler([.. batch.Select(static one => new BatchItem<TMessage>((TMessage)one.Message, one.Context))], services, cancellationToken);
+    }
+
+    /// <summary>Adds middleware around every handler. The first one added is the outermost. Each delivery resolves it from its scope.</summary>
+    public GoQueueBuilder UseMiddleware<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware>()
+        where TMiddleware : class, IMessageMiddleware
+    {
+        Services.TryAddScoped<TMiddleware>();
+        return UseMiddleware(
+            static (message, context, next, cancel) =>
+                context.Services.GetRequiredService<TMiddleware>().InvokeAsync(message, context, next, cancel)
+        );
+    }
+
+    /// <summary>Adds a delegate as middleware around every handler. The first one added is the outermost.</summary>
+    public GoQueueBuilder UseMiddleware(MessageMiddleware middleware)
+    {
+        ArgumentNullException.ThrowIfNull(middleware);
+        return Configure(options => options.Middleware.Add(middleware));
     }
 
     /// <summary>Creates a topic if it is missing. An existing topic is not changed; different settings are logged as a warning.</summary>
@@ -96,6 +140,18 @@ public sealed class GoQueueBuilder
     {
         Services.Replace(ServiceDescriptor.Singleton(serializer));
         return this;
+    }
+
+    private GoQueueBuilder Subscribe(HandlerRegistration handler, Action<GroupOptions>? configure)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(handler.Topic, "topic");
+        ArgumentException.ThrowIfNullOrWhiteSpace(handler.Group, "group");
+        return Configure(options =>
+        {
+            GroupOptions settings = options.Subscribe(handler.Group, handler.Topic);
+            configure?.Invoke(settings);
+            options.Handlers.Add(handler);
+        });
     }
 
     private GoQueueBuilder Configure(Action<GoQueueOptions> configure)

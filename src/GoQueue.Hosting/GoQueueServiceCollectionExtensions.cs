@@ -2,6 +2,7 @@ using GoQueue.Client;
 using GoQueue.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using OpenTelemetry;
@@ -13,6 +14,8 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Adds GoQueue to an application's services.</summary>
 public static class GoQueueServiceCollectionExtensions
 {
+    private const string OutboxMeterName = "GoQueue.EntityFrameworkCore";
+
     /// <summary>
     /// Registers the client, <see cref="IMessagePublisher"/>, a health check and the service that runs the handlers. Settings come from the
     /// configuration section <c>GoQueue</c> and the connection string <c>goqueue</c>. Repeated calls configure the same client.
@@ -55,7 +58,7 @@ public static class GoQueueServiceCollectionExtensions
         where TBuilder : IOpenTelemetryBuilder
     {
         builder.Services.ConfigureOpenTelemetryTracerProvider(static tracing => tracing.AddSource(GoQueueTelemetry.SourceName));
-        builder.Services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(GoQueueTelemetry.MeterName));
+        builder.Services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(GoQueueTelemetry.MeterName, OutboxMeterName));
         return builder;
     }
 
@@ -82,6 +85,12 @@ public static class GoQueueServiceCollectionExtensions
         services.TryAddSingleton<IMessagePublisher, MessagePublisher>();
         services.AddSingleton<MessageEncoder>();
         services.AddSingleton<HostingLog>();
+        services.AddSingleton(static provider => new GroupDeclarations(
+            provider.GetRequiredService<IGoQueueClient>(),
+            provider.GetRequiredService<HostSettings>(),
+            provider.GetService<IHostEnvironment>(),
+            provider.GetRequiredService<HostingLog>()
+        ));
         services.AddSingleton<StartupDeclarations>();
         services.AddSingleton<GoQueueHostedService>();
         services.AddHostedService(static provider => provider.GetRequiredService<GoQueueHostedService>());

@@ -59,4 +59,17 @@ internal sealed partial class HostingLog(ILoggerFactory factory)
         "The consumers did not stop in time; the broker redelivers their messages when the leases expire"
     )]
     public partial void StopTimedOut();
+
+    [LoggerMessage(20111, LogLevel.Information, "The declaration changed group {Group}. {Changes}")]
+    public partial void GroupChanged(string group, string changes);
+
+    [LoggerMessage(20112, LogLevel.Warning, "Group {Group} has settings that this application does not declare, which stay in effect. {Settings}")]
+    public partial void GroupHasOtherSettings(string group, string settings);
+
+    [LoggerMessage(
+        20113,
+        LogLevel.Warning,
+        "Group {Group} has no handler for message type {Type} in this instance, and leaves such messages to other instances for {Timeout}"
+    )]
+    public partial void LeavingUnknownType(string group, string type, TimeSpan timeout);
 }

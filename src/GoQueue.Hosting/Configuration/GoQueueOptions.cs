@@ -24,6 +24,10 @@ public sealed class GoQueueOptions
     /// <summary>Changes the client options after the configuration has been read, for example to supply renewable tokens.</summary>
     public Func<GoQueueClientOptions, GoQueueClientOptions>? ConfigureClient { get; set; }
 
+    /// <summary>The handlers that the application has registered, for extensions that check their setup at startup.</summary>
+    public IEnumerable<HandlerDescription> DescribeHandlers() =>
+        Handlers.Select(static one => new HandlerDescription(one.Topic, one.Group, one.MessageType, one.InvokeBatch is not null));
+
     internal IConfiguration? Configuration { get; set; }
 
     internal List<TopicDeclaration> Topics { get; } = [];
@@ -31,6 +35,8 @@ public sealed class GoQueueOptions
     internal List<ScheduleDeclaration> Schedules { get; } = [];
 
     internal List<HandlerRegistration> Handlers { get; } = [];
+
+    internal List<MessageMiddleware> Middleware { get; } = [];
 
     internal Dictionary<string, GroupOptions> Groups { get; } = new(StringComparer.Ordinal);
 
@@ -42,13 +48,22 @@ public sealed class GoQueueOptions
     }
 }
 
+/// <summary>A registered handler.</summary>
+/// <param name="Topic">A topic name or pattern.</param>
+/// <param name="Group">The consumer group.</param>
+/// <param name="MessageType">The type of the messages that it handles.</param>
+/// <param name="IsBatch">Whether it is a batch handler.</param>
+public sealed record HandlerDescription(string Topic, string Group, Type MessageType, bool IsBatch);
+
 internal sealed record TopicDeclaration(string Name, int Partitions, TopicConfiguration? Configuration);
 
 internal sealed record ScheduleDeclaration(string Topic, string Name, ScheduleRule Rule, object Message);
 
-internal sealed record HandlerRegistration(
-    string Topic,
-    string Group,
-    Type MessageType,
-    Func<object, MessageContext, CancellationToken, Task> Invoke
-);
+internal sealed record HandlerRegistration(string Topic, string Group, Type MessageType)
+{
+    /// <summary>For a batch handler, the dispatcher sets this to a <see cref="BatchCollector"/>.</summary>
+    public Func<object, MessageContext, CancellationToken, Task>? Invoke { get; init; }
+
+    /// <summary>Null unless this is a batch handler.</summary>
+    public BatchInvoker? InvokeBatch { get; init; }
+}

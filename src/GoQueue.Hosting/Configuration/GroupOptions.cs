@@ -8,7 +8,7 @@ namespace GoQueue.Hosting;
 /// </summary>
 public sealed class GroupOptions
 {
-    /// <summary>The number of messages per topic that this process handles concurrently. Default 1; 1 to 10,000.</summary>
+    /// <summary>The number of messages or batches per topic that this process handles concurrently. Default 1; 1 to 10,000.</summary>
     public int Concurrency { get; set; } = 1;
 
     /// <summary>Failed attempts before dead-lettering. Default: the retry schedule's length plus 1, or the topic's setting.</summary>
@@ -44,8 +44,26 @@ public sealed class GroupOptions
     /// <summary>Whether messages with the same key are handled in order across all instances. Fixed when the group is created.</summary>
     public bool KeepKeyOrder { get; set; }
 
-    /// <summary>Whether a message of a type without a handler is acknowledged. Default false: the message is dead-lettered.</summary>
+    /// <summary>Whether a message of a type without a handler is acknowledged. Default false: see <see cref="UnknownTypeTimeout"/>.</summary>
     public bool IgnoreUnknownTypes { get; set; }
+
+    /// <summary>
+    /// How long a message of a type without a handler is left for a newer instance before it is dead-lettered. The wait costs no attempts.
+    /// Default 5 minutes; zero to a day.
+    /// </summary>
+    public TimeSpan UnknownTypeTimeout { get; set; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>The maximum number of messages in one call of a batch handler. Default 100; 1 to 1,000.</summary>
+    public int BatchSize { get; set; } = 100;
+
+    /// <summary>How long a batch waits for more messages after its first one. Default 100 ms; zero to a minute.</summary>
+    public TimeSpan BatchWait { get; set; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// Whether an operator or another application manages the group's settings. The health check then accepts a filter that this
+    /// application does not declare. Default false.
+    /// </summary>
+    public bool IsManagedElsewhere { get; set; }
 
     /// <summary>The time after which a handler's token is cancelled and its attempt fails. Default 5 minutes; at most a day.</summary>
     public TimeSpan HandlerTimeout { get; set; } = TimeSpan.FromMinutes(5);
@@ -73,13 +91,13 @@ public sealed class GroupOptions
         || KeyRate is not null
         || KeyConcurrency is not null;
 
-    internal GroupConsumerOptions ToConsumerOptions(string group, string topic)
+    internal GroupConsumerOptions ToConsumerOptions(string group, string topic, bool isBatched = false)
     {
         GroupConsumerOptions consumer = new()
         {
             Group = group,
             Topics = [topic],
-            Concurrency = Concurrency,
+            Concurrency = isBatched ? Math.Min(Concurrency * BatchSize, 10_000) : Concurrency,
             KeepKeyOrder = KeepKeyOrder,
             Visibility = Visibility,
             StopTimeout = StopTimeout,
@@ -121,6 +139,10 @@ public sealed class GroupOptions
         (bool IsValid, string Error)[] checks =
         [
             (Concurrency is >= 1 and <= 10_000, "Concurrency must be between 1 and 10000"),
+            (BatchSize is >= 1 and <= 1000, "BatchSize must be between 1 and 1000"),
+            (BatchWait is { Ticks: >= 0, TotalMinutes: <= 1 }, "BatchWait must be between zero and a minute"),
+            (UnknownTypeTimeout is { Ticks: >= 0, TotalDays: <= 1 }, "UnknownTypeTimeout must be between zero and a day"),
+            (!IsManagedElsewhere || !IsDeclared, "IsManagedElsewhere cannot be combined with AddGroup or a broker setting"),
             (MaxAttempts is null or >= 1, "MaxAttempts must be at least 1"),
             (GroupConcurrency is null or >= 1, "GroupConcurrency must be at least 1"),
             (KeyConcurrency is null or >= 1, "KeyConcurrency must be at least 1"),

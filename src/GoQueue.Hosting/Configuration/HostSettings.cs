@@ -131,6 +131,10 @@ internal sealed class HostSettings
             .Read("KeyConcurrency", value => group.KeyConcurrency = Integer(value))
             .Read("KeepKeyOrder", value => group.KeepKeyOrder = ConnectionSettings.Boolean(value))
             .Read("IgnoreUnknownTypes", value => group.IgnoreUnknownTypes = ConnectionSettings.Boolean(value))
+            .Read("UnknownTypeTimeout", value => group.UnknownTypeTimeout = ConnectionSettings.Duration(value))
+            .Read("BatchSize", value => group.BatchSize = Integer(value))
+            .Read("BatchWait", value => group.BatchWait = ConnectionSettings.Duration(value))
+            .Read("IsManagedElsewhere", value => group.IsManagedElsewhere = ConnectionSettings.Boolean(value))
             .Read("HandlerTimeout", value => group.HandlerTimeout = ConnectionSettings.Duration(value))
             .Read("StopTimeout", value => group.StopTimeout = ConnectionSettings.Duration(value))
             .RejectUnknownKeys();

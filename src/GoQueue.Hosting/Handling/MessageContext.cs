@@ -13,6 +13,9 @@ public sealed class MessageContext(GroupMessage delivery, IServiceProvider servi
     /// <summary>The dependency injection scope of this delivery.</summary>
     public IServiceProvider Services => services;
 
+    /// <summary>The consumer group that received the message.</summary>
+    public string Group { get; init; } = "";
+
     /// <summary>The message key, or null.</summary>
     public string? Key => delivery.KeyText;
 

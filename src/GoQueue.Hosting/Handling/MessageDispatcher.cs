@@ -12,6 +12,7 @@ internal sealed class MessageDispatcher(
     GroupOptions options,
     IServiceScopeFactory scopes,
     IMessageSerializer serializer,
+    IReadOnlyList<MessageMiddleware> middleware,
     HostingLog log
 )
 {
@@ -21,13 +22,29 @@ internal sealed class MessageDispatcher(
     private static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, HandlerRegistration> handlers = new(StringComparer.Ordinal);
+    private readonly UnknownTypes unknownTypes = new(options.UnknownTypeTimeout);
     private HandlerRegistration? rawHandler;
     private int inFlight;
 
     public int InFlight => Volatile.Read(ref inFlight);
 
+    public bool HasBatchHandler { get; private set; }
+
     public void Add(HandlerRegistration handler)
     {
+        HasBatchHandler |= handler.InvokeBatch is not null;
+        if (HasBatchHandler && handlers.Count > 0)
+        {
+            throw new InvalidOperationException(
+                $"Group '{group}' has a batch handler and another handler on topic '{handler.Topic}'; give the batch handler its own group"
+            );
+        }
+
+        if (handler.InvokeBatch is { } invokeBatch)
+        {
+            handler = handler with { Invoke = new BatchCollector(options, scopes, invokeBatch).HandleAsync };
+        }
+
         string type = MessageTypeAttribute.NameOf(handler.MessageType);
         if (!handlers.TryAdd(type, handler))
         {
@@ -46,11 +63,11 @@ internal sealed class MessageDispatcher(
         }
     }
 
-    /// <param name="stopTimeout">Cancelled when the group's stop timeout expires.</param>
+    /// <param name="interrupted">Cancelled when the lease is lost or the group's stop timeout expires.</param>
     /// <param name="hostTimeout">Cancelled when the host's shutdown timeout expires.</param>
-    public async Task DispatchAsync(GroupMessage message, CancellationToken stopTimeout, CancellationToken hostTimeout)
+    public async Task DispatchAsync(GroupMessage message, CancellationToken interrupted, CancellationToken hostTimeout)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stopTimeout, hostTimeout);
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(interrupted, hostTimeout);
         limit.CancelAfter(options.HandlerTimeout);
         CancellationToken cancel = limit.Token;
         Interlocked.Increment(ref inFlight);
@@ -65,7 +82,11 @@ internal sealed class MessageDispatcher(
         {
             await handling.ConfigureAwait(false);
         }
-        else if (stopTimeout.IsCancellationRequested || hostTimeout.IsCancellationRequested)
+        else if (message.IsLeaseLost)
+        {
+            throw new OperationCanceledException("The message's lease was lost", interrupted);
+        }
+        else if (interrupted.IsCancellationRequested || hostTimeout.IsCancellationRequested)
         {
             log.Interrupted(group, message.Topic, message.Partition, message.Offset);
             message.Extend(TimeSpan.Zero);
@@ -91,10 +112,10 @@ internal sealed class MessageDispatcher(
         AsyncServiceScope scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            MessageContext context = new(message, scope.ServiceProvider);
+            MessageContext context = new(message, scope.ServiceProvider) { Group = group };
             if (FindHandler(context) is { } handler && Deserialize(context, handler) is { } body)
             {
-                await handler.Invoke(body, context, cancellationToken).ConfigureAwait(false);
+                await InvokeAsync(0, handler, body, context, cancellationToken).ConfigureAwait(false);
             }
 
             if (context.DeadLetterReason is { } reason)
@@ -105,7 +126,12 @@ internal sealed class MessageDispatcher(
         }
     }
 
-    /// <summary>Returns null after dead-lettering or ignoring the message.</summary>
+    private Task InvokeAsync(int step, HandlerRegistration handler, object body, MessageContext context, CancellationToken cancellationToken) =>
+        step == middleware.Count
+            ? handler.Invoke!(body, context, cancellationToken)
+            : middleware[step](body, context, () => InvokeAsync(step + 1, handler, body, context, cancellationToken), cancellationToken);
+
+    /// <summary>Returns null after dead-lettering, releasing or ignoring the message.</summary>
     private HandlerRegistration? FindHandler(MessageContext context)
     {
         string? type = context.GetHeader(MessageTypeAttribute.HeaderName);
@@ -115,15 +141,33 @@ internal sealed class MessageDispatcher(
         }
 
         HandlerRegistration? handler = handlers.GetValueOrDefault(type ?? "") ?? rawHandler;
-        if (handler is null && (type is null || !options.IgnoreUnknownTypes))
+        if (handler is null && type is null)
         {
-            string problem = type is null
-                ? $"The {MessageTypeAttribute.HeaderName} header is missing"
-                : $"Unknown message type '{type[..Math.Min(type.Length, MaxReportedTypeLength)]}'";
-            context.DeadLetter($"{problem}; the group handles {string.Join(", ", handlers.Keys)}");
+            context.DeadLetter($"The {MessageTypeAttribute.HeaderName} header is missing; the group handles {string.Join(", ", handlers.Keys)}");
+        }
+        else if (handler is null && type is not null && !options.IgnoreUnknownTypes)
+        {
+            LeaveOrDeadLetter(type[..Math.Min(type.Length, MaxReportedTypeLength)], context);
         }
 
         return handler;
+    }
+
+    /// <summary>During a rolling deployment, a newer instance of the application may have a handler for the type.</summary>
+    private void LeaveOrDeadLetter(string type, MessageContext context)
+    {
+        if (!unknownTypes.ShouldLeave(type, context.Delivery, out bool isNew))
+        {
+            context.DeadLetter($"Unknown message type '{type}'; the group handles {string.Join(", ", handlers.Keys)}");
+            return;
+        }
+
+        if (isNew)
+        {
+            log.LeavingUnknownType(group, type, options.UnknownTypeTimeout);
+        }
+
+        context.Delivery.ReleaseAfter(UnknownTypes.ReleaseDelay);
     }
 
     /// <summary>Returns null after dead-lettering the message.</summary>

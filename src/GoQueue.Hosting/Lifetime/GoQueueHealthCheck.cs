@@ -5,7 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace GoQueue.Hosting;
 
 /// <summary>Checks the connection, the declarations and the consumers. A handler that waits for its topic is degraded.</summary>
-internal sealed class GoQueueHealthCheck(IGoQueueClient client, StartupDeclarations declarations, GoQueueHostedService service)
+internal sealed class GoQueueHealthCheck(IGoQueueClient client, StartupDeclarations declarations, GroupDeclarations groups, GoQueueHostedService service)
     : IHealthCheck
 {
     /// <summary>Sends a cheap request that needs a valid credential but no permission.</summary>
@@ -32,7 +32,9 @@ internal sealed class GoQueueHealthCheck(IGoQueueClient client, StartupDeclarati
                 await client.Admin.DescribeTopicAsync(topic, cancellationToken).ConfigureAwait(false);
             }
 
-            return HealthCheckResult.Healthy();
+            return await groups.FindUndeclaredFilterAsync(cancellationToken).ConfigureAwait(false) is { } filter
+                ? HealthCheckResult.Degraded(filter)
+                : HealthCheckResult.Healthy();
         }
         catch (GoQueueException failure)
         {

@@ -75,6 +75,7 @@ internal sealed class GoQueueHostedService(
             options,
             services.GetRequiredService<IServiceScopeFactory>(),
             services.GetRequiredService<IMessageSerializer>(),
+            settings.Options.Middleware,
             log
         );
         foreach (HandlerRegistration handler in handlers)
@@ -82,6 +83,6 @@ internal sealed class GoQueueHostedService(
             dispatcher.Add(handler);
         }
 
-        return new Subscription(client, options.ToConsumerOptions(group, topic), dispatcher, log);
+        return new Subscription(client, options.ToConsumerOptions(group, topic, dispatcher.HasBatchHandler), dispatcher, log);
     }
 }

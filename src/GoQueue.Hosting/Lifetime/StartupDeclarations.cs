@@ -18,7 +18,7 @@ internal sealed class StartupDeclarations : IAsyncDisposable
     private volatile TaskCompletionSource nextAttempt = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile GoQueueException? failure;
 
-    public StartupDeclarations(IGoQueueClient client, HostSettings settings, MessageEncoder encoder, HostingLog log)
+    public StartupDeclarations(IGoQueueClient client, HostSettings settings, MessageEncoder encoder, GroupDeclarations groups, HostingLog log)
     {
         this.client = client;
         this.log = log;
@@ -29,10 +29,9 @@ internal sealed class StartupDeclarations : IAsyncDisposable
             steps.Add(($"declare topic '{topic.Name}'", () => DeclareAsync(topic)));
         }
 
-        foreach ((string name, GroupOptions group) in settings.Options.Groups.Where(static group => group.Value.IsDeclared))
+        foreach ((string name, GroupOptions group) in settings.Options.Groups)
         {
-            ConsumerGroupDefinition definition = group.ToDefinition(name);
-            steps.Add(($"declare group '{name}'", () => client.Groups.DeclareAsync(definition, stopping.Token)));
+            steps.Add(($"declare group '{name}'", () => groups.DeclareAsync(name, group, stopping.Token)));
         }
 
         foreach ((string topic, string name, ScheduleRule rule, object message) in settings.Options.Schedules)

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace GoQueue.Hosting;
 
@@ -24,10 +25,9 @@ internal sealed class JsonMessageSerializer : IMessageSerializer
     public object? Deserialize(ReadOnlySpan<byte> payload, Type type)
     {
         ReadOnlySpan<byte> byteOrderMark = Encoding.UTF8.Preamble;
-        return JsonSerializer.Deserialize(
-            payload.StartsWith(byteOrderMark) ? payload[byteOrderMark.Length..] : payload,
-            options.GetTypeInfo(type)
-        );
+        ReadOnlySpan<byte> json = payload.StartsWith(byteOrderMark) ? payload[byteOrderMark.Length..] : payload;
+        JsonTypeInfo info = options.GetTypeInfo(type);
+        return JsonSerializer.Deserialize(SnakeCaseNames.Translate(json, info), info);
     }
 
     /// <summary>Throws if the source-generated metadata lacks a type, which would otherwise dead-letter every message.</summary>

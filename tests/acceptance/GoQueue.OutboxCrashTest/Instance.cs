@@ -21,7 +21,17 @@ internal sealed record Order(Guid Id, string Topic, string Key, int Number);
 
 internal sealed class OrderDb(DbContextOptions<OrderDb> options) : DbContext(options)
 {
-    protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddGoQueueOutbox().Entity<Order>();
+    protected override void ConfigureConventions(ModelConfigurationBuilder configurationBuilder) =>
+        configurationBuilder.Properties<string>().HaveMaxLength(40);
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder)
+    {
+        modelBuilder.AddGoQueueOutbox().AddGoQueueInbox().Entity<Order>();
+        if (Database.IsNpgsql())
+        {
+            modelBuilder.UseHiLo();
+        }
+    }
 }
 
 /// <summary>One instance of an application with an outbox. It reports each step that it reaches.</summary>

@@ -23,6 +23,23 @@ public sealed class ClientInterfaceTests : HostTest
     }
 
     [Fact]
+    public void The_interfaces_reach_every_public_member_of_the_client()
+    {
+        static IEnumerable<string> MembersOf(Type type) =>
+            type.GetMethods()
+                .Where(method => method.DeclaringType == type && !method.IsStatic && method.Name != nameof(IAsyncDisposable.DisposeAsync))
+                .Select(method => $"{method.Name}({string.Join(", ", method.GetParameters().Select(one => one.ParameterType.Name.TrimEnd('&')))})");
+
+        Assert.Empty(
+            from type in typeof(GoQueueClient).Assembly.GetExportedTypes()
+            let contract = type.GetInterface($"I{type.Name}")
+            where contract is not null
+            from member in MembersOf(type).Except(MembersOf(contract))
+            select $"{type.Name}.{member}"
+        );
+    }
+
+    [Fact]
     public async Task A_message_from_the_model_factory_reports_its_first_settlement()
     {
         List<MessageOutcome> outcomes = [];

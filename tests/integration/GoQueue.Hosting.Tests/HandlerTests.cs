@@ -79,7 +79,10 @@ public sealed class HandlerTests : HostTest
     [InlineData("{}", "Refund", "Unknown message type 'Refund'; the group handles OrderPlaced")]
     public async Task An_unusable_message_is_dead_lettered_and_the_next_is_handled(string payload, string type, string reason)
     {
-        IHost host = await StartAsync(goqueue => goqueue.AddTopic("orders", 1).AddHandler<OrderPlaced>("orders", "billing", RecordAsync));
+        IHost host = await StartAsync(
+            goqueue => goqueue.AddTopic("orders", 1).AddHandler<OrderPlaced>("orders", "billing", RecordAsync),
+            "GoQueue:Groups:billing:UnknownTypeTimeout=1s"
+        );
 
         await PublishAsync(
             host,

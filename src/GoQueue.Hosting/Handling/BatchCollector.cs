@@ -1,0 +1,125 @@
+using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace GoQueue.Hosting;
+
+/// <summary>Calls a batch handler with the messages of a batch, the batch's scope and a cancellation token.</summary>
+internal delegate Task BatchInvoker(IEnumerable<BatchItem<object>> batch, IServiceProvider services, CancellationToken cancellationToken);
+
+/// <summary>
+/// Joins concurrent deliveries into batches. Each delivery waits for the outcome of its message, so leases, key order, timeouts and
+/// middleware work as they do for a single message. Thread-safe.
+/// </summary>
+[StackTraceHidden]
+internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory scopes, BatchInvoker invoke)
+{
+    private readonly Lock gate = new();
+    private readonly SemaphoreSlim turns = new(options.Concurrency);
+    private OpenBatch? open;
+
+    public Task HandleAsync(object message, MessageContext context, CancellationToken cancellationToken)
+    {
+        Member member = new(new BatchItem<object>(message, context), cancellationToken);
+        lock (gate)
+        {
+            if (open is null)
+            {
+                OpenBatch batch = open = new OpenBatch();
+                _ = Task.Run(() => RunWhenReadyAsync(batch), CancellationToken.None);
+            }
+
+            open.Members.Add(member);
+            if (open.Members.Count >= options.BatchSize)
+            {
+                open.Full.SetResult();
+                open = null;
+            }
+        }
+
+        return member.Outcome.Task;
+    }
+
+    /// <summary>The batch keeps filling while it waits for its turn. Never throws.</summary>
+    private async Task RunWhenReadyAsync(OpenBatch batch)
+    {
+        await batch.Full.Task.WaitAsync(options.BatchWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await turns.WaitAsync().ConfigureAwait(false);
+        lock (gate)
+        {
+            if (open == batch)
+            {
+                open = null;
+            }
+        }
+
+        await RunAsync(batch.Members).ConfigureAwait(false);
+        turns.Release();
+    }
+
+    /// <summary>Returns on cancellation, so that a hung handler does not keep its turn. Never throws.</summary>
+    private async Task RunAsync(List<Member> members)
+    {
+        members.RemoveAll(static member => member.TryEndEarly());
+        if (members.Count == 0)
+        {
+            return;
+        }
+
+        using CancellationTokenSource any = CancellationTokenSource.CreateLinkedTokenSource([.. members.Select(static one => one.Token)]);
+        CancellationToken cancel = any.Token;
+        Task<Exception?> handling = Task.Run(() => InvokeInScopeAsync(members, cancel), CancellationToken.None);
+        await ((Task)handling.WaitAsync(cancel)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (members.Count > 1 && !cancel.IsCancellationRequested && await handling.ConfigureAwait(false) is not null)
+        {
+            int half = members.Count / 2;
+            await RunAsync(members[..half]).ConfigureAwait(false);
+            await RunAsync(members[half..]).ConfigureAwait(false);
+            return;
+        }
+
+        _ = ReportAsync(members, handling);
+    }
+
+    private static async Task ReportAsync(List<Member> members, Task<Exception?> handling)
+    {
+        Exception? failure = await handling.ConfigureAwait(false);
+        foreach (Member member in members)
+        {
+            _ = failure is null ? member.Outcome.TrySetResult() : member.Outcome.TrySetException(failure);
+        }
+    }
+
+    private async Task<Exception?> InvokeInScopeAsync(List<Member> members, CancellationToken cancellationToken)
+    {
+        try
+        {
+            AsyncServiceScope scope = scopes.CreateAsyncScope();
+            await using (scope.ConfigureAwait(false))
+            {
+                await invoke(members.Select(static one => one.Item), scope.ServiceProvider, cancellationToken).ConfigureAwait(false);
+            }
+
+            return null;
+        }
+        catch (Exception failure)
+        {
+            return failure;
+        }
+    }
+
+    private sealed class OpenBatch
+    {
+        public List<Member> Members { get; } = [];
+
+        public TaskCompletionSource Full { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    private sealed record Member(BatchItem<object> Item, CancellationToken Token)
+    {
+        public TaskCompletionSource Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Returns true if the message needs no handler call, because it is already settled or its delivery was cancelled.</summary>
+        public bool TryEndEarly() =>
+            Token.IsCancellationRequested ? Outcome.TrySetCanceled(Token) : Item.Context.Delivery.IsSettled && Outcome.TrySetResult();
+    }
+}

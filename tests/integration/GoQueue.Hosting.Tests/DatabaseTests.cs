@@ -1,0 +1,269 @@
+using System.Diagnostics.Metrics;
+using GoQueue.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace GoQueue.Hosting.Tests;
+
+/// <summary>Tenants, conventions, health and the inbox on SQLite. The outbox acceptance test adds PostgreSQL and crashes.</summary>
+public sealed class DatabaseTests : HostTest
+{
+    [Fact]
+    public async Task Every_listed_tenant_is_relayed_and_another_database_is_rejected()
+    {
+        string[] tenants = ["main"];
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+            goqueue
+                .AddHandler<OrderPlaced>("orders", "billing", RecordAsync)
+                .AddOutbox<Db>(outbox => outbox.UseTenants(_ => tenants, (scope, name) => scope.GetRequiredService<Tenant>().Name = name))
+        );
+        Db acme = await OpenAsync(host, "acme");
+
+        Assert.Contains("UseTenants", Assert.Throws<InvalidOperationException>(() => acme.AddOutboxMessage("orders", 0)).Message);
+        tenants = ["main", "acme"];
+        await SaveAsync(acme, new OrderPlaced(1));
+        await SaveAsync(await OpenAsync(host), new OrderPlaced(2));
+
+        await HandledAsync(2);
+        Assert.Equal([1, 2], Handled.Cast<OrderPlaced>().Select(order => order.Id).Order());
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Model_wide_conventions_do_not_apply_to_the_outbox()
+    {
+        IHost host = await StartWithDatabaseAsync(goqueue => goqueue.AddHandler<OrderPlaced>("orders", "billing", RecordAsync).AddOutbox<Db>());
+        Db db = await OpenAsync(host);
+
+        await SaveAsync(db, new OrderPlaced(1));
+
+        await HandledAsync(1);
+        IEntityType outbox = db.GetService<IDesignTimeModel>().Model.FindEntityType(typeof(OutboxMessage))!;
+        Assert.All(outbox.GetProperties(), property => Assert.Equal((null, null), (property.GetMaxLength(), property.IsUnicode())));
+        Assert.All([typeof(OutboxMessage), typeof(OutboxLease), typeof(InboxMessage)], entity =>
+            Assert.True(entity is { IsPublic: true, IsSealed: false } && entity.GetProperties().All(one => one.SetMethod!.IsVirtual))
+        );
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_failing_relay_is_unhealthy_and_reports_its_backlog()
+    {
+        IHost host = await StartWithDatabaseAsync(goqueue => goqueue.AddOutbox<Db>(outbox => outbox.RetryBackoff = TimeSpan.FromMilliseconds(20)));
+        IMeterFactory meters = host.Services.GetRequiredService<IMeterFactory>();
+        long backlog = 0;
+        using MeterListener listener = new();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Scope == meters && instrument.Name == "goqueue.outbox.backlog")
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>((_, value, _, _) => backlog = value);
+        listener.Start();
+        Db db = await OpenAsync(host);
+        await db.Database.ExecuteSqlRawAsync("CREATE TRIGGER denied BEFORE UPDATE ON goqueue_outbox BEGIN SELECT RAISE(ABORT, 'denied'); END");
+
+        await SaveAsync(db, new OrderPlaced(1));
+
+        await HealthIsAsync(host, HealthStatus.Unhealthy);
+        HealthReportEntry entry = (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["goqueue-outbox-Db"];
+        Assert.Contains("denied", entry.Description);
+        Assert.Equal(1L, entry.Data["backlog"]);
+        await Eventually.TrueAsync(
+            () =>
+            {
+                listener.RecordObservableInstruments();
+                return backlog == 1;
+            },
+            "the gauge shows the backlog"
+        );
+        await db.Database.ExecuteSqlRawAsync("DROP TRIGGER denied");
+        await HealthIsAsync(host, HealthStatus.Healthy);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_message_without_any_relay_degrades_the_health()
+    {
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+            goqueue.AddOutbox<Db>(outbox => (outbox.RunRelay, outbox.LeaseDuration) = (false, TimeSpan.FromSeconds(1)))
+        );
+
+        await SaveAsync(await OpenAsync(host), new OrderPlaced(1));
+
+        await HealthIsAsync(host, HealthStatus.Degraded);
+    }
+
+    [Fact]
+    public async Task A_topic_that_never_acknowledges_delays_only_its_own_keys()
+    {
+        TaskCompletionSource recovered = new();
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+        {
+            Type real = goqueue.Services.Single(service => service.ServiceType == typeof(IMessagePublisher)).ImplementationType!;
+            goqueue
+                .AddTopic("stalled", 1)
+                .AddHandler<OrderPlaced>("orders", "billing", RecordAsync)
+                .AddHandler<OrderPlaced>("stalled", "billing", RecordAsync)
+                .AddOutbox<Db>(outbox => (outbox.BatchSize, outbox.RetryBackoff) = (5, TimeSpan.FromMilliseconds(500)))
+                .Services.AddSingleton<IMessagePublisher>(services => new StallingPublisher(
+                    (IMessagePublisher)ActivatorUtilities.CreateInstance(services, real),
+                    recovered.Task
+                ));
+        });
+        Db db = await OpenAsync(host);
+        for (int id = 1; id <= 30; id++)
+        {
+            db.AddOutboxMessage("stalled", new OrderPlaced(id), new() { Key = $"{id % 10}" });
+        }
+
+        await SaveAsync(db, new OrderPlaced(0));
+
+        await HandledAsync(1);
+        await HealthIsAsync(host, HealthStatus.Degraded);
+        recovered.SetResult();
+        await HandledAsync(31);
+        Assert.Equal(
+            Enumerable.Range(0, 31).OrderBy(id => id % 10),
+            Handled.Cast<OrderPlaced>().Select(order => order.Id).OrderBy(id => id % 10)
+        );
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task The_inbox_commits_one_attempt_of_a_message_and_skips_its_duplicates()
+    {
+        int calls = 0;
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+            goqueue
+                .AddTopic("invoices", 1)
+                .AddHandler<OrderPlaced>("orders", "billing", BillAsync, group => group.RetrySchedule = [TimeSpan.Zero, TimeSpan.Zero])
+                .AddHandler<OrderPlaced>("invoices", "mail", RecordAsync)
+                .AddOutbox<Db>()
+                .AddInbox<Db>("billing")
+        );
+
+        await PublishAsync(host, new OrderPlaced(1), new() { MessageId = "1" });
+        await HandledAsync(1);
+        await PublishAsync(host, new OrderPlaced(1), new() { MessageId = "1" });
+
+        await Log.ContainsAsync("has already processed");
+        Assert.Equal(3, (await (await OpenAsync(host)).Set<Payment>().SingleAsync()).Attempt);
+        Assert.Single(Handled);
+        await host.StopAsync();
+
+        async Task BillAsync(OrderPlaced order, MessageContext context, CancellationToken cancellationToken)
+        {
+            Db db = context.Services.GetRequiredService<Db>();
+            int call = ++calls;
+            db.Add(new Payment { Attempt = call });
+            await db.SaveChangesAsync(cancellationToken);
+            db.AddOutboxMessage("invoices", order);
+            ArgumentOutOfRangeException.ThrowIfEqual(call, 1);
+            if (call == 2)
+            {
+                context.RetryAfter(TimeSpan.Zero);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task The_inbox_deletes_expired_rows()
+    {
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+            goqueue
+                .AddHandler<OrderPlaced>("orders", "billing", RecordAsync)
+                .AddInbox<Db>(configure: inbox => inbox.Retention = TimeSpan.FromSeconds(1))
+        );
+        Db db = await OpenAsync(host);
+        db.AddRange(Enumerable.Range(0, 1100).Select(_ => new InboxMessage { Id = Guid.NewGuid() }));
+        db.Add(new InboxMessage { Id = Guid.NewGuid(), ProcessedAt = long.MaxValue });
+        await db.SaveChangesAsync();
+
+        await Eventually.TrueAsync(async () => await db.Set<InboxMessage>().CountAsync() == 1, "only the recent row remains");
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public Task An_inbox_for_a_misspelled_group_fails_at_startup() =>
+        Assert.ThrowsAsync<InvalidOperationException>(() =>
+            StartWithDatabaseAsync(goqueue => goqueue.AddHandler<OrderPlaced>("orders", "billing", RecordAsync).AddInbox<Db>("biling"))
+        );
+
+    private static Task<int> SaveAsync(Db db, OrderPlaced order)
+    {
+        db.AddOutboxMessage("orders", order);
+        return db.SaveChangesAsync();
+    }
+
+    private static async Task<Db> OpenAsync(IHost host, string tenant = "main")
+    {
+        IServiceProvider scope = host.Services.CreateScope().ServiceProvider;
+        scope.GetRequiredService<Tenant>().Name = tenant;
+        Db db = scope.GetRequiredService<Db>();
+        await db.Database.EnsureCreatedAsync();
+        return db;
+    }
+
+    private string ConnectionStringOf(string tenant) => $"Data Source={Folder.Path}/{tenant}.db;Pooling=false";
+
+    private async Task<IHost> StartWithDatabaseAsync(Action<GoQueueBuilder> configure)
+    {
+        await using Db db = new(new DbContextOptionsBuilder<Db>().UseSqlite(ConnectionStringOf("main")).Options);
+        await db.Database.EnsureCreatedAsync();
+        return await StartAsync(goqueue =>
+        {
+            goqueue
+                .AddTopic("orders", 1, new() { DeduplicationWindow = TimeSpan.Zero })
+                .Services.AddScoped<Tenant>()
+                .AddDbContext<Db>((scope, options) => options.UseSqlite(ConnectionStringOf(scope.GetRequiredService<Tenant>().Name)));
+            configure(goqueue);
+        });
+    }
+
+    private sealed class Tenant
+    {
+        public string Name { get; set; } = "main";
+    }
+
+    private sealed class Payment
+    {
+        public int Id { get; set; }
+
+        public int Attempt { get; set; }
+    }
+
+    private sealed class Db(DbContextOptions<Db> options) : DbContext(options)
+    {
+        protected override void ConfigureConventions(ModelConfigurationBuilder configurationBuilder)
+        {
+            configurationBuilder.Properties<string>().HaveMaxLength(10).AreUnicode(false);
+            configurationBuilder.Properties<byte[]>().HaveMaxLength(1);
+        }
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder)
+        {
+            modelBuilder.HasChangeTrackingStrategy(ChangeTrackingStrategy.ChangedNotifications).AddGoQueueOutbox().AddGoQueueInbox();
+            modelBuilder.Entity<Payment>().HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot);
+            modelBuilder.Entity<OutboxMessage>().HasQueryFilter(message => message.Id < 0);
+        }
+    }
+
+    private sealed class StallingPublisher(IMessagePublisher inner, Task recovered) : IMessagePublisher
+    {
+        public async Task<PublishResult> PublishAsync(
+            string topic,
+            object message,
+            PublishOptions? options = null,
+            CancellationToken cancellationToken = default
+        )
+        {
+            await (topic == "stalled" ? recovered : Task.CompletedTask).WaitAsync(cancellationToken);
+            return await inner.PublishAsync(topic, message, options, cancellationToken);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace GoQueue.Hosting.Tests;
+
+public sealed class DeclarationTests : HostTest
+{
+    [Fact]
+    public async Task The_last_setting_that_is_removed_from_the_code_is_removed_from_the_group()
+    {
+        IHost first = await StartAsync(goqueue =>
+            goqueue.AddTopic("orders", 1).AddHandler<OrderPlaced>("orders", "billing", RecordAsync, group => group.Filter = "key == 'eu'")
+        );
+        await first.StopAsync();
+
+        IHost second = await StartAsync(goqueue => goqueue.AddHandler<OrderPlaced>("orders", "billing", RecordAsync));
+        await PublishAsync(second, new OrderPlaced(1), new() { Key = "us" });
+
+        await HandledAsync(1);
+        await Log.ContainsAsync("changed group billing. Filter: key == 'eu' -> none");
+        await HealthIsAsync(second, HealthStatus.Healthy);
+    }
+
+    [Theory]
+    [InlineData(false, HealthStatus.Degraded)]
+    [InlineData(true, HealthStatus.Healthy)]
+    public async Task An_operators_settings_stay_and_an_unexpected_filter_is_reported(bool isManagedElsewhere, HealthStatus health)
+    {
+        await Broker.Client.Admin.CreateTopicAsync("orders", 1);
+        await Broker.Client.Groups.DeclareAsync(new("billing") { Settings = new() { Topics = ["orders"], Filter = "key == 'eu'" } });
+
+        IHost host = await StartAsync(
+            goqueue => goqueue.AddHandler<OrderPlaced>("orders", "billing", RecordAsync),
+            $"GoQueue:Groups:billing:IsManagedElsewhere={isManagedElsewhere}"
+        );
+
+        await HealthIsAsync(host, health);
+        Assert.Equal("key == 'eu'", (await Broker.Client.Groups.DescribeAsync("billing")).Settings?.Filter);
+        Assert.Equal(!isManagedElsewhere, Log.Lines.Any(line => line.Contains("does not declare")));
+    }
+}
