@@ -1,7 +1,9 @@
 import json
+import multiprocessing
 import os
 import socket
 import ssl
+import traceback
 from pathlib import Path
 
 import httpx
@@ -73,6 +75,39 @@ def test_partial_batch_is_retried_or_reported(client, topic, monkeypatch):
 def test_invalid_option_is_named(options):
     with pytest.raises(ValueError, match=next(iter(options))):
         Client(**options)
+
+
+@pytest.mark.parametrize(
+    "url",
+    ["http://user:s3cret@localhost", "localhost:s3cret", "localhost?key=s3cret", "Http=localhost;Pass=s3cret", "Http=localhost,ApiKey=s3cret",
+     "Http=localhost;ApiKey='s3cret", "Address=localhost;ApiKey=s3cret", "Http=localhost;ApiKeyFile=s3cret", "gqk_s3cret"],
+)
+def test_a_mistyped_url_is_not_quoted(url):
+    with pytest.raises(ValueError, match="url") as failure:
+        Client(url)
+    assert "s3cret" not in "".join(traceback.format_exception(failure.value))
+
+
+def test_connection_string_with_tls_and_a_key_file(name):
+    ready = json.loads(Path(os.environ["GOQUEUE_SECURE_READY"]).read_text())
+    with Client(f" Address=unused:1; http = '{ready['http']}' ;Tls Ca={ready['tlsCa']};ApiKeyFile={ready['keyFile']};\r\n") as client:
+        assert client.create_topic(name).name == name
+
+
+def test_forked_processes_receive_their_own_responses(client, topic):
+    def publish(target):
+        for _ in range(30):
+            try:
+                assert client.publish(target, "a").topic == topic
+            except GoQueueError as error:
+                assert (target, error.code) == ("missing", "UNKNOWN_TOPIC")
+
+    children = [multiprocessing.get_context("fork").Process(target=publish, args=(target,)) for target in [topic, "missing"] * 2]
+    for child in children:
+        child.start()
+    for child in children:
+        child.join(60)
+    assert ([child.exitcode for child in children], len(texts(client, topic))) == ([0] * 4, 60)
 
 
 def test_tls_and_api_keys(name, caplog):

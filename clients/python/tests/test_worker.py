@@ -86,6 +86,12 @@ def test_declared_group_has_its_own_attempts_and_dead_letter_topic(client, topic
     assert [(one.text, one.attempts) for one in letters] == [("after", 3)]
 
 
+def test_a_declaration_logs_the_setting_that_it_removes(client, topic, caplog):
+    for settings in ({"filter": "key == 'a'"}, {}, {}):
+        client.declare_group(topic, topic, **settings)
+    assert caplog.messages == [f"The declaration changed group {topic}. filter: key == 'a' -> none"]
+
+
 def test_a_filter_and_a_limit_select_the_delivered_messages(client, topic):
     client.declare_group(topic, topic, filter='key == "a"', key_rate="1/h", concurrency=5)
     for key in "baa":

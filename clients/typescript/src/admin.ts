@@ -1,6 +1,6 @@
 import type { Connection } from './connection';
 import { ignoring } from './errors';
-import { groupDefinition, type GroupDeclaration } from './groups';
+import { findGroup, groupDefinition, settingChanges, type GroupDeclaration, type WireGroup } from './groups';
 
 export interface TopicSettings {
   /** How long messages are retained, in ms. -1 means no limit. */
@@ -115,7 +115,11 @@ export class Admin {
 
   /** Creates a shared group, or replaces its settings. An application can call this at startup. */
   async declareGroup(group: string, declaration: GroupDeclaration): Promise<void> {
-    await this.#connection.call('Groups', 'Declare', { definition: groupDefinition(group, declaration) }, { isRepeatable: true });
+    const request = { definition: groupDefinition(group, declaration) };
+    const before = (await findGroup(this.#connection, group))?.settings;
+    const { definition } = await this.#connection.call<{ definition: WireGroup }>('Groups', 'Declare', request, { isRepeatable: true });
+    const changes = settingChanges(before, definition.settings);
+    if (changes) this.#connection[before ? 'warn' : 'info'](`the declaration changed group ${group}. ${changes}`);
   }
 
   async listGroups(): Promise<string[]> {

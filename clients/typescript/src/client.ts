@@ -18,7 +18,7 @@ export class GoQueue {
   readonly #open: { close(): Promise<void> }[] = [];
   readonly #transactions = new Map<string, Promise<unknown>>();
 
-  /** @param options An address such as `localhost:9000`, or an options object. */
+  /** @param options An address such as `localhost:9000`, a connection string, or an options object. */
   constructor(options: string | ClientOptions) {
     this.#connection = new Connection(typeof options === 'string' ? { address: options } : options);
     this.admin = new Admin(this.#connection);

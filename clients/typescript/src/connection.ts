@@ -2,8 +2,11 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import * as grpc from '@grpc/grpc-js';
 import * as loader from '@grpc/proto-loader';
+import { expandConnectionString } from './connection-string';
 import { GoQueueError } from './errors';
+import { NodeChannel } from './node-channel';
 import type { ClientOptions } from './options';
+import { abortable, within } from './time';
 
 type Service = 'GoQueue' | 'Groups' | 'Delayed' | 'Transactions' | 'Schedules' | 'Redrives';
 type Methods = grpc.ServiceDefinition;
@@ -13,16 +16,9 @@ const definition = loader.loadSync(
   { includeDirs: [join(__dirname, '..', 'proto')], longs: String, enums: String, defaults: true, oneofs: true },
 );
 
-const channelOptions: grpc.ChannelOptions = {
-  'grpc.initial_reconnect_backoff_ms': 100,
-  'grpc.max_reconnect_backoff_ms': 2000,
-  'grpc.keepalive_time_ms': 20_000,
-  'grpc.keepalive_timeout_ms': 10_000,
-  'grpc.max_receive_message_length': -1, // what is asked for is bounded by each request, and a single larger message still comes
-};
-
 const firstPause = 50;
 const longestPause = 2000;
+const avoidFor = 30_000;
 
 export interface CallOptions {
   /** Whether doing it twice is the same as doing it once. Then it is tried again until the time is over, whatever happened to the answer. */
@@ -34,21 +30,26 @@ export interface CallOptions {
 
 /** Calls on any node of the cluster: each of them passes on what another one leads, so one that answers is enough. */
 export class Connection {
-  readonly #nodes: grpc.Client[];
+  readonly #nodes: NodeChannel[];
   readonly #options: ClientOptions;
   readonly #requestTimeout: number;
   #current = 0;
   #outage: string | undefined;
 
-  constructor(options: ClientOptions) {
-    const addresses = [options.address].flat().flatMap((one) => one.split(',')).map((one) => one.trim());
-    const wrong = addresses.find((one) => !/^[^\s/:]+(:\d+)?$|^\[[0-9a-fA-F:.]+\](:\d+)?$/.test(one));
-    if (wrong !== undefined || addresses.length === 0) throw new TypeError(`address '${wrong ?? ''}' is not host:port`);
+  constructor(given: ClientOptions) {
+    const expanded = expandConnectionString(given);
+    const urls = [expanded.address].flat().flatMap((one) => one.split(',')).map((one) => one.trim());
+    const addresses = urls.map((one) => one.replace(/^https?:\/\/([^/]*)\/?$/i, '$1'));
+    // The error does not quote the address, because a mistyped one can contain a credential.
+    const wrong = addresses.findIndex((one) => one.includes('gqk_') || !/^[^\s/:@;=?#]+(:\d+)?$|^\[[0-9a-fA-F:.]+\](:\d+)?$/.test(one));
+    if (wrong >= 0 || addresses.length === 0) throw new TypeError(`address ${Math.max(wrong, 0) + 1} is not host:port; pass a credential as apiKey`);
+    const options = urls.some((one) => /^https:/i.test(one)) ? { ...expanded, tls: expanded.tls || true } : expanded;
+    if (options.tls && urls.some((one) => /^http:/i.test(one))) throw new TypeError('TLS is enabled, but an address starts with http://');
     this.#options = options;
     this.#requestTimeout = options.requestTimeout ?? 30_000;
     if (!(this.#requestTimeout > 0)) throw new RangeError(`requestTimeout is ${this.#requestTimeout}; it must be greater than 0`);
     const credentials = credentialsOf(options);
-    this.#nodes = addresses.map((one) => new grpc.Client(/:\d+$/.test(one) ? one : `${one}:9000`, credentials, channelOptions));
+    this.#nodes = addresses.map((one) => new NodeChannel(/:\d+$/.test(one) ? one : `${one}:9000`, credentials));
   }
 
   /** The answer of a method of the protocol; fails with a {@link GoQueueError}, or with the reason of the signal. */
@@ -56,17 +57,21 @@ export class Connection {
     const end = Date.now() + (options.timeout ?? this.#requestTimeout);
     for (let wait = firstPause, failures = 1; ; wait = Math.min(wait * 2, longestPause), failures++) {
       options.signal?.throwIfAborted();
+      const node = this.#nodes[this.#current]!;
       try {
-        const response = await this.#once<T>(service, method, request, Math.max(1, end - Date.now()), options.signal);
+        const connecting = node.connect();
+        if (connecting) await this.#awaitConnection(connecting, end, options.signal);
+        const response = await this.#once<T>(node, service, method, request, Math.max(1, end - Date.now()), options.signal);
         if (this.#outage) this.warn('the broker accepts requests again');
         this.#outage = undefined;
         return response;
       } catch (error) {
+        options.signal?.throwIfAborted();
+        if (error instanceof GoQueueError && ['UNREACHABLE', 'SHUTTING_DOWN', 'TIMEOUT'].includes(error.code)) this.#leave(node);
         const mayRepeat = error instanceof GoQueueError && error.isRetriable && (options.isRepeatable || !error.isOutcomeUnknown);
         if (!mayRepeat || Date.now() + wait >= end) throw error;
         if (this.#outage !== error.code) this.warn(`retrying ${method} after a transient error: ${error.message}`);
         this.#outage = error.code;
-        if (error.code === 'UNREACHABLE' || error.code === 'SHUTTING_DOWN' || error.code === 'TIMEOUT') this.#current = (this.#current + 1) % this.#nodes.length;
         if (failures >= this.#nodes.length) await pause(wait * (0.5 + Math.random() / 2), undefined, options.signal ? { signal: options.signal } : {}).catch(() => options.signal?.throwIfAborted());
       }
     }
@@ -76,17 +81,36 @@ export class Connection {
     (this.#options.logger ?? console).warn(`goqueue: ${text}`);
   }
 
+  info(text: string): void {
+    this.#options.logger?.info?.(`goqueue: ${text}`);
+  }
+
   close(): void {
     this.#nodes.forEach((node) => node.close());
   }
 
-  #once<T>(service: Service, method: string, request: object, timeout: number, signal: AbortSignal | undefined): Promise<T> {
+  /** Concurrent calls that failed on one node must not rotate back to it. */
+  #leave(node: NodeChannel): void {
+    const now = performance.now();
+    node.avoidUntil = now + avoidFor;
+    if (this.#nodes[this.#current] !== node) return;
+    const until = this.#nodes.map((one) => Math.max(now, one.avoidUntil));
+    this.#current = until.indexOf(Math.min(...until));
+  }
+
+  async #awaitConnection(connecting: Promise<void>, end: number, signal: AbortSignal | undefined): Promise<void> {
+    const waiting = abortable(connecting, signal);
+    if (!(await within(end - Date.now(), waiting))) throw new GoQueueError('UNREACHABLE', 'no connection was established in time', false);
+    await waiting;
+  }
+
+  #once<T>(node: NodeChannel, service: Service, method: string, request: object, timeout: number, signal: AbortSignal | undefined): Promise<T> {
     const { path, requestSerialize, responseDeserialize } = (definition[`goqueue.v1.${service}`] as Methods)[method]!;
     const metadata = new grpc.Metadata();
     const { apiKey } = this.#options;
     if (apiKey) metadata.set('authorization', `Bearer ${typeof apiKey === 'function' ? apiKey() : apiKey}`);
     return new Promise<T>((resolve, reject) => {
-      const call = this.#nodes[this.#current]!.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, { deadline: Date.now() + timeout }, (error, answer) => {
+      const call = node.client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, { deadline: Date.now() + timeout }, (error, answer) => {
         signal?.removeEventListener('abort', cancel);
         if (!error) resolve(answer as T);
         else reject(signal?.aborted ? signal.reason : translate(error));

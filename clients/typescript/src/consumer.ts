@@ -1,9 +1,23 @@
+import { randomUUID } from 'node:crypto';
+import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { GoQueueError } from './errors';
+import { findGroup } from './groups';
 import { InvalidPayloadError } from './json';
-import { LeasedMessage, Leases, type WireLeased } from './leases';
+import { keyOf, LeasedMessage, Leases, type WireLeased } from './leases';
 import { checkNumbers, withDefaults } from './options';
+import { PrefetchQueue } from './prefetch';
+import { drainOnSigterm } from './signals';
+import { within } from './time';
+import { UnknownMessageTypeError, UnknownTypes } from './unknown-types';
+
+/** How long an interrupted handler may take to return before the consumer continues without it, in ms. */
+const cancellationGrace = 2000;
+/** The minimum time that a stopping consumer waits for the broker to confirm its last settlements, in ms. */
+const minFlushTime = 3000;
+const handlerCheckInterval = 50;
+const unknownTypeDelay = 1000;
 
 export interface ConsumerOptions {
   /** The group name. Consumers with the same group name share the messages. */
@@ -18,13 +32,17 @@ export interface ConsumerOptions {
   visibility?: number;
   /** How long the consumer keeps renewing the lease of a message, in ms. Default 30 minutes. */
   renewFor?: number;
+  /** The time after which `run` aborts a message's signal and fails its attempt, in ms. Default: none, so `renewFor` is the limit. */
+  handlerTimeout?: number;
+  /** How long a message of a type without a handler is left to other consumers before it is dead-lettered, in ms. Default 5 minutes. */
+  unknownTypeTimeout?: number;
   /** The start position of a new group. Default `earliest`. */
   start?: 'earliest' | 'latest';
   /** Whether later messages of a key wait while an earlier one is in flight, across all consumers. The group's first consumer fixes this setting. */
   keepKeyOrder?: boolean;
   /** How long running handlers may continue after the consumer is stopped, in ms. Default 30,000. */
   stopTimeout?: number;
-  /** Shown to operators. */
+  /** Shown to operators. The broker limits the leases of each name. Default: a unique name. */
   name?: string;
   /** Whether the consumer waits for a missing topic instead of failing with UNKNOWN_TOPIC. Default false. */
   waitForTopics?: boolean;
@@ -46,11 +64,14 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   readonly #options: Required<ConsumerOptions>;
   readonly #leases: Leases;
   readonly #stopping = new AbortController();
-  #ready: LeasedMessage[] = [];
-  #ahead: number;
-  #polledAt = 0;
-  #freed: (() => void) | undefined;
-  #isClosed = false;
+  readonly #ready: PrefetchQueue;
+  readonly #unknownTypes: UnknownTypes;
+  readonly #defaultName = `${hostname()}-${process.pid}-${randomUUID().slice(0, 4)}`;
+  #wake: (() => void) | undefined;
+  #closing: Promise<void> | undefined;
+  #stoppedAt = 0;
+  #isOrdered: boolean;
+  #hasPolled = false;
   readonly #hasVisibility: boolean;
   #awaitsTopic = false;
 
@@ -59,100 +80,181 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     this.#connection = connection;
     this.#options = withDefaults<Required<ConsumerOptions>>(options, {
       group: '', topics: [], concurrency: 10, maxInFlight: 1000, visibility: 30_000, renewFor: 1_800_000, start: 'earliest', keepKeyOrder: false, stopTimeout: 30_000, name: '',
-      waitForTopics: false,
+      waitForTopics: false, handlerTimeout: Infinity, unknownTypeTimeout: 300_000,
     });
     this.#hasVisibility = options.visibility !== undefined;
     checkNumbers(this.#options, { concurrency: [1, 10_000], maxInFlight: [1, 100_000], visibility: [1000, 43_200_000], renewFor: [0, Infinity], stopTimeout: [0, Infinity] });
+    checkNumbers(this.#options, { handlerTimeout: [1, Infinity], unknownTypeTimeout: [0, Infinity] });
     if (!this.#options.group || this.#options.topics.length === 0) throw new TypeError('a consumer needs a group and topics');
-    this.#ahead = this.#options.concurrency;
-    this.#leases = new Leases(connection, this.#options.group, this.#options.visibility, this.#options.renewFor, () => this.#freed?.());
+    this.#isOrdered = this.#options.keepKeyOrder;
+    this.#ready = new PrefetchQueue((messages) => this.#leases.release(messages));
+    this.#unknownTypes = new UnknownTypes(this.#options.unknownTypeTimeout, (text) => connection.warn(text));
+    this.#leases = new Leases(connection, this.#options.group, this.#options.visibility, this.#options.renewFor, () => this.#wake?.());
   }
 
   /**
    * Passes messages to the handler until `stop` is called or the signal is aborted. Running handlers then finish, and messages that
-   * were not started are released immediately. Fails on a non-retriable broker error.
+   * were not started are released immediately. SIGTERM also stops the run, unless the application handles that signal.
+   * Fails on a non-retriable broker error.
    */
   async run(handler: Handler, options: RunOptions = {}): Promise<void> {
     const running = new Set<Promise<void>>();
-    const stopped = new Promise<void>((resolve) => this.#stopping.signal.addEventListener('abort', () => resolve(), { once: true }));
+    const current = new Set<LeasedMessage>();
     const stop = () => this.stop();
+    const restoreSigterm = drainOnSigterm(stop);
     options.signal?.addEventListener('abort', stop, { once: true });
     if (options.signal?.aborted) stop();
+    this.#ready.checkInterval = handlerCheckInterval;
     try {
-      for await (const message of this) {
-        const work = this.#handle(handler, message, options.onError).finally(() => running.delete(work));
-        running.add(work);
-        if (running.size >= this.#options.concurrency) await Promise.race([...running, stopped]);
+      while (!this.#stopping.signal.aborted) {
+        const freeSlots = this.#options.concurrency - running.size;
+        const chain = freeSlots > 0 ? this.#ready.take() : undefined;
+        if (chain) {
+          const work = this.#handleInOrder(handler, chain, current, options.onError).finally(() => {
+            running.delete(work);
+            this.#wake?.();
+          });
+          running.add(work);
+        } else {
+          await (freeSlots > 0 ? this.#poll(freeSlots, true) : this.#sleep());
+        }
       }
     } finally {
+      stop();
       options.signal?.removeEventListener('abort', stop);
-      await this.#giveBack();
-      await within(this.#options.stopTimeout, Promise.all(running));
+      if (!(await within(this.#stopTimeLeft(), Promise.all(running)))) {
+        this.#connection.warn(`${current.size} handlers did not finish within stopTimeout; releasing their messages`);
+        current.forEach((message) => this.#leases.interrupt(message, new StopTimeoutError('the consumer has stopped')));
+        await within(cancellationGrace, Promise.all(running));
+      }
+
       await this.close();
+      restoreSigterm();
     }
   }
 
   /** Yields messages one at a time. The caller must settle each message. Ends when the consumer is stopped. */
   async *[Symbol.asyncIterator](): AsyncGenerator<LeasedMessage, void, undefined> {
     while (!this.#stopping.signal.aborted) {
-      const message = this.#ready.shift();
-      if (!message) await this.#poll();
-      else if (!message.isSettled) yield message; // else its lease was lost before anybody took it
+      const message = this.#ready.take()?.[0];
+      if (!message) await this.#poll(this.#options.concurrency, false);
+      else if (this.#leases.start(message)) yield message;
     }
   }
 
   /** Stops receiving new messages. */
   stop(): void {
+    if (this.#stopping.signal.aborted) return;
+    this.#stoppedAt = performance.now();
     this.#stopping.abort();
-    this.#freed?.();
+    this.#ready.releaseAll();
+    this.#wake?.();
   }
 
-  /** Releases unsettled messages, and waits for the responses to outstanding settlements. */
-  async close(): Promise<void> {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
+  /** Releases unsettled messages, and waits for the responses to outstanding settlements until `stopTimeout` has passed since the stop. */
+  close(): Promise<void> {
+    return (this.#closing ??= this.#close());
+  }
+
+  async #close(): Promise<void> {
     this.stop();
-    await this.#leases.flush();
-    await this.#giveBack();
-    await this.#leases.release(this.#leases.all);
+    this.#leases.releaseAll();
+    if (!(await within(Math.max(this.#stopTimeLeft(), minFlushTime), this.#leases.flush()))) {
+      this.#connection.warn(`group ${this.#options.group} stopped before the broker confirmed all settlements; expect redeliveries`);
+    }
+
     this.#leases.close();
   }
 
-  async #handle(handler: Handler, message: LeasedMessage, onError: RunOptions['onError']): Promise<void> {
-    try {
-      await handler(message);
-      if (!message.isSettled) await message.ack();
-    } catch (error) {
-      const isInvalid = error instanceof InvalidPayloadError;
-      const reason = (error instanceof Error && !isInvalid ? error.stack : undefined) ?? String(error);
-      if (onError) onError(error, message);
-      else this.#connection.warn(`attempt ${message.attempt} of ${message.topic}/${message.partition}/${message.offset} failed: ${reason}`);
-      if (!message.isSettled) await (isInvalid ? message.reject(reason) : message.nack({ reason })).catch(() => undefined); // then its lease runs out, and it comes again
+  #stopTimeLeft(): number {
+    return this.#stoppedAt + this.#options.stopTimeout - performance.now();
+  }
+
+  /** Resolves when a handler ends, a lease is freed or the consumer stops. */
+  #sleep(): Promise<void> {
+    return new Promise((resolve) => (this.#wake = resolve));
+  }
+
+  /** A message that fails or is lost releases the rest of its chain, so those messages do not start. */
+  async #handleInOrder(handler: Handler, chain: LeasedMessage[], current: Set<LeasedMessage>, onError: RunOptions['onError']): Promise<void> {
+    for (const message of chain) {
+      if (this.#stopping.signal.aborted) return this.#leases.release(chain.slice(chain.indexOf(message)));
+      if (!this.#leases.start(message)) continue;
+      current.add(message);
+      try {
+        await this.#invoke(handler, message);
+        if (!message.isSettled) message.ack().catch((error: unknown) => this.#report(error, message, onError));
+      } catch (error) {
+        this.#fail(error, message, onError);
+      } finally {
+        current.delete(message);
+      }
     }
   }
 
-  /** A quick consumer takes more ahead, a slow one only what it works on, so that others get their share. */
-  async #poll(): Promise<void> {
-    const { group, topics, concurrency, maxInFlight, visibility, start, keepKeyOrder, name } = this.#options;
-    const now = Date.now();
-    this.#ahead = now - this.#polledAt < 500 ? Math.min(this.#ahead * 2, 1000) : Math.max(concurrency, Math.ceil(this.#ahead / 2));
-    this.#polledAt = now;
-    const room = Math.min(this.#ahead, maxInFlight - this.#leases.count);
-    if (room <= 0) {
-      await new Promise<void>((resolve) => (this.#freed = resolve));
-      this.#freed = undefined;
-      return;
+  /** Waits for the handler. Once the message's signal is aborted, a handler that does not return is abandoned after a grace period. */
+  async #invoke(handler: Handler, message: LeasedMessage): Promise<void> {
+    const result = handler(message);
+    if (typeof (result as PromiseLike<unknown> | undefined)?.then !== 'function') return;
+
+    const { signal } = message;
+    const { handlerTimeout } = this.#options;
+    const timeOut = () => this.#leases.interrupt(message, new Error(`the handler did not finish within handlerTimeout (${handlerTimeout} ms)`));
+    const timer = handlerTimeout < 2 ** 31 ? setTimeout(timeOut, handlerTimeout) : undefined;
+    const handling = Promise.resolve(result);
+    try {
+      await new Promise((resolve, reject) => {
+        signal.addEventListener('abort', () => void within(cancellationGrace, handling).then(() => reject(signal.reason)), { once: true });
+        handling.then(resolve, (error: unknown) => reject(signal.aborted ? signal.reason : error));
+      });
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** If a settlement fails, the lease expires and the broker redelivers the message. */
+  #fail(error: unknown, message: LeasedMessage, onError: RunOptions['onError']): void {
+    if (error instanceof StopTimeoutError) return; // Closing releases the message.
+    if (error instanceof UnknownMessageTypeError && !message.isSettled && this.#unknownTypes.shouldLeave(message)) {
+      return this.#leases.releaseAfter(message, unknownTypeDelay);
     }
 
+    const reason = reasonOf(error);
+    if (!message.isSettled) (isPermanent(error) ? message.reject(reason) : message.nack({ reason })).catch(() => undefined);
+    this.#report(error, message, onError);
+  }
+
+  #report(error: unknown, message: LeasedMessage, onError: RunOptions['onError']): void {
+    try {
+      if (onError) onError(error, message);
+      else this.#connection.warn(`attempt ${message.attempt} of ${message.topic}/${message.partition}/${message.offset} failed: ${reasonOf(error)}`);
+    } catch (failure) {
+      this.#connection.warn(`onError failed: ${reasonOf(failure)}`);
+    }
+  }
+
+  /** @param chainsKeys Whether the messages of one key form one entry of the queue, so that one handler slot processes them in order. */
+  async #poll(freeSlots: number, chainsKeys: boolean): Promise<void> {
+    const { group, topics, concurrency, maxInFlight, visibility, start, keepKeyOrder, name } = this.#options;
+    if (this.#leases.count >= maxInFlight) return this.#sleep();
+
+    const demand = this.#ready.demand(freeSlots, concurrency);
     const request = {
-      group, topics: [topics].flat(), maxMessages: room, waitMs: 20_000, visibilityMs: this.#leases.visibility, consumer: name,
+      group, topics: [topics].flat(), maxMessages: Math.min(demand.messages, maxInFlight - this.#leases.count), waitMs: demand.waits ? 20_000 : 0,
+      visibilityMs: this.#leases.visibility, consumer: name || this.#defaultName,
       start: start === 'latest' ? 'GROUP_START_LATEST' : 'GROUP_START_EARLIEST',
       order: keepKeyOrder ? 'GROUP_ORDER_KEY' : 'GROUP_ORDER_UNSPECIFIED',
     };
+    const { signal } = this.#stopping;
     try {
+      // A consumer must keep the key order of an ordered group even if its own options do not request it.
+      if (!this.#hasPolled) this.#isOrdered ||= (await findGroup(this.#connection, group, signal))?.order === 'GROUP_ORDER_KEY';
+      await this.#leases.awaitReleases();
+
       // Endless tries: a broker that is away comes back. What an answer that was lost had leased comes again when its lease is over.
-      const { messages, groupVisibilityMs } = await this.#connection.call<{ messages: WireLeased[]; groupVisibilityMs: string }>('Groups', 'Poll', request, { isRepeatable: true, timeout: 30_000, signal: this.#stopping.signal });
-      this.#ready = messages.map((one) => this.#leases.add(one));
+      const { messages, groupVisibilityMs } = await this.#connection.call<{ messages: WireLeased[]; groupVisibilityMs: string }>('Groups', 'Poll', request, { isRepeatable: true, timeout: 30_000, signal });
+      this.#hasPolled = true;
+      this.#ready.fill(chainsOf(this.#leases.add(messages, this.#isOrdered), chainsKeys && this.#isOrdered), request.maxMessages, concurrency);
       if (!this.#hasVisibility) this.#leases.setVisibility(Number(groupVisibilityMs) || visibility);
     } catch (error) {
       if (this.#options.waitForTopics && error instanceof GoQueueError && error.code === 'UNKNOWN_TOPIC') {
@@ -161,19 +263,25 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
         return sleep(500);
       }
 
-      if (!this.#stopping.signal.aborted && !(error as { isRetriable?: boolean }).isRetriable) throw error;
+      if (!signal.aborted && !(error as { isRetriable?: boolean }).isRetriable) throw error;
     }
-  }
-
-  #giveBack(): Promise<void> {
-    const messages = this.#ready;
-    this.#ready = [];
-    return this.#leases.release(messages);
   }
 }
 
-async function within(time: number, work: Promise<unknown>): Promise<void> {
-  let timer: NodeJS.Timeout | undefined;
-  await Promise.race([work, new Promise((resolve) => (timer = setTimeout(resolve, Math.min(time, 2 ** 31 - 1))))]);
-  clearTimeout(timer);
+class StopTimeoutError extends Error {}
+
+const isPermanent = (error: unknown) => error instanceof InvalidPayloadError || error instanceof UnknownMessageTypeError;
+
+const reasonOf = (error: unknown) => (error instanceof Error && !isPermanent(error) ? error.stack : undefined) ?? String(error);
+
+function chainsOf(messages: LeasedMessage[], byKey: boolean): LeasedMessage[][] {
+  const chains = new Map<unknown, LeasedMessage[]>();
+  for (const message of messages) {
+    const key = (byKey ? keyOf(message) : undefined) ?? message;
+    const chain = chains.get(key);
+    if (chain) chain.push(message);
+    else chains.set(key, [message]);
+  }
+
+  return [...chains.values()];
 }

@@ -1,3 +1,5 @@
+import type { Connection } from './connection';
+import { GoQueueError } from './errors';
 import { wholeNumber } from './options';
 
 /** A shared group. An omitted setting follows the topic. */
@@ -30,7 +32,31 @@ export interface GroupDeclaration {
   keyConcurrency?: number;
 }
 
+export interface WireGroup {
+  order: string;
+  settings: Record<string, unknown> | null;
+}
+
 const maxInt32 = 2 ** 31 - 1;
+
+/** Resolves to undefined if the group does not exist, or after a non-retriable error that the caller's next request also reports. */
+export async function findGroup(connection: Connection, group: string, signal?: AbortSignal): Promise<WireGroup | undefined> {
+  try {
+    return await connection.call<WireGroup>('Groups', 'Describe', { group }, { isRepeatable: true, signal });
+  } catch (error) {
+    if (error instanceof GoQueueError && !error.isRetriable) return undefined;
+    throw error;
+  }
+}
+
+/** Describes the settings that differ; empty if there are none. */
+export function settingChanges(before: WireGroup['settings'] | undefined, after: WireGroup['settings']): string {
+  const text = (value: unknown): string => String(value || '') || 'none';
+  return Object.keys({ ...before, ...after })
+    .filter((name) => !name.startsWith('_') && text(before?.[name]) !== text(after?.[name]))
+    .map((name) => `${name}: ${text(before?.[name])} -> ${text(after?.[name])}`)
+    .join('; ');
+}
 
 export function groupDefinition(group: string, declaration: GroupDeclaration): object {
   const { topics, start = 'earliest', keepKeyOrder, visibility, maxAttempts, retrySchedule, deadLetterTopic, durableLeases } = declaration;

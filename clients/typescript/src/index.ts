@@ -10,5 +10,6 @@ export type { ReadOptions } from './reader';
 export type { ClientOptions, TlsOptions } from './options';
 export { DeadLetters, type DeadLetter, type DeadLetterFilter, type RedriveOptions, type RedriveResult } from './dead-letters';
 export type { GroupDeclaration } from './groups';
-export { InvalidPayloadError, jsonType, type JsonType } from './json';
+export { InvalidPayloadError, jsonType, route, type JsonType, type JsonTypeOptions, type TypedHandler } from './json';
+export { UnknownMessageTypeError } from './unknown-types';
 export { Schedules, type Recurrence, type Schedule } from './schedules';

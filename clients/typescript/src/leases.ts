@@ -1,6 +1,8 @@
+import { setMaxListeners } from 'node:events';
 import type { Connection } from './connection';
 import { errorOf, GoQueueError } from './errors';
 import { Message } from './messages';
+import { within } from './time';
 
 export interface WireLeased {
   topic: string;
@@ -27,7 +29,7 @@ export class LeasedMessage extends Message {
   readonly receipt: string;
   /** The delivery attempt: 1 for the first delivery to the group. */
   readonly attempt: number;
-  /** Aborted when the lease is lost, because the message was held too long or the broker was not reachable in time. */
+  /** Aborted when the lease is lost, when the handler times out, or when stopping times out. */
   readonly signal: AbortSignal;
   readonly #leases: Leases;
 
@@ -45,8 +47,9 @@ export class LeasedMessage extends Message {
     return this.#leases.group;
   }
 
+  /** Whether the message was acknowledged, nacked, rejected or released, or its lease was lost. */
   get isSettled(): boolean {
-    return !this.#leases.has(this);
+    return !this.#leases.isOpen(this);
   }
 
   /** Acknowledges the message. Once the promise resolves, it is never redelivered to the group. Acknowledgements are sent in batches. */
@@ -66,8 +69,13 @@ export class LeasedMessage extends Message {
   }
 
   /** @internal A transaction has settled it, or given it back. */
-  forget(): void {
-    this.#leases.forget(this);
+  forget(isCommitted: boolean): void {
+    this.#leases.forget(this, !isCommitted);
+  }
+
+  /** @internal While a transaction holds the lease, the consumer does not renew it. */
+  setInTransaction(isInTransaction: boolean): void {
+    this.#leases.setSettling(this, isInTransaction);
   }
 
   /** Releases the message unprocessed. This does not count as a failed attempt. */
@@ -78,16 +86,36 @@ export class LeasedMessage extends Message {
 
 interface Held {
   lost: AbortController;
-  until: number;
+  /** These times are by `performance.now`. */
+  renewUntil: number;
+  expiresAt: number;
+  isStarted: boolean;
+  /** The lease is no longer renewed, and a renewal that overlaps the settlement does not count as a loss. */
+  isSettling: boolean;
+  /** In an ordered group, the next message of the same key from the same poll. */
+  next?: LeasedMessage;
 }
+
+const maxReceipts = 10_000;
+const checkInterval = 250;
+/** The broker gets this long to confirm a lease that seems to have expired, for example after the event loop was blocked. */
+const lastRenewalTimeout = 2000;
+/** Bounds the wait for a release, because an unavailable partition must not stop the polls for the others. */
+const maxReleaseWait = 1000;
+
+const isLoss = (error: unknown) => error instanceof GoQueueError && (error.code === 'LEASE_EXPIRED' || error.code === 'UNKNOWN_RECEIPT');
 
 /** What one consumer has leased: renews it, and settles it. */
 export class Leases {
   readonly #held = new Map<LeasedMessage, Held>();
-  #timer: NodeJS.Timeout | undefined;
+  readonly #pending = new Set<Promise<unknown>>();
+  readonly #releases = new Set<Promise<unknown>>();
+  readonly #delayed = new Map<LeasedMessage, NodeJS.Timeout>();
+  readonly #closed = new AbortController();
+  readonly #timer = setInterval(() => this.#check(), checkInterval).unref();
   #acks: { message: LeasedMessage; resolve: () => void; reject: (error: Error) => void }[] = [];
-  #acking: Promise<void> | undefined;
-  #renewing = false;
+  #isAcking = false;
+  #isRenewing = false;
 
   constructor(
     readonly connection: Connection,
@@ -96,130 +124,250 @@ export class Leases {
     readonly renewFor: number,
     readonly onFreed: () => void,
   ) {
-    this.setVisibility(visibility);
+    setMaxListeners(0, this.#closed.signal);
   }
 
   /** Applies a changed lease duration to the current leases immediately. */
   setVisibility(visibility: number): void {
-    if (this.#timer && visibility === this.visibility) return;
+    if (visibility === this.visibility) return;
     this.visibility = visibility;
-    void this.#renew();
-    clearInterval(this.#timer);
-    this.#timer = setInterval(() => void this.#renew(), visibility / 3);
-    this.#timer.unref();
+    void this.#renew(Infinity);
   }
 
   get count(): number {
     return this.#held.size;
   }
 
-  get all(): LeasedMessage[] {
-    return [...this.#held.keys()];
+  isOpen(message: LeasedMessage): boolean {
+    return this.#held.get(message)?.isSettling === false;
   }
 
-  has(message: LeasedMessage): boolean {
-    return this.#held.has(message);
+  /** Registers the messages of a poll response. */
+  add(leased: WireLeased[], isOrdered: boolean): LeasedMessage[] {
+    const now = performance.now();
+    const lastOfKey = new Map<string, Held>();
+    return leased.map((one) => {
+      const held: Held = { lost: new AbortController(), renewUntil: now + this.renewFor, expiresAt: now + this.visibility, isStarted: false, isSettling: false };
+      const message = new LeasedMessage(this, one, held.lost.signal);
+      this.#held.set(message, held);
+      const key = isOrdered ? keyOf(message) : undefined;
+      if (key !== undefined) {
+        const previous = lastOfKey.get(key);
+        if (previous) previous.next = message;
+        lastOfKey.set(key, held);
+      }
+
+      return message;
+    });
   }
 
-  add(leased: WireLeased): LeasedMessage {
-    const lost = new AbortController();
-    const message = new LeasedMessage(this, leased, lost.signal);
-    this.#held.set(message, { lost, until: Date.now() + this.renewFor });
-    return message;
+  /** Marks a message as delivered to the application. Returns false if it was released or its lease was lost. */
+  start(message: LeasedMessage): boolean {
+    const held = this.#held.get(message);
+    if (!held || held.isSettling) return false;
+    if (performance.now() >= held.expiresAt) this.release([message]);
+    else held.isStarted = true;
+    return held.isStarted;
+  }
+
+  setSettling(message: LeasedMessage, isSettling: boolean): void {
+    const held = this.#held.get(message);
+    if (held) held.isSettling = isSettling;
+  }
+
+  /** Aborts the message's signal. */
+  interrupt(message: LeasedMessage, reason: Error): void {
+    this.#held.get(message)?.lost.abort(reason);
   }
 
   ack(message: LeasedMessage): Promise<void> {
+    this.setSettling(message, true);
     return new Promise((resolve, reject) => {
       this.#acks.push({ message, resolve, reject });
-      this.#acking ??= this.#sendAcks();
+      if (!this.#isAcking) track(this.#pending, this.#sendAcks());
     });
   }
 
   async settle(message: LeasedMessage, method: 'Nack' | 'Reject' | 'SetVisibility', fields: object): Promise<void> {
-    const [error] = await this.#call(method, [message], fields);
-    this.forget(message);
-    if (error) throw error;
+    this.setSettling(message, true);
+    if (method !== 'Reject') this.#releaseFollowers(message);
+    try {
+      const [error] = await track(this.#pending, this.#call(method, [message], fields));
+      if (error) throw error;
+    } catch (error) {
+      // After an invalid request, such as a delay that is too long, the message can still be settled.
+      if (error instanceof GoQueueError && error.code === 'INVALID_ARGUMENT') this.setSettling(message, false);
+      else this.forget(message, true);
+      throw error;
+    }
+
+    this.forget(message, false);
   }
 
-  /** It is settled, or somebody else's. */
-  forget(message: LeasedMessage): void {
+  /** @param isReturned Whether the broker redelivers the message, so that later messages of its key must not start. */
+  forget(message: LeasedMessage, isReturned: boolean): void {
+    if (isReturned) this.#releaseFollowers(message);
     if (this.#held.delete(message)) this.onFreed();
   }
 
-  /** Gives back what nobody works on. */
-  async release(messages: readonly LeasedMessage[]): Promise<void> {
-    for (let i = 0; i < messages.length; i += 10_000) {
-      await this.#call('SetVisibility', messages.slice(i, i + 10_000), { visibilityMs: 0 }).catch(() => undefined); // then their leases run out
-    }
-
-    messages.forEach((message) => this.forget(message));
+  /** Releases messages that no handler has processed. They keep their attempt number. A failed release ends when the lease expires. */
+  release(messages: readonly LeasedMessage[]): void {
+    const open = messages.filter((message) => this.isOpen(message));
+    open.forEach((message) => this.setSettling(message, true));
+    this.#sendRelease([...open, ...open.flatMap((message) => this.#takeFollowers(message))], true);
   }
 
-  /** Settles when all acknowledgements are answered. */
+  /** Releases a message that another consumer should process. An immediate release would return it to this one in a tight loop. */
+  releaseAfter(message: LeasedMessage, delay: number): void {
+    this.setSettling(message, true);
+    this.#releaseFollowers(message);
+    track(this.#pending, this.#call('SetVisibility', [message], { visibilityMs: delay + 30_000 }));
+    this.#delayed.set(message, setTimeout(() => this.#releaseDelayed(message), delay));
+  }
+
+  /** Releases every message that is not settled, including those of running handlers. */
+  releaseAll(): void {
+    [...this.#delayed.keys()].forEach((message) => this.#releaseDelayed(message));
+    this.release([...this.#held].filter(([, held]) => !held.isStarted).map(([message]) => message));
+    const started = [...this.#held.keys()].filter((message) => this.isOpen(message));
+    started.forEach((message) => this.setSettling(message, true));
+    this.#sendRelease(started, false);
+  }
+
+  /** Waits briefly until the broker has the released messages, so that the next poll returns them first. */
+  async awaitReleases(): Promise<void> {
+    if (this.#releases.size > 0) await within(maxReleaseWait, Promise.allSettled(this.#releases));
+  }
+
+  /** Resolves when all settlements are confirmed or have finally failed. */
   async flush(): Promise<void> {
-    while (this.#acking) await this.#acking;
+    while (this.#pending.size + this.#releases.size > 0) await Promise.allSettled([...this.#pending, ...this.#releases]);
   }
 
+  /** Cancels the outstanding requests. */
   close(): void {
     clearInterval(this.#timer);
+    this.#closed.abort(new GoQueueError('TIMEOUT', 'the consumer was closed before the broker responded'));
+  }
+
+  #releaseDelayed(message: LeasedMessage): void {
+    clearTimeout(this.#delayed.get(message));
+    this.#delayed.delete(message);
+    this.#sendRelease([message], true);
+  }
+
+  #releaseFollowers(message: LeasedMessage): void {
+    this.#sendRelease(this.#takeFollowers(message), true);
+  }
+
+  /** Marks the unstarted later messages of a key as settling, and returns them. */
+  #takeFollowers(message: LeasedMessage): LeasedMessage[] {
+    const followers: LeasedMessage[] = [];
+    for (let next = this.#held.get(message)?.next; next; next = this.#held.get(next)?.next) {
+      const held = this.#held.get(next);
+      if (!held || (held.isSettling && !held.isStarted)) break;
+      if (!held.isStarted) followers.push(next);
+      held.isSettling ||= !held.isStarted;
+    }
+
+    return followers;
+  }
+
+  #sendRelease(messages: LeasedMessage[], unstarted: boolean): void {
+    for (let i = 0; i < messages.length; i += maxReceipts) {
+      const part = messages.slice(i, i + maxReceipts);
+      const call = this.#call('SetVisibility', part, { visibilityMs: 0, unstarted });
+      track(this.#releases, call.finally(() => part.forEach((message) => this.forget(message, false))));
+    }
   }
 
   /** One request at a time; what comes meanwhile goes with the next. */
   async #sendAcks(): Promise<void> {
+    this.#isAcking = true;
     await new Promise((resolve) => setImmediate(resolve));
     while (this.#acks.length > 0) {
-      const acks = this.#acks.splice(0, 10_000);
-      try {
-        const errors = await this.#call('Ack', acks.map((one) => one.message), {});
-        acks.forEach((one, i) => (errors[i] ? one.reject(errors[i]) : one.resolve()));
-      } catch (error) {
-        acks.forEach((one) => one.reject(error as Error));
-      }
+      const acks = this.#acks.splice(0, maxReceipts);
+      const errors = await this.#call('Ack', acks.map((one) => one.message), {}).catch((error: GoQueueError) => acks.map(() => error));
+      acks.forEach(({ message, resolve, reject }, i) => {
+        const error = errors[i];
+        if (error?.isRetriable && acks.length > 1 && !this.#closed.signal.aborted) {
+          track(this.#pending, this.#retryAck(message).then(resolve, reject)); // Its partition must not hold up the others.
+          return;
+        }
 
-      acks.forEach((one) => this.forget(one.message));
+        this.forget(message, error !== undefined);
+        if (error) reject(error);
+        else resolve();
+      });
     }
 
-    this.#acking = undefined;
+    this.#isAcking = false;
+  }
+
+  async #retryAck(message: LeasedMessage): Promise<void> {
+    const [error] = await this.#call('Ack', [message], {}).catch((failure: GoQueueError) => [failure]);
+    this.forget(message, error !== undefined);
+    if (error) throw error;
   }
 
   /** The failure of each message, or undefined. Repeated until the leases would have run out. */
-  async #call(method: string, messages: readonly LeasedMessage[], fields: object): Promise<(GoQueueError | undefined)[]> {
+  async #call(method: string, messages: readonly LeasedMessage[], fields: object, timeout = Math.max(this.visibility, 10_000)): Promise<(GoQueueError | undefined)[]> {
     const request = { group: this.group, receipts: messages.map((one) => one.receipt), ...fields };
     try {
-      const { results } = await this.connection.call<{ results: SettleResult[] }>('Groups', method, request, { isRepeatable: true, timeout: this.visibility });
+      const { results } = await this.connection.call<{ results: SettleResult[] }>('Groups', method, request, { isRepeatable: true, timeout, signal: this.#closed.signal });
       return results.map(errorOf);
     } catch (error) {
-      const code = (error as GoQueueError).code;
-      if (code === 'LEASE_EXPIRED' || code === 'UNKNOWN_RECEIPT') return messages.map(() => error as GoQueueError); // all for the same reason
+      if (isLoss(error)) return messages.map(() => error as GoQueueError); // all for the same reason
       throw error;
     }
   }
 
-  async #renew(): Promise<void> {
-    if (this.#renewing) return;
-    this.#renewing = true;
-    try {
-      const now = Date.now();
-      for (const [message, held] of this.#held) {
-        if (now > held.until + 2 * this.visibility) this.#lose(message, new GoQueueError('LEASE_EXPIRED', 'it was not settled within renewFor'));
-      }
-
-      const messages = [...this.#held].filter(([, held]) => held.until > now).map(([message]) => message);
-      for (let i = 0; i < messages.length; i += 10_000) {
-        const part = messages.slice(i, i + 10_000);
-        const errors = await this.#call('SetVisibility', part, { visibilityMs: this.visibility });
-        part.forEach((message, at) => errors[at] && this.#lose(message, errors[at]));
-      }
-    } catch {
-      // The next round comes while the leases still hold, and settling says what became of them.
-    } finally {
-      this.#renewing = false;
+  #check(): void {
+    const now = performance.now();
+    for (const [message, held] of this.#held) {
+      if (now >= held.renewUntil && now >= held.expiresAt) this.#lose(message, new GoQueueError('LEASE_EXPIRED', 'it was not settled within renewFor'));
     }
+
+    void this.#renew(now + (this.visibility * 3) / 4);
   }
 
-  #lose(message: LeasedMessage, why: GoQueueError): void {
-    if (this.has(message)) this.connection.warn(`the lease of ${message.topic}/${message.partition}/${message.offset} was lost: ${why.message}`);
-    this.#held.get(message)?.lost.abort(why);
-    this.forget(message);
+  async #renew(expiringBefore: number): Promise<void> {
+    if (this.#isRenewing) return;
+    const sentAt = performance.now();
+    const due = [...this.#held].filter(([, held]) => !held.isSettling && held.renewUntil > sentAt && held.expiresAt < expiringBefore).slice(0, maxReceipts);
+    if (due.length === 0) return;
+
+    this.#isRenewing = true;
+    const { visibility } = this;
+    const timeout = Math.max(lastRenewalTimeout, Math.min(...due.map(([, held]) => held.expiresAt)) - sentAt);
+    const errors = await this.#call('SetVisibility', due.map(([message]) => message), { visibilityMs: visibility }, Math.ceil(timeout))
+      .catch((error: Error) => due.map(() => error));
+    this.#isRenewing = false;
+    due.forEach(([message, held], i) => {
+      const error = errors[i];
+      if (!error) held.expiresAt = sentAt + visibility;
+      else if (isLoss(error) || performance.now() >= held.expiresAt) this.#lose(message, error);
+    });
   }
+
+  #lose(message: LeasedMessage, why: Error): void {
+    const held = this.#held.get(message);
+    if (!held || held.isSettling) return;
+    if (held.isStarted) this.connection.warn(`the lease of ${message.topic}/${message.partition}/${message.offset} was lost: ${why.message}`);
+    this.forget(message, true);
+    held.lost.abort(why);
+  }
+}
+
+/** Identifies the messages that an ordered group delivers in order; undefined for a message without a key. */
+export function keyOf(message: Message): string | undefined {
+  return message.key === null ? undefined : `${message.topic}/${message.partition}/${message.key.toString('latin1')}`;
+}
+
+/** Keeps the work in the set until it ends. Its failure is not an unhandled rejection. */
+function track<T>(set: Set<Promise<unknown>>, work: Promise<T>): Promise<T> {
+  const remove = () => set.delete(work);
+  set.add(work);
+  work.then(remove, remove);
+  return work;
 }

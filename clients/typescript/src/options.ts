@@ -8,7 +8,7 @@ export interface TlsOptions {
 }
 
 export interface ClientOptions {
-  /** The gRPC addresses (`host:port`) of one or more nodes of a cluster. One reachable node is enough. */
+  /** The gRPC addresses (`host:port`) of one or more nodes of a cluster. One reachable node is enough. A connection string also works. */
   address: string | string[];
   /** An API key, or a token from an issuer that the cluster trusts. A function is invoked for each call. */
   apiKey?: string | (() => string);
@@ -16,8 +16,8 @@ export interface ClientOptions {
   tls?: boolean | TlsOptions;
   /** The timeout of one call, in ms. Default 30,000. */
   requestTimeout?: number;
-  /** Receives outages, lost leases and the failures that no `onError` handles. Default: `console`. */
-  logger?: { warn(message: string): void };
+  /** Receives outages, lost leases and the failures that no `onError` handles. Default: `console`, for warnings only. */
+  logger?: { warn(message: string): void; info?(message: string): void };
 }
 
 /** A copy in which each option that is left out has its default. */

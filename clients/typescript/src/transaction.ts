@@ -43,10 +43,17 @@ export class Transaction {
   async ack(messages: LeasedMessage | readonly LeasedMessage[]): Promise<void> {
     const all = [messages].flat() as LeasedMessage[];
     for (const [group, some] of byGroup(all)) {
+      some.forEach((one) => one.setInTransaction(true));
       const request = { group, receipts: some.map((one) => one.receipt), transaction: this.#name };
-      const { results } = await this.#connection.call<{ results: { error: string; detail: string }[] }>('Groups', 'Ack', request, { isRepeatable: true });
-      const error = results.map(errorOf).find((one) => one);
-      if (error) throw error;
+      try {
+        const { results } = await this.#connection.call<{ results: { error: string; detail: string }[] }>('Groups', 'Ack', request, { isRepeatable: true });
+        const error = results.map(errorOf).find((one) => one);
+        if (error) throw error;
+      } catch (error) {
+        some.forEach((one) => one.setInTransaction(false));
+        throw error;
+      }
+
       this.#acked.push(...some);
     }
   }
@@ -61,10 +68,12 @@ export class Transaction {
   }
 
   async #end(how: 'Commit' | 'Abort'): Promise<void> {
+    let isCommitted = false;
     try {
       await this.#connection.call('Transactions', how, { transaction: this.#name }, { isRepeatable: true });
+      isCommitted = how === 'Commit';
     } finally {
-      this.#acked.forEach((one) => one.forget());
+      this.#acked.forEach((one) => one.forget(isCommitted));
     }
   }
 }

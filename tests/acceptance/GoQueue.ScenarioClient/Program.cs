@@ -4,6 +4,12 @@ using GoQueue.ScenarioClient;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
+if (args is [string flavor, string command, string address, string options])
+{
+    await ContractClient.RunAsync(flavor == "hosting", command, address, options);
+    return;
+}
+
 HostApplicationBuilder builder = Host.CreateApplicationBuilder();
 GoQueueBuilder queue = builder.Services.AddGoQueue(args[1]);
 if (args[0] == "work")

@@ -6,81 +6,22 @@ work:    prints `started NAME` and `done NAME` for each job, and stops gracefull
          is the path of a missing file waits for that file.
 """
 
-import os
-import socket
-import subprocess
 import sys
-import time
-from contextlib import ExitStack
-from itertools import count
 
 import httpx
 import pytest
+from processes import BIN, DOTNET, ROOT, TMP, free_ports, until
 
-ROOT, BIN, TMP = (os.environ[name] for name in ("GOQUEUE_ROOT", "GOQUEUE_BIN", "JUDGE_TMP"))
 CLIENTS = {
-    "dotnet": (["dotnet", f"{ROOT}/tests/acceptance/GoQueue.ScenarioClient/bin/Release/net10.0/GoQueue.ScenarioClient.dll"], "grpc"),
+    "dotnet": (DOTNET, "grpc"),
     "typescript": (["node", f"{TMP}/clients/typescript/test/scenario.mjs"], "grpc"),
     "python": ([sys.executable, f"{ROOT}/clients/python/tests/scenario.py"], "http"),
 }
 
 
-def until(condition):
-    deadline = time.monotonic() + 90
-    while not condition():
-        assert time.monotonic() < deadline, "the condition never became true"
-        time.sleep(0.05)
-
-
-class Process(subprocess.Popen):
-    def __init__(self, command, log):
-        self.log = log
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("GOQUEUE_")}
-        with log.open("a") as output:
-            super().__init__(command, stdin=subprocess.PIPE, stdout=output, stderr=output, text=True, env=environment)
-
-    def send(self, *lines):
-        print(*lines, sep="\n", file=self.stdin, flush=True)
-
-    def printed(self, prefix):
-        return [line.removeprefix(prefix) for line in self.log.read_text().splitlines() if line.startswith(prefix)]
-
-    def crash(self):
-        self.kill()
-        self.wait()
-
-
-@pytest.fixture
-def start(tmp_path):
-    processes, numbers = [], count()
-
-    def start(*command):
-        processes.append(Process(command, tmp_path / f"{next(numbers)}.log"))
-        return processes[-1]
-
-    yield start
-    for process in processes:
-        process.crash()
-        print(process.args, process.log.read_text()[-1500:])
-
-
-@pytest.fixture
-def ports():
-    """Ports below the ephemeral range, which no connection can take while the broker is down."""
-    free = []
-    with ExitStack() as sockets:
-        for port in count(12000 + os.getpid() % 5000):
-            try:
-                sockets.enter_context(socket.create_server(("127.0.0.1", port)))
-            except OSError:
-                continue
-            free.append(port)
-            if len(free) == 3:
-                return dict(zip(("http", "grpc", "peer"), free))
-
-
 @pytest.mark.parametrize("client", CLIENTS)
-def test_no_job_is_lost_when_the_broker_and_a_worker_are_killed(client, start, ports, tmp_path):
+def test_no_job_is_lost_when_the_broker_and_a_worker_are_killed(client, start, tmp_path):
+    ports = free_ports("http", "grpc", "peer")
     program, protocol = CLIENTS[client]
     address = f"127.0.0.1:{ports[protocol]}"
     rest = httpx.Client(base_url=f"http://127.0.0.1:{ports['http']}/v1", timeout=60)

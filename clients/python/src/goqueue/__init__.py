@@ -8,7 +8,9 @@ from ._operations.dead_letters import RedriveResult
 from ._operations.groups import GroupPartition
 from ._operations.schedules import Schedule
 from ._operations.topics import Topic
+from ._router import Router, UnknownMessageType
 from ._sync_worker import Worker
+from ._typed import message_type
 from ._worker import AsyncWorker
 
 __all__ = [
@@ -29,8 +31,11 @@ __all__ = [
     "RedriveResult",
     "Reject",
     "Retry",
+    "Router",
     "Schedule",
     "Topic",
     "Transaction",
+    "UnknownMessageType",
     "Worker",
+    "message_type",
 ]

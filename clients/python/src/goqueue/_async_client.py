@@ -11,7 +11,7 @@ from ._operations import dead_letters, groups, publishing, schedules, topics, tr
 from ._operations.reading import PartitionReader, Start
 from ._session import ApiKey, Session
 from ._time import Duration
-from ._transport import AsyncTransport, async_method
+from ._transport import AsyncTransport, PerProcess, async_method
 from ._worker import AsyncWorker, WorkerOptions, worker_method
 
 
@@ -39,7 +39,7 @@ class AsyncClient:
     ) -> None:
         self._scope = Session(url, api_key, tls, timeout)
         self._transport = AsyncTransport(self._scope)
-        self._transaction_locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
+        self._transaction_locks: PerProcess[WeakValueDictionary[str, asyncio.Lock]] = PerProcess(WeakValueDictionary)
 
     create_topic = async_method(topics.create_topic)
     get_topic = async_method(topics.get_topic)
@@ -68,7 +68,7 @@ class AsyncClient:
     @asynccontextmanager
     async def transaction(self, transactional_id: str, *, timeout: Duration = 60) -> AsyncIterator[AsyncTransaction]:
         """Commits when the block ends, and aborts if it raises an exception. Transactions with the same id run sequentially."""
-        async with self._transaction_locks.setdefault(transactional_id, asyncio.Lock()):
+        async with self._transaction_locks.get().setdefault(transactional_id, asyncio.Lock()):
             scope = await self._transport.run(transactions.begin(self._scope, transactional_id, timeout))
             try:
                 yield AsyncTransaction(self._transport, scope)

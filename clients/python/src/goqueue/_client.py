@@ -12,7 +12,7 @@ from ._operations.reading import PartitionReader, Start
 from ._session import ApiKey, Session
 from ._sync_worker import Worker
 from ._time import Duration
-from ._transport import Transport, sync_method
+from ._transport import PerProcess, Transport, sync_method
 from ._worker import WorkerOptions, worker_method
 
 
@@ -28,9 +28,9 @@ class Transaction:
 
 
 class Client:
-    """A client of one cluster. Threads can share it.
+    """A client of one cluster. Threads and forked processes can share it.
 
-    url: the REST address of one or more nodes. One reachable node is enough.
+    url: the REST address of one or more nodes. One reachable node is enough. A connection string with the key Http also works.
     api_key: an API key or a token, or a function that returns the current token.
     tls: the trusted CAs and the client certificate.
     timeout: the time limit of a request, including its retries.
@@ -46,8 +46,8 @@ class Client:
     ) -> None:
         self._scope = Session(url, api_key, tls, timeout)
         self._transport = Transport(self._scope)
-        self._transaction_locks: WeakValueDictionary[str, threading.Lock] = WeakValueDictionary()
-        self._lock = threading.Lock()
+        self._transaction_locks: PerProcess[WeakValueDictionary[str, threading.Lock]] = PerProcess(WeakValueDictionary)
+        self._lock = PerProcess(threading.Lock)
 
     create_topic = sync_method(topics.create_topic)
     get_topic = sync_method(topics.get_topic)
@@ -75,8 +75,8 @@ class Client:
     @contextmanager
     def transaction(self, transactional_id: str, *, timeout: Duration = 60) -> Iterator[Transaction]:
         """Commits when the block ends, and aborts if it raises an exception. Transactions with the same id run sequentially."""
-        with self._lock:
-            lock = self._transaction_locks.setdefault(transactional_id, threading.Lock())
+        with self._lock.get():
+            lock = self._transaction_locks.get().setdefault(transactional_id, threading.Lock())
         with lock:
             scope = self._transport.run(transactions.begin(self._scope, transactional_id, timeout))
             try:

@@ -1,63 +1,79 @@
 """The processing of one leased message: its handler, lease renewal and settlement."""
 
 import asyncio
+import time
 import traceback
 from collections.abc import Awaitable, Callable
+from typing import Any
 
 from ._errors import GoQueueError, Reject, Retry
 from ._messages import LeasedMessage
-from ._session import Session, fields, log, path
+from ._router import UnknownMessageType, UnknownTypes
+from ._session import log
+from ._settler import Settler
 from ._time import millis
-from ._transport import AsyncTransport
 
 AsyncHandler = Callable[[LeasedMessage], Awaitable[object]]
 
 _MIN_LEASE_SECONDS = 1
 _MAX_LEASE_SECONDS = 12 * 3600
+# The broker gets this long to confirm a lease that seems to have expired, for example after the event loop was blocked.
+_LAST_RENEWAL_SECONDS = 2
+_UNKNOWN_TYPE_DELAY_SECONDS = 1
 _MAX_REASON_CHARACTERS = 16_000
 
 
 class Delivery:
-    def __init__(self, session: Session, transport: AsyncTransport, message: LeasedMessage, lease_seconds: float) -> None:
-        self._session = session
-        self._transport = transport
-        self._message = message
+    """Renews its lease from its creation, because it can wait for earlier messages of its key."""
+
+    def __init__(self, settler: Settler, unknown_types: UnknownTypes, message: LeasedMessage, lease_seconds: float) -> None:
+        self._settler = settler
+        self._unknown_types = unknown_types
+        self.message = message
         self._lease_seconds = min(max(lease_seconds, _MIN_LEASE_SECONDS), _MAX_LEASE_SECONDS)
+        self._renewing = asyncio.create_task(self._renew(time.monotonic() + self._lease_seconds))
 
-    async def release(self) -> None:
-        """Returns the message to the group without counting a failed attempt."""
-        await self._settle("visibility", visibility_ms=0)
+    @property
+    def is_lost(self) -> bool:
+        return self._renewing.done()
 
-    async def process(self, handler: AsyncHandler, timeout: float, abandon: asyncio.Future[None]) -> None:
+    def stop_renewing(self) -> None:
+        self._renewing.cancel()
+
+    async def process(self, handler: AsyncHandler, timeout: float, abandon: asyncio.Future[None]) -> bool:
+        """Returns whether the message is finished, so that the next message of its key may start."""
+
         async def handle() -> None:
-            await handler(self._message)
+            await handler(self.message)
 
         handling = asyncio.create_task(handle())
-        renewing = asyncio.create_task(self._renew())
+        endings: list[asyncio.Future[Any]] = [handling, self._renewing, abandon]
         try:
-            finished, _ = await asyncio.wait([handling, renewing, abandon], timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
+            finished, _ = await asyncio.wait(endings, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
         finally:
-            self._message.cancelled = handling.cancel()
-            renewing.cancel()
+            self.message.cancelled = handling.cancel()
+            self.stop_renewing()
 
         if handling in finished:
-            await self._complete(asyncio.CancelledError("the handler was cancelled") if handling.cancelled() else handling.exception())
-        elif renewing in finished:
-            log.warning("The lease of %s was lost; the broker redelivers the message: %s", self._message, renewing.exception())
+            return await self._complete(asyncio.CancelledError("the handler was cancelled") if handling.cancelled() else handling.exception())
+        if self._renewing in finished:
+            log.warning("The lease of %s was lost; the broker redelivers the message: %s", self.message, self._renewing.result())
         elif abandon in finished:
-            log.warning("The handler of %s did not finish within stop_timeout; releasing the message", self._message)
-            await self.release()
+            log.warning("The handler of %s did not finish within stop_timeout; releasing the message", self.message)
+            await self._settle("visibility", visibility_ms=0)
         else:
             await self._complete(TimeoutError(f"the handler did not finish within handler_timeout ({timeout:g} s)"))
+        return False
 
-    async def _complete(self, error: BaseException | None) -> None:
-        message = self._message
+    async def _complete(self, error: BaseException | None) -> bool:
+        message = self.message
         if error is None:
-            if not message.in_transaction:
-                await self._settle("ack")
-        elif isinstance(error, Reject):
+            return message.settled if message.in_transaction else await self._settle("ack")
+        if isinstance(error, UnknownMessageType) and self._unknown_types.should_leave(message):
+            self._settler.spawn(self._release_later())
+        elif isinstance(error, (Reject, UnknownMessageType)):
             log.warning("Dead-lettering %s: %s", message, error)
-            await self._settle("reject", reason=_reason(str(error)))
+            return await self._settle("reject", reason=_reason(str(error)))
         elif isinstance(error, Retry):
             log.info("Retrying %s in %g s: %s", message, error.delay, error)
             await self._settle("nack", reason=_reason(str(error)), delay_ms=millis("delay", error.delay))
@@ -66,30 +82,43 @@ class Delivery:
             # The summary comes first, because the broker truncates long reasons and groups dead letters by them.
             lines = [*traceback.format_exception_only(error), *traceback.format_exception(error)]
             await self._settle("nack", reason=_reason("".join(lines)))
+        return False
 
-    async def _renew(self) -> None:
-        """Renews the lease until the task is cancelled. Raises GoQueueError if the lease is lost."""
+    async def _release_later(self) -> None:
+        """An immediate release would return the message to this worker in a tight loop."""
+        try:
+            await self._settler.send("visibility", [self.message.receipt], visibility_ms=30_000)
+            await asyncio.sleep(_UNKNOWN_TYPE_DELAY_SECONDS)
+            await self._settler.release_unstarted([self.message.receipt])
+        except Exception as error:
+            log.warning("Cannot release %s; the broker redelivers the message when its lease expires: %s", self.message, error)
+
+    async def _renew(self, expires_at: float) -> str:
+        """Renews the lease until the task is cancelled. Returns the cause if the lease is lost."""
         # The first renewal is early, because clock skew can distort the lease duration that the poll reported.
         await asyncio.sleep(_MIN_LEASE_SECONDS / 3)
         while True:
+            sent_at = time.monotonic()
             try:
-                if not self._message.in_transaction:
-                    await self._send("visibility", visibility_ms=millis("visibility", self._lease_seconds))
-            except GoQueueError as error:
-                if not error.retriable and not self._message.in_transaction:
-                    raise
+                if not self.message.in_transaction:
+                    renewal = self._settler.send("visibility", [self.message.receipt], visibility_ms=millis("visibility", self._lease_seconds))
+                    await asyncio.wait_for(renewal, max(expires_at - sent_at, _LAST_RENEWAL_SECONDS))
+                expires_at = sent_at + self._lease_seconds
+            except Exception as error:  # includes the errors of an api_key function
+                is_rejected = isinstance(error, GoQueueError) and error.code in ("LEASE_EXPIRED", "UNKNOWN_RECEIPT")
+                if not self.message.in_transaction and (is_rejected or time.monotonic() >= expires_at):
+                    return str(error) or "it expired while the broker did not respond"
             await asyncio.sleep(self._lease_seconds / 3)
 
-    async def _settle(self, action: str, **values: object) -> None:
+    async def _settle(self, action: str, **values: object) -> bool:
         try:
-            if not self._message.settled:
-                await self._send(action, **values)
+            if not self.message.settled:
+                receipt = self.message.receipt
+                await (self._settler.ack(receipt) if action == "ack" else self._settler.send(action, [receipt], **values))
         except Exception as error:  # includes the errors of an api_key function
-            log.warning("Cannot settle %s; the broker may redeliver the message: %s", self._message, error)
-
-    async def _send(self, action: str, **values: object) -> None:
-        body = fields(receipts=[self._message.receipt], **values)
-        await self._transport.run(self._session.call("POST", path("groups", self._message.group, action), body))
+            log.warning("Cannot settle %s; the broker may redeliver the message: %s", self.message, error)
+            return False
+        return True
 
 
 def _reason(text: str) -> str | None:

@@ -1,7 +1,6 @@
 """Messages and their REST representation."""
 
 import base64
-import dataclasses
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -10,6 +9,7 @@ from typing import Any, Literal
 
 from ._errors import InvalidPayload
 from ._time import Duration, millis, to_datetime, unix_millis
+from ._typed import TYPE_HEADER, T, declared_name, from_json, to_json
 
 Priority = Literal["critical", "high", "normal", "low", "background"]
 Headers = Mapping[str, str | bytes | None]
@@ -69,6 +69,10 @@ class Message:
         except (ValueError, RecursionError) as error:
             raise InvalidPayload(f"the value is not valid JSON: {error}") from error
 
+    def decode(self, kind: type[T]) -> T:
+        """Parses the value as a dataclass. Raises InvalidPayload if a field is missing or has the wrong type."""
+        return from_json(self.value, kind)
+
     def header(self, name: str) -> str | None:
         """Returns the last header with this name as text."""
         value = dict(self.headers).get(name)
@@ -113,12 +117,14 @@ class DeadLetter(Message):
 
 
 def encode(message: OutgoingMessage) -> dict[str, Any]:
-    value = message.value
+    value, headers = message.value, dict(message.headers or {})
+    if name := declared_name(type(value)):
+        headers = {"content-type": "application/json", TYPE_HEADER: name, **headers}
     if value is not None and not isinstance(value, (str, bytes, bytearray, memoryview)):
-        value = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_dataclass_fields)
+        value = to_json(value)
     optional = {
         **_encode_bytes("key", message.key),
-        "headers": {name: {"$base64": _base64(one)} if isinstance(one, bytes) else one for name, one in (message.headers or {}).items()},
+        "headers": {name: {"$base64": _base64(one)} if isinstance(one, bytes) else one for name, one in headers.items()},
         "priority": message.priority,
         "delayMs": millis("delay", message.delay),
         "deliverAt": unix_millis("deliver_at", message.deliver_at),
@@ -146,12 +152,6 @@ def decode(topic: str, wire: dict[str, Any]) -> dict[str, Any]:
         ],
         "priority": wire["priority"],
     }
-
-
-def _dataclass_fields(value: object) -> dict[str, Any]:
-    if dataclasses.is_dataclass(value):
-        return {one.name: getattr(value, one.name) for one in dataclasses.fields(value)}
-    raise TypeError(f"a {type(value).__name__} cannot be serialized as JSON")
 
 
 def _base64(data: bytes) -> str:

@@ -16,6 +16,7 @@ from urllib.parse import quote
 
 import httpx
 
+from ._connection_string import parse_connection_string
 from ._errors import GoQueueError, parse_error
 from ._time import Duration, seconds
 
@@ -26,7 +27,9 @@ ApiKey = str | Callable[[], str] | None
 log = logging.getLogger("goqueue")
 
 _CONNECT_SECONDS = 3.0
-_ATTEMPT_SECONDS = 15.0
+# A frozen node accepts connections and never responds. The limit doubles after each timeout, so that a slow request still succeeds.
+FIRST_ATTEMPT_SECONDS = 4.0
+_AVOID_SECONDS = 30.0
 _MAX_BACKOFF_SECONDS = 2.0
 _NEVER_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 
@@ -57,6 +60,11 @@ class Session:
     """The addresses, credentials and timeout of one client."""
 
     def __init__(self, url: str | Sequence[str], api_key: ApiKey, tls: ssl.SSLContext | None, timeout: Duration) -> None:
+        self._client_id = "goqueue-python"
+        if isinstance(url, str) and "=" in url:
+            parsed = parse_connection_string(url)
+            url, api_key, tls = parsed.url, parsed.api_key if api_key is None else api_key, tls or parsed.tls
+            self._client_id = parsed.client_id or self._client_id
         urls = url.split(",") if isinstance(url, str) else url
         self._urls = [_parse_url(one.strip(), tls is not None) for one in urls if one.strip()]
         if not self._urls:
@@ -67,6 +75,7 @@ class Session:
         if self.timeout == 0:
             raise ValueError("timeout must be greater than 0")
         self._current = 0
+        self._silent_until = [0.0] * len(self._urls)
         self._outage: str | None = None
 
     def call(
@@ -79,6 +88,7 @@ class Session:
         idempotent: bool = True,
         wait: float = 0,
         retry: bool = True,
+        attempt_seconds: float = FIRST_ATTEMPT_SECONDS,
     ) -> Operation[Any]:
         """Returns the parsed response. `wait` is the time for which the broker may hold a long poll."""
         content = None if body is None else json.dumps(body, ensure_ascii=False).encode()
@@ -88,7 +98,7 @@ class Session:
         while True:
             node = self._current
             remaining = max(0.1, deadline - time.monotonic())
-            limit = min(remaining, _ATTEMPT_SECONDS + wait) if idempotent else remaining
+            limit = min(remaining, attempt_seconds + wait) if idempotent else remaining
             response = yield self._request(method, self._urls[node] + route, query, content, limit)
             try:
                 result = _parse_response(self._urls[node], response)
@@ -96,6 +106,9 @@ class Session:
                 error.outcome_unknown = outcome_unknown = outcome_unknown or error.outcome_unknown
                 if not error.retriable:
                     raise
+                if isinstance(response, httpx.TimeoutException):
+                    attempt_seconds *= 2
+                    self._silent_until[node] = time.monotonic() + _AVOID_SECONDS
                 self._report_failure(node, error)
                 if not retry or (outcome_unknown and not idempotent) or time.monotonic() + backoff >= deadline:
                     raise
@@ -110,10 +123,12 @@ class Session:
     def _report_failure(self, node: int, error: GoQueueError) -> None:
         log.log(logging.DEBUG if self._outage == error.code else logging.WARNING, "A request failed with a transient error: %s", error)
         self._outage = error.code
-        self._current = (node + 1) % len(self._urls)
+        if self._current == node:  # Concurrent requests that failed on one node must not rotate back to it.
+            now, count = time.monotonic(), len(self._urls)
+            self._current = min(((node + step) % count for step in range(1, count + 1)), key=lambda one: max(now, self._silent_until[one]))
 
     def _request(self, method: str, url: str, query: dict[str, Any] | None, content: bytes | None, limit: float) -> httpx.Request:
-        headers = {"user-agent": "goqueue-python"}
+        headers = {"user-agent": self._client_id}
         if content is not None:
             headers["content-type"] = "application/json"
         if self._api_key is not None:
@@ -123,16 +138,18 @@ class Session:
 
 
 def _parse_url(text: str, has_tls: bool) -> str:
+    if "@" in text or "gqk_" in text:
+        raise ValueError("url must not contain credentials; use api_key")
+    # The errors do not quote the address, because a mistyped one can contain a credential.
+    invalid = "url is invalid; expected an address such as http://localhost:8080"
     try:
         url = httpx.URL(text if "://" in text else f"{'https' if has_tls else 'http'}://{text}")
-    except httpx.InvalidURL as error:
-        raise ValueError(f"url is invalid: {error}") from error
-    if url.userinfo:
-        raise ValueError("url must not contain credentials; use api_key")
-    if url.scheme not in ("http", "https") or not url.host or url.query or url.fragment:
-        raise ValueError(f"url {text!r} is invalid; expected an address such as http://localhost:8080")
+    except (httpx.InvalidURL, ValueError):
+        raise ValueError(invalid) from None
+    if url.scheme not in ("http", "https") or not url.host or url.query or url.fragment or re.search(r"[;=\s]", text):
+        raise ValueError(invalid)
     if has_tls and url.scheme == "http":
-        raise ValueError(f"tls is set, but url {text!r} does not use https")
+        raise ValueError("tls is set, but url does not use https")
     return str(url).rstrip("/")
 
 

@@ -2,9 +2,10 @@
 
 import asyncio
 import inspect
+import os
 import time
 from collections.abc import Callable, Coroutine
-from typing import Any, Concatenate, ParamSpec, TypeVar, cast
+from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, cast
 
 import httpx
 
@@ -17,9 +18,28 @@ F = TypeVar("F", bound=Callable[..., Any])
 _LIMITS = httpx.Limits(max_connections=None, max_keepalive_connections=100)
 
 
+class PerProcess(Generic[T]):
+    """A value that each process creates for itself. After a fork, inherited connections would deliver another process's responses."""
+
+    def __init__(self, create: Callable[[], T]) -> None:
+        self._create = create
+        self._values = {os.getpid(): create()}
+
+    def get(self) -> T:
+        pid = os.getpid()
+        if pid not in self._values:
+            # The inherited value stays untouched: closing it could end the parent's TLS sessions. setdefault is atomic among threads.
+            self._values.setdefault(pid, self._create())
+        return self._values[pid]
+
+
 class Transport:
     def __init__(self, session: Session) -> None:
-        self.http = httpx.Client(verify=session.tls or True, limits=_LIMITS)
+        self._http = PerProcess(lambda: httpx.Client(verify=session.tls or True, limits=_LIMITS))
+
+    @property
+    def http(self) -> httpx.Client:
+        return self._http.get()
 
     def run(self, operation: Operation[T]) -> T:
         outcome: object = None
@@ -38,7 +58,11 @@ class Transport:
 
 class AsyncTransport:
     def __init__(self, session: Session) -> None:
-        self.http = httpx.AsyncClient(verify=session.tls or True, limits=_LIMITS)
+        self._http = PerProcess(lambda: httpx.AsyncClient(verify=session.tls or True, limits=_LIMITS))
+
+    @property
+    def http(self) -> httpx.AsyncClient:
+        return self._http.get()
 
     async def run(self, operation: Operation[T]) -> T:
         outcome: object = None

@@ -5,19 +5,28 @@ import os
 import socket
 import time
 import uuid
+from collections import deque
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import Any, Concatenate, Literal
 
 from ._delivery import AsyncHandler, Delivery
 from ._errors import GoQueueError
 from ._messages import LeasedMessage, decode
-from ._session import Session, T, fields, log, path
+from ._router import UnknownTypes
+from ._session import FIRST_ATTEMPT_SECONDS, Session, T, fields, log, path
+from ._settler import Settler
+from ._signals import drain_on_sigterm
 from ._time import Duration, millis, seconds
 from ._transport import AsyncTransport, P
 
 # A stopping worker waits for its poll, because a cancelled poll can lease messages that the worker cannot release.
 _POLL_SECONDS = 1
 _BACKOFF_SECONDS = 0.5
+_MAX_ATTEMPT_SECONDS = 32
+_STOP_CHECK_SECONDS = 0.1
+# The minimum time that a stopping worker waits for its last poll, and for the broker to confirm its last settlements.
+_MIN_FLUSH_SECONDS = 3
 
 
 class WorkerOptions:
@@ -28,6 +37,7 @@ class WorkerOptions:
     handler_timeout: the worker cancels a handler after this time, and the attempt fails.
     stop_timeout: how long running handlers may continue after the worker is stopped.
     start, keep_key_order: the settings of the group, if this worker creates it.
+    unknown_type_timeout: how long a message that a Router cannot handle is left to other workers before it is dead-lettered.
     name: the consumer name that operators see.
     """
 
@@ -43,6 +53,7 @@ class WorkerOptions:
         start: Literal["earliest", "latest"] | None = None,
         keep_key_order: bool = False,
         name: str | None = None,
+        unknown_type_timeout: Duration = 300,
     ) -> None:
         if not isinstance(concurrency, int) or not 1 <= concurrency <= 1000:
             raise ValueError(f"concurrency is {concurrency!r}; it must be an integer from 1 to 1000")
@@ -55,13 +66,15 @@ class WorkerOptions:
         if self.handler_timeout == 0:
             raise ValueError("handler_timeout must be greater than 0")
         self.stop_timeout = seconds("stop_timeout", stop_timeout)
+        self.unknown_type_timeout = seconds("unknown_type_timeout", unknown_type_timeout)
+        self.keep_key_order = keep_key_order
+        self.name = name
         self.poll_body = fields(
             topics=[topics] if isinstance(topics, str) else list(topics),
             wait_ms=_POLL_SECONDS * 1000,
             visibility_ms=millis("visibility", visibility),
             start=start,
             order="key" if keep_key_order else None,
-            consumer=name or f"{socket.gethostname()}-{os.getpid()}-{uuid.uuid4().hex[:4]}",
         )
 
 
@@ -72,8 +85,6 @@ class AsyncWorker:
         self._session = session
         self._options = options
         self._stopping = False
-        self._awaits_topic = False
-        self._running: set[asyncio.Task[None]] = set()
 
     def stop(self) -> None:
         """Starts a graceful stop. Any thread or signal handler can call this method."""
@@ -82,42 +93,107 @@ class AsyncWorker:
     async def run(self, handler: AsyncHandler) -> None:
         """Processes messages until stop() is called or the task is cancelled, then waits for the running handlers.
 
+        On the main thread, SIGTERM also stops the worker, unless the application handles that signal.
+
         The worker acknowledges a message when its handler returns. If the handler raises an exception, the broker redelivers the message.
         The worker waits while the broker is down or a topic does not exist. Other errors, such as a wrong API key, raise GoQueueError.
         """
         work = asyncio.create_task(self._work(handler))
-        try:
-            await asyncio.shield(work)
-        except asyncio.CancelledError:
-            self.stop()
-            await work
-            raise
+        with drain_on_sigterm(self.stop):
+            try:
+                await asyncio.shield(work)
+            except asyncio.CancelledError:
+                self.stop()
+                await work
+                raise
 
     async def _work(self, handler: AsyncHandler) -> None:
         transport = AsyncTransport(self._session)
-        abandon: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         async with transport.http:
+            run = _Run(self._session, transport, self._options, handler, lambda: self._stopping)
+            polling = asyncio.create_task(run.poll_until_stopped())
             try:
-                while not self._stopping:
-                    if len(self._running) >= self._options.concurrency:
-                        await asyncio.wait(self._running, timeout=_BACKOFF_SECONDS, return_when=asyncio.FIRST_COMPLETED)
-                        continue
-                    for delivery in await self._poll(transport):
-                        step = delivery.release() if self._stopping else delivery.process(handler, self._options.handler_timeout, abandon)
-                        task = asyncio.create_task(step)
-                        self._running.add(task)
-                        task.add_done_callback(self._running.discard)
+                while not self._stopping and not polling.done():
+                    await asyncio.wait([polling], timeout=_STOP_CHECK_SECONDS)
             finally:
-                if self._running:
-                    await asyncio.wait(self._running, timeout=self._options.stop_timeout)
-                abandon.set_result(None)
-                await asyncio.gather(*self._running)
+                self.stop()
+                await run.drain(polling)
+            if not polling.cancelled():
+                polling.result()
 
-    async def _poll(self, transport: AsyncTransport) -> list[Delivery]:
-        group = self._options.group
-        body = self._options.poll_body | {"max": self._options.concurrency - len(self._running)}
+
+class _Run:
+    """Polls only for free handler slots, so a worker never holds messages that an idle worker could process."""
+
+    def __init__(
+        self, session: Session, transport: AsyncTransport, options: WorkerOptions, handler: AsyncHandler, is_stopping: Callable[[], bool]
+    ) -> None:
+        self._session = session
+        self._transport = transport
+        self._options = options
+        self._handler = handler
+        self._is_stopping = is_stopping
+        self._settler = Settler(session, transport, options.group)
+        self._unknown_types = UnknownTypes(options.unknown_type_timeout)
+        self._name = options.name or f"{socket.gethostname()}-{os.getpid()}-{uuid.uuid4().hex[:4]}"
+        self._abandon: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._running: set[asyncio.Task[None]] = set()
+        self._is_ordered = options.keep_key_order
+        self._has_polled = False
+        self._awaits_topic = False
+        self._attempt_seconds = FIRST_ATTEMPT_SECONDS
+
+    async def poll_until_stopped(self) -> None:
+        while not self._is_stopping():
+            if len(self._running) >= self._options.concurrency:
+                await asyncio.wait(self._running, timeout=_STOP_CHECK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
+                continue
+            chains: dict[object, deque[Delivery]] = {}
+            for delivery in await self._poll():
+                message = delivery.message
+                key = (message.topic, message.partition, message.key) if self._is_ordered and message.key is not None else message.receipt
+                chains.setdefault(key, deque()).append(delivery)
+            for chain in chains.values():
+                task = asyncio.create_task(self._process_in_order(chain))
+                self._running.add(task)
+                task.add_done_callback(self._running.discard)
+
+    async def drain(self, polling: asyncio.Task[None]) -> None:
+        """The handlers and the last settlements share one stop timeout, so that a broker outage does not extend it."""
+        deadline = time.monotonic() + self._options.stop_timeout
+        asyncio.get_running_loop().call_later(self._options.stop_timeout, self._abandon.set_result, None)
+        await asyncio.wait([polling], timeout=_MIN_FLUSH_SECONDS)
+        polling.cancel()
+        deadline = max(deadline, time.monotonic()) + _MIN_FLUSH_SECONDS
+        while (pending := self._running | self._settler.tasks) and time.monotonic() < deadline:
+            await asyncio.wait(pending, timeout=deadline - time.monotonic())
+        if pending:
+            log.warning("Group %s stopped before the broker confirmed all settlements; expect redeliveries", self._options.group)
+        for task in pending:
+            task.cancel()
+        await asyncio.wait([polling, *pending], timeout=_BACKOFF_SECONDS)
+
+    async def _process_in_order(self, chain: deque[Delivery]) -> None:
+        """After a message that did not finish, the broker must redeliver it before the rest of the chain."""
         try:
-            response = await transport.run(self._session.call("POST", path("groups", group, "poll"), body, wait=_POLL_SECONDS, retry=False))
+            while chain and not self._is_stopping() and not chain[0].is_lost:
+                if not await chain.popleft().process(self._handler, self._options.handler_timeout, self._abandon):
+                    break
+        finally:
+            for delivery in chain:
+                delivery.stop_renewing()
+        if chain:
+            with suppress(Exception):  # The broker has already ended these leases, or they expire.
+                await self._settler.release_unstarted([delivery.message.receipt for delivery in chain])
+
+    async def _poll(self) -> list[Delivery]:
+        group = self._options.group
+        body = self._options.poll_body | {"consumer": self._name, "max": self._options.concurrency - len(self._running)}
+        started_at = time.monotonic()
+        try:
+            if not self._has_polled and not self._is_ordered:
+                self._is_ordered = await self._group_is_ordered()
+            response = await self._call("POST", path("groups", group, "poll"), body, _POLL_SECONDS)
         except GoQueueError as error:
             if error.code == "UNKNOWN_TOPIC":
                 if not self._awaits_topic:
@@ -126,19 +202,34 @@ class AsyncWorker:
             elif not error.retriable:
                 log.error("The worker of group %s is stopping: %s", group, error)
                 raise
-            await asyncio.sleep(_BACKOFF_SECONDS)
+            if time.monotonic() - started_at >= self._attempt_seconds:
+                self._attempt_seconds = min(self._attempt_seconds * 2, _MAX_ATTEMPT_SECONDS)
+            else:
+                await asyncio.sleep(_BACKOFF_SECONDS)
             return []
 
-        self._awaits_topic = False
+        self._has_polled, self._awaits_topic, self._attempt_seconds = True, False, FIRST_ATTEMPT_SECONDS
         return [
             Delivery(
-                self._session,
-                transport,
+                self._settler,
+                self._unknown_types,
                 LeasedMessage(**decode(one["topic"], one), group=group, attempt=one["attempt"], receipt=one["receipt"]),
                 self._options.visibility or one["leaseExpiresAt"] / 1000 - time.time(),
             )
             for one in response["messages"]
         ]
+
+    async def _group_is_ordered(self) -> bool:
+        """A worker must keep the key order of an ordered group even if its own options do not request it."""
+        try:
+            return bool((await self._call("GET", path("groups", self._options.group))).get("order") == "key")
+        except GoQueueError as error:
+            if error.retriable:
+                raise
+            return False  # The poll creates the group, or reports the same error.
+
+    async def _call(self, method: str, route: str, body: object = None, wait: float = 0) -> Any:
+        return await self._transport.run(self._session.call(method, route, body, wait=wait, retry=False, attempt_seconds=self._attempt_seconds))
 
 
 def worker_method(kind: Callable[[Session, WorkerOptions], T], options: Callable[P, WorkerOptions]) -> Callable[Concatenate[Any, P], T]:

@@ -8,6 +8,8 @@ from .groups import describe_group
 from .reading import PartitionReader
 from .topics import Topic, get_topic
 
+_PLAN_SECONDS = 15  # Planning reads the dead-letter topic.
+
 
 @dataclass(frozen=True)
 class RedriveResult:
@@ -84,7 +86,7 @@ def _run_job(session: Session, topic: str, plan: dict[str, Any]) -> Operation[Re
     if queue is None:
         return RedriveResult(0, 0)
 
-    job = yield from session.call("POST", path("redrives"), plan | {"topic": queue.name})
+    job = yield from session.call("POST", path("redrives"), plan | {"topic": queue.name}, attempt_seconds=_PLAN_SECONDS)
     if job["letters"] > 0:
         job = yield from session.call("POST", path("redrives", job["id"], "start"), {})
         while job["state"] in ("planned", "running"):

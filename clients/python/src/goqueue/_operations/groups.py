@@ -1,10 +1,11 @@
+import logging
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Literal
+from typing import Any, Literal
 
 from .._errors import GoQueueError
-from .._session import Operation, Session, fields, path
+from .._session import Operation, Session, fields, log, path
 from .._time import Duration, millis, unix_millis
 
 
@@ -58,7 +59,25 @@ def declare_group(
         key_concurrency=key_concurrency,
     )
     position = fields(start_time_ms=unix_millis("start", start)) if isinstance(start, datetime) else fields(start=start)
-    yield from session.call("PUT", path("groups", group), position | fields(order="key" if keep_key_order else None, settings=settings))
+    before = yield from _current_settings(session, group)
+    body = position | fields(order="key" if keep_key_order else None, settings=settings)
+    after = (yield from session.call("PUT", path("groups", group), body))["settings"]
+    changes = [
+        f"{name}: {before.get(name) or 'none'} -> {after.get(name) or 'none'}"
+        for name in before | after
+        if (before.get(name) or None) != (after.get(name) or None)
+    ]
+    if changes:
+        log.log(logging.WARNING if before else logging.INFO, "The declaration changed group %s. %s", group, "; ".join(changes))
+
+
+def _current_settings(session: Session, group: str) -> Operation[dict[str, Any]]:
+    try:
+        return (yield from session.call("GET", path("groups", group))).get("settings") or {}
+    except GoQueueError as error:
+        if error.retriable:
+            raise
+        return {}  # The group does not exist, or the declaration reports the same error.
 
 
 def describe_group(session: Session, group: str) -> Operation[list[GroupPartition]]:

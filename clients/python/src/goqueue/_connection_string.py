@@ -1,0 +1,65 @@
+"""Connection strings in the format of the .NET client. Errors never quote a value, because it can be a credential."""
+
+import re
+import ssl
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+_PAIR = re.compile(r"""\s*([^=;]+?)\s*=\s*(?:"((?:[^"]|"")*)"|'((?:[^']|'')*)'|([^;"'\s][^;]*?)?)\s*(?:;[;\s]*|$)""")
+_USED = ["Http", "ApiKey", "ApiKeyFile", "TlsCa", "TlsCertificate", "TlsKey", "TlsPasswordFile", "ClientId"]
+_GRPC_ONLY = ["Address", "DirectConnection", "ConnectTimeout", "RequestTimeout", "RetryBackoff", "RetryBackoffMax"]
+_KEYS = {key.lower(): key for key in _USED + _GRPC_ONLY}
+
+
+@dataclass(frozen=True)
+class ConnectionString:
+    url: str
+    api_key: str | Callable[[], str] | None
+    tls: ssl.SSLContext | None
+    client_id: str | None
+
+
+def parse_connection_string(text: str) -> ConnectionString:
+    values = _pairs(text.lstrip("\ufeff").strip())
+    if "Http" not in values:
+        raise ValueError("url: the connection string needs the key Http with the REST address, such as Http=http://localhost:8080")
+    for key in ("ApiKeyFile", "TlsCa", "TlsCertificate", "TlsKey", "TlsPasswordFile"):
+        if key in values and not Path(values[key]).is_file():
+            raise ValueError(f"url: the file of {key} in the connection string does not exist")
+    if not re.fullmatch("[!-~]*", values.get("ClientId", "")) or "gqk_" in values.get("ClientId", ""):
+        raise ValueError("url: ClientId in the connection string must be printable ASCII without spaces, and not an API key")
+    api_key = (lambda: _read(values["ApiKeyFile"])) if "ApiKeyFile" in values else values.get("ApiKey")
+    return ConnectionString(values["Http"], api_key, _tls(values), values.get("ClientId"))
+
+
+def _pairs(text: str) -> dict[str, str]:
+    if "=" not in text.split(";")[0]:
+        text = "Address=" + text
+    values: dict[str, str] = {}
+    position = 0
+    while position < len(text):
+        pair = _PAIR.match(text, position)
+        if pair is None:
+            raise ValueError("url is invalid; expected an address, or key=value pairs separated by semicolons")
+        key = _KEYS.get(pair[1].replace(" ", "").lower())
+        if key is None:
+            raise ValueError(f"url is not an address, or a connection string with the keys {', '.join(_KEYS.values())}")
+        if value := (pair[2] or "").replace('""', '"') or (pair[3] or "").replace("''", "'") or pair[4]:
+            values[key] = value
+        position = pair.end()
+    return values
+
+
+def _read(path: str) -> str:
+    return Path(path).read_text(encoding="utf-8-sig").strip()
+
+
+def _tls(values: dict[str, str]) -> ssl.SSLContext | None:
+    if not any(key.startswith("Tls") for key in values):
+        return None
+    context = ssl.create_default_context(cafile=values.get("TlsCa"))
+    if "TlsCertificate" in values:
+        password = _read(values["TlsPasswordFile"]) if "TlsPasswordFile" in values else ""
+        context.load_cert_chain(values["TlsCertificate"], values.get("TlsKey"), password)
+    return context

@@ -1,0 +1,73 @@
+"""Sends the settlements of one worker."""
+
+import asyncio
+from collections.abc import Coroutine
+from typing import Any
+
+from ._errors import GoQueueError, parse_error
+from ._session import Session, fields, path
+from ._transport import AsyncTransport
+
+
+class Settler:
+    """Sends the acknowledgements that arrive together in one request. It also owns the worker's background tasks."""
+
+    def __init__(self, session: Session, transport: AsyncTransport, group: str) -> None:
+        self._session = session
+        self._transport = transport
+        self._group = group
+        self._acks: dict[str, asyncio.Future[None]] = {}
+        self._knows_unstarted = True
+        self.tasks: set[asyncio.Task[None]] = set()
+
+    def spawn(self, work: Coroutine[Any, Any, None]) -> None:
+        task = asyncio.create_task(work)
+        self.tasks.add(task)
+        task.add_done_callback(self.tasks.discard)
+
+    async def send(self, action: str, receipts: list[str], **values: object) -> Any:
+        return await self._transport.run(self._session.call("POST", path("groups", self._group, action), fields(receipts=receipts, **values)))
+
+    async def release_unstarted(self, receipts: list[str]) -> None:
+        """Releases messages that no handler has processed, so that they keep their attempt number."""
+        try:
+            await self.send("visibility", receipts, visibility_ms=0, unstarted=self._knows_unstarted or None)
+        except GoQueueError as error:
+            if error.code not in ("INVALID_ARGUMENT", "MALFORMED_REQUEST"):
+                raise
+            self._knows_unstarted = False  # An older broker rejects the field.
+            await self.send("visibility", receipts, visibility_ms=0)
+
+    async def ack(self, receipt: str) -> None:
+        if not self._acks:
+            self.spawn(self._send_acks())
+        confirmed = self._acks[receipt] = asyncio.get_running_loop().create_future()
+        await confirmed
+
+    async def _send_acks(self) -> None:
+        await asyncio.sleep(0)
+        acks, self._acks = self._acks, {}
+        errors: dict[str, Exception]
+        try:
+            response = await self.send("ack", list(acks))
+            errors = {one["receipt"]: parse_error(one["error"]) for one in (response or {}).get("results") or [] if one.get("error")}
+        except Exception as error:  # includes the errors of an api_key function
+            errors = dict.fromkeys(acks, error)
+        for receipt, confirmed in acks.items():
+            if confirmed.done():
+                continue
+            if receipt not in errors:
+                confirmed.set_result(None)
+            elif len(acks) > 1 and getattr(errors[receipt], "retriable", False):
+                self.spawn(self._retry_ack(receipt, confirmed))  # Its partition was unavailable.
+            else:
+                confirmed.set_exception(errors[receipt])
+
+    async def _retry_ack(self, receipt: str, confirmed: asyncio.Future[None]) -> None:
+        try:
+            await self.send("ack", [receipt])
+        except Exception as error:
+            if not confirmed.done():
+                confirmed.set_exception(error)
+        if not confirmed.done():
+            confirmed.set_result(None)

@@ -1,0 +1,112 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using GoQueue.Client;
+using GoQueue.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace GoQueue.ScenarioClient;
+
+internal sealed record Step(string Name, int Ms, string? Gate, bool FailsOnce, bool Hangs);
+
+internal sealed record OrderPlaced(int OrderId, DateTimeOffset PlacedAt, decimal Total);
+
+internal sealed record ContractOptions(string Topic, int Concurrency, double HandlerTimeout, double StopTimeout, bool HandlesOrders, double UnknownTypeTimeout);
+
+/// <summary>The .NET programs of tests/acceptance/client-scenarios/test_contract.py, which describes their input and output.</summary>
+internal static class ContractClient
+{
+    private static readonly OrderPlaced Order = new(7, new DateTimeOffset(2030, 1, 2, 3, 4, 5, 678, TimeSpan.FromHours(2)), 19.99m);
+    private static readonly ConcurrentDictionary<string, bool> Failed = [];
+
+    public static async Task RunAsync(bool isHosted, string command, string address, string json)
+    {
+        ContractOptions options = JsonSerializer.Deserialize<ContractOptions>(json, JsonSerializerOptions.Web)!;
+        HostApplicationBuilder builder = Host.CreateApplicationBuilder();
+        GoQueueBuilder queue = builder.Services.AddGoQueue(address);
+        if (isHosted && command == "work")
+        {
+            AddHandlers(queue, options);
+        }
+
+        using IHost host = builder.Build();
+        await host.StartAsync();
+        if (command == "publish")
+        {
+            await PublishAsync(host.Services.GetRequiredService<IMessagePublisher>(), options.Topic);
+        }
+        else if (isHosted)
+        {
+            await host.WaitForShutdownAsync();
+        }
+        else
+        {
+            CancellationToken stop = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+            await WorkAsync(host.Services.GetRequiredService<GoQueueClient>(), options, stop);
+        }
+    }
+
+    private static void AddHandlers(GoQueueBuilder queue, ContractOptions options)
+    {
+        queue.AddHandler<Step>(options.Topic, options.Topic, static (step, _, cancel) => HandleAsync(step, cancel), group =>
+        {
+            group.Concurrency = options.Concurrency;
+            group.HandlerTimeout = TimeSpan.FromSeconds(options.HandlerTimeout);
+            group.StopTimeout = TimeSpan.FromSeconds(options.StopTimeout);
+            group.UnknownTypeTimeout = TimeSpan.FromSeconds(options.UnknownTypeTimeout);
+        });
+        if (options.HandlesOrders)
+        {
+            queue.AddHandler<OrderPlaced>(options.Topic, options.Topic, static (order, _, _) =>
+                Console.Out.WriteLineAsync($"order {order.OrderId} {order.PlacedAt.ToUnixTimeMilliseconds()} {order.Total}")
+            );
+        }
+    }
+
+    private static async Task PublishAsync(IMessagePublisher publisher, string topic)
+    {
+        while (await Console.In.ReadLineAsync() is { } name)
+        {
+            await publisher.PublishAsync(topic, name == "order" ? Order : new Step(name, 0, null, false, false), new() { Key = name });
+            Console.WriteLine($"published {name}");
+        }
+    }
+
+    private static async Task WorkAsync(GoQueueClient client, ContractOptions options, CancellationToken stop)
+    {
+        await using GoQueueGroupConsumer consumer = client.CreateGroupConsumer(
+            new GroupConsumerOptions
+            {
+                Group = options.Topic,
+                Topics = [options.Topic],
+                Concurrency = options.Concurrency,
+                HandlerTimeout = TimeSpan.FromSeconds(options.HandlerTimeout),
+                StopTimeout = TimeSpan.FromSeconds(options.StopTimeout),
+            }
+        );
+        await consumer.RunAsync(
+            static (message, cancel) => HandleAsync(JsonSerializer.Deserialize<Step>(message.Value, JsonSerializerOptions.Web)!, cancel),
+            stop
+        );
+    }
+
+    private static async Task HandleAsync(Step step, CancellationToken cancellationToken)
+    {
+        if (step.Name.Length == 0)
+        {
+            return;
+        }
+
+        Console.WriteLine(step.Name == "memory" ? $"memory {GC.GetTotalMemory(forceFullCollection: true)}" : $"started {step.Name}");
+        using CancellationTokenRegistration reporting = cancellationToken.Register(() => Console.WriteLine($"cancelled {step.Name}"));
+        await Task.Delay(step.Hangs ? Timeout.Infinite : step.Ms, CancellationToken.None);
+        while (step.Gate is not null && !File.Exists(step.Gate))
+        {
+            await Task.Delay(50, CancellationToken.None);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
+        bool fails = step.FailsOnce && Failed.TryAdd(step.Name, true);
+        Console.WriteLine(fails ? throw new InvalidOperationException("first attempt") : $"done {step.Name}");
+    }
+}

@@ -1,0 +1,116 @@
+"""Three nodes, a load balancer in front of them, and the contract programs of every client."""
+
+import json
+import selectors
+import socket
+import sys
+import threading
+import uuid
+from contextlib import suppress
+from itertools import cycle
+
+import httpx
+from processes import BIN, DOTNET, ROOT, TMP, Process, free_ports, until
+
+PYTHON = [sys.executable, f"{ROOT}/clients/python/tests/contract.py"]
+PROGRAMS = {
+    "dotnet": [*DOTNET, "client"],
+    "hosting": [*DOTNET, "hosting"],
+    "python": [*PYTHON, "sync"],
+    "asyncio": [*PYTHON, "asyncio"],
+    "typescript": ["node", "--expose-gc", f"{TMP}/clients/typescript/test/contract.mjs"],
+}
+DEFAULTS = {"concurrency": 1, "handlerTimeout": 600, "stopTimeout": 25, "unknownTypeTimeout": 600, "handlesOrders": False}
+
+
+class Cluster:
+    def __init__(self, folder, *arguments):
+        self.ports = [free_ports("http", "grpc", "peer") for _ in range(3)]
+        peers = ",".join(f"n{number}=127.0.0.1:{ports['peer']}" for number, ports in enumerate(self.ports))
+        self.nodes = []
+        for number, ports in enumerate(self.ports):
+            command = [f"{BIN}/goqueue-server", "--data", folder / f"n{number}", "--bind", "127.0.0.1", "--metrics-port", "0"]
+            command += ["--node-id", f"n{number}", "--peers", peers, *arguments]
+            command += [part for name, port in ports.items() for part in (f"--{name}-port", str(port))]
+            self.nodes.append(Process(command, folder / f"n{number}.log"))
+        # The tests freeze the first node, so they observe through the last.
+        self.rest = httpx.Client(base_url=f"http://127.0.0.1:{self.ports[-1]['http']}/v1", timeout=60)
+        self.connection_string = connection_string(self.ports)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        for node in self.nodes:
+            node.crash()
+
+    def await_ready(self):
+        def is_ready(ports):
+            with suppress(httpx.TransportError):
+                return httpx.get(f"http://127.0.0.1:{ports['http']}/ready").is_success
+
+        until(lambda: all(map(is_ready, self.ports)))
+
+    def queue(self, partitions=1, order=None, **settings):
+        """Creates a topic and a group of the same name."""
+        name = f"q-{uuid.uuid4().hex[:8]}"
+        self.rest.post("/topics", json={"name": name, "partitions": partitions}).raise_for_status()
+        group = {"settings": {"topics": [name], "retryScheduleMs": [10], "maxAttempts": 5} | settings} | ({"order": order} if order else {})
+        self.rest.put(f"/groups/{name}", json=group).raise_for_status()
+        return name
+
+    def publish(self, topic, steps):
+        messages = [{"key": step.get("key"), "value": json.dumps(step), "headers": {"message-type": "Step"}} for step in steps]
+        assert self.rest.post(f"/topics/{topic}/batch", json={"messages": messages}).status_code in (200, 201)
+
+    def lag(self, group):
+        partitions = self.rest.get(f"/groups/{group}").json()["partitions"]
+        return None if any(one.get("error") for one in partitions) else sum(one["lag"] for one in partitions)
+
+    def dead_letters(self, topic):
+        return self.rest.get(f"/topics/{topic}.dlq/partitions/0/messages").json().get("messages", [])
+
+
+def connection_string(nodes):
+    grpc, http = (",".join(f"127.0.0.1:{ports[protocol]}" for ports in nodes) for protocol in ("grpc", "http"))
+    return f"Address={grpc};Http={http}"
+
+
+def command(client, action, address, topic, **options):
+    return [*PROGRAMS[client], action, address, json.dumps(DEFAULTS | options | {"topic": topic})]
+
+
+class LoadBalancer:
+    """Forwards each TCP connection to the next node."""
+
+    def __init__(self, cluster):
+        self._listeners = {protocol: socket.create_server(("127.0.0.1", 0)) for protocol in ("grpc", "http")}
+        self.ports = {protocol: listener.getsockname()[1] for protocol, listener in self._listeners.items()}
+        for protocol, listener in self._listeners.items():
+            targets = cycle(ports[protocol] for ports in cluster.ports)
+            threading.Thread(target=self._accept, args=(listener, targets), daemon=True).start()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        for listener in self._listeners.values():
+            listener.shutdown(socket.SHUT_RDWR)
+            listener.close()
+
+    def _accept(self, listener, targets):
+        with suppress(OSError):
+            while True:
+                threading.Thread(target=self._forward, args=(listener.accept()[0], next(targets)), daemon=True).start()
+
+    @staticmethod
+    def _forward(client, port):
+        with suppress(OSError), client, socket.create_connection(("127.0.0.1", port)) as node, selectors.DefaultSelector() as readable:
+            for source, target in ((client, node), (node, client)):
+                source.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                readable.register(source, selectors.EVENT_READ, target)
+            while True:
+                for ready, _ in readable.select():
+                    if not (data := ready.fileobj.recv(1 << 16)):
+                        return
+                    ready.data.sendall(data)
