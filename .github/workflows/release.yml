@@ -31,7 +31,7 @@ jobs:
           docker save goqueue -o image.tar
       - name: NuGet, npm and Python packages
         run: |
-          dotnet pack deploy/package/libraries.slnf -o dist -p:GoQueueImage="ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/goqueue:${GITHUB_REF_NAME#v}"
+          dotnet pack deploy/package/libraries.slnf -c Release -o dist -p:GoQueueImage="ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/goqueue:${GITHUB_REF_NAME#v}"
           dotnet pack src/GoQueue.Cli -o dist
           (cd clients/typescript && npm ci && npm pack --pack-destination ../../dist)
           pipx run build clients/python --outdir python-dist

@@ -12,7 +12,21 @@ public sealed class GoQueueResource(string name) : ContainerResource(name), IRes
     /// <summary>The endpoint of the REST API, the Python client and the web console.</summary>
     public EndpointReference HttpEndpoint => new(this, HttpEndpointName);
 
-    /// <summary>The connection string for <c>AddGoQueue</c> and <c>GoQueueClient.Connect</c>.</summary>
+    /// <summary>The connection string for the .NET, TypeScript and Python clients.</summary>
     public ReferenceExpression ConnectionStringExpression =>
-        ReferenceExpression.Create($"Address={GrpcEndpoint.Property(EndpointProperty.HostAndPort)};DirectConnection=true");
+        ReferenceExpression.Create($"Address={GrpcEndpoint.Property(EndpointProperty.HostAndPort)};DirectConnection=true;Http={HttpEndpoint.Property(EndpointProperty.Url)}");
+
+    /// <summary>The host of the gRPC endpoint.</summary>
+    public EndpointReferenceExpression Host => GrpcEndpoint.Property(EndpointProperty.Host);
+
+    /// <summary>The port of the gRPC endpoint.</summary>
+    public EndpointReferenceExpression Port => GrpcEndpoint.Property(EndpointProperty.Port);
+
+    IEnumerable<KeyValuePair<string, ReferenceExpression>> IResourceWithConnectionString.GetConnectionProperties() =>
+        [
+            new("Host", ReferenceExpression.Create($"{Host}")),
+            new("Port", ReferenceExpression.Create($"{Port}")),
+            new("Address", ReferenceExpression.Create($"{GrpcEndpoint.Property(EndpointProperty.HostAndPort)}")),
+            new("Uri", ReferenceExpression.Create($"{HttpEndpoint.Property(EndpointProperty.Url)}")),
+        ];
 }

@@ -30,8 +30,12 @@ public sealed class IntegrationTests
         Assert.True(broker.TryGetContainerImageName(out string? image));
         Assert.Equal("goqueue:latest", image);
         Assert.Equal(
-            "Address={broker.bindings.grpc.host}:{broker.bindings.grpc.port};DirectConnection=true",
+            "Address={broker.bindings.grpc.host}:{broker.bindings.grpc.port};DirectConnection=true;Http={broker.bindings.http.url}",
             broker.ConnectionStringExpression.ValueExpression
+        );
+        Assert.Equal(
+            ["Address", "Host", "Port", "Uri"],
+            ((IResourceWithConnectionString)broker).GetConnectionProperties().Select(property => property.Key).Order()
         );
         Assert.Single(broker.Annotations.OfType<HealthCheckAnnotation>());
     }
