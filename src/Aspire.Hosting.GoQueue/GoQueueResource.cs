@@ -14,7 +14,7 @@ public sealed class GoQueueResource(string name) : ContainerResource(name), IRes
 
     /// <summary>The connection string for the .NET, TypeScript and Python clients.</summary>
     public ReferenceExpression ConnectionStringExpression =>
-        ReferenceExpression.Create($"Address={GrpcEndpoint.Property(EndpointProperty.HostAndPort)};DirectConnection=true;Http={HttpEndpoint.Property(EndpointProperty.Url)}");
+        ReferenceExpression.Create($"Address={GrpcEndpoint.Property(EndpointProperty.HostAndPort)};DirectConnection=true;Http={HttpUrl}");
 
     /// <summary>The host of the gRPC endpoint.</summary>
     public EndpointReferenceExpression Host => GrpcEndpoint.Property(EndpointProperty.Host);
@@ -22,11 +22,13 @@ public sealed class GoQueueResource(string name) : ContainerResource(name), IRes
     /// <summary>The port of the gRPC endpoint.</summary>
     public EndpointReferenceExpression Port => GrpcEndpoint.Property(EndpointProperty.Port);
 
+    private EndpointReferenceExpression HttpUrl => HttpEndpoint.Property(EndpointProperty.Url);
+
     IEnumerable<KeyValuePair<string, ReferenceExpression>> IResourceWithConnectionString.GetConnectionProperties() =>
         [
             new("Host", ReferenceExpression.Create($"{Host}")),
             new("Port", ReferenceExpression.Create($"{Port}")),
             new("Address", ReferenceExpression.Create($"{GrpcEndpoint.Property(EndpointProperty.HostAndPort)}")),
-            new("Uri", ReferenceExpression.Create($"{HttpEndpoint.Property(EndpointProperty.Url)}")),
+            new("Uri", ReferenceExpression.Create($"{HttpUrl}")),
         ];
 }

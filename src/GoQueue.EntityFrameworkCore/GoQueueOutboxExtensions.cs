@@ -9,7 +9,9 @@ namespace Microsoft.EntityFrameworkCore;
 /// <summary>Adds the outbox to a model, and messages to the outbox.</summary>
 public static class GoQueueOutboxExtensions
 {
-    /// <summary>Maps the tables <c>goqueue_outbox</c> and <c>goqueue_outbox_lease</c>. Call it at the end of <c>OnModelCreating</c>.</summary>
+    /// <summary>
+    /// Maps the tables <c>goqueue_outbox</c> and <c>goqueue_outbox_lease</c>. Call it at the end of <c>OnModelCreating</c>.
+    /// </summary>
     public static ModelBuilder AddGoQueueOutbox(this ModelBuilder model, string? schema = null)
     {
         model.Entity<OutboxMessage>().ToTable("goqueue_outbox", schema).HasIndex(static message => message.RetryAt);
@@ -40,7 +42,9 @@ public static class GoQueueOutboxExtensions
             .GetService<IDbContextOptions>()
             .FindExtension<CoreOptionsExtension>()
             ?.ApplicationServiceProvider;
-        IOutboxDatabases databases = services?.GetServices<IOutboxDatabases>().FirstOrDefault(one => one.ContextType.IsInstanceOfType(context))
+        IOutboxDatabases databases = services
+            ?.GetServices<IOutboxDatabases>()
+            .FirstOrDefault(one => one.ContextType.IsInstanceOfType(context))
             ?? throw new InvalidOperationException(
                 $"Call AddGoQueue().AddOutbox<{context.GetType().Name}>(), and get the context from dependency injection"
             );

@@ -7,7 +7,9 @@ using GoQueue.Hosting;
 
 namespace GoQueue.EntityFrameworkCore;
 
-/// <summary>The rows of one topic and key in a batch, which are published one after another. A row without a key is a run of its own.</summary>
+/// <summary>
+/// The rows of one topic and key in a batch, which are published one after another. A row without a key is a run of its own.
+/// </summary>
 internal sealed class KeyRun(List<OutboxMessage> rows)
 {
     private readonly List<OutboxMessage> published = [];
@@ -36,7 +38,8 @@ internal sealed class KeyRun(List<OutboxMessage> rows)
     public static (string Topic, string? Key, long Id) KeyOf(OutboxMessage row) => (row.Topic, row.Key, row.Key is null ? row.Id : 0);
 
     /// <summary>Returns the partition that the producer chooses for the run's messages.</summary>
-    public PartitionDescription PartitionIn(TopicDescription topic) => topic.PartitionOf(Encoding.UTF8.GetBytes(First.Key ?? First.MessageId));
+    public PartitionDescription PartitionIn(TopicDescription topic) =>
+        topic.PartitionOf(Encoding.UTF8.GetBytes(First.Key ?? First.MessageId));
 
     /// <param name="stored">The search for rows that an earlier attempt has published; null if no row of the run is in doubt.</param>
     public void Start(IMessagePublisher publisher, Task<HashSet<OutboxMessage>>? stored, CancellationToken cancellationToken)

@@ -70,7 +70,8 @@ internal sealed class OutboxDatabases<TContext>(IServiceScopeFactory scopes, IOp
         {
             throw new InvalidOperationException(
                 $"No relay publishes the outbox of database '{identity}'. With a database per tenant, call UseTenants in the options of "
-                    + $"AddOutbox<{typeof(TContext).Name}>, and include this tenant. If another process relays it, set RejectUnknownDatabases to false."
+                    + $"AddOutbox<{typeof(TContext).Name}>, and include this tenant. "
+                    + "If another process relays it, set RejectUnknownDatabases to false."
             );
         }
 

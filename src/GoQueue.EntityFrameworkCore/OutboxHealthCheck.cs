@@ -60,6 +60,7 @@ internal sealed class OutboxHealthCheck<TContext>(OutboxDatabases<TContext> data
         failures.Count > 0 ? $"the relay has failed {failures.Count} times in a row: {failures.LastError}"
         : backlog.Error is { } error ? error
         : !backlog.HasRelay && backlog.OldestAge > store.Options.LeaseDuration ? "no instance relays the outbox"
-        : backlog.OldestAge > store.Options.MaxHealthyAge ? $"the oldest message is older than MaxHealthyAge ({store.Options.MaxHealthyAge})"
+        : backlog.OldestAge > store.Options.MaxHealthyAge
+            ? $"the oldest message is older than MaxHealthyAge ({store.Options.MaxHealthyAge})"
         : null;
 }

@@ -29,7 +29,10 @@ internal sealed class OutboxLeaseHolder<TContext>(OutboxStore<TContext> store, I
         using CancellationTokenSource leased = CancellationTokenSource.CreateLinkedTokenSource(stop);
         CancellationToken token = leased.Token;
         OutboxRelay<TContext> relay = new(store, services, log);
-        Task relaying = Task.Run(() => RepeatAsync(cancel => RelayAsync(relay, cancel), store.RelayFailures, token), CancellationToken.None);
+        Task relaying = Task.Run(
+            () => RepeatAsync(cancel => RelayAsync(relay, cancel), store.RelayFailures, token),
+            CancellationToken.None
+        );
         try
         {
             while (holdsLease)

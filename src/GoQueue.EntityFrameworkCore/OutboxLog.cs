@@ -30,10 +30,18 @@ internal sealed partial class OutboxLog(ILoggerFactory factory)
     )]
     public partial void CannotVerify(string topic);
 
-    [LoggerMessage(20206, LogLevel.Warning, "This process neither relays nor monitors the outbox of database {Database}; another process must")]
+    [LoggerMessage(
+        20206,
+        LogLevel.Warning,
+        "This process neither relays nor monitors the outbox of database {Database}; another process must"
+    )]
     public partial void UnknownDatabase(string database);
 
-    [LoggerMessage(20207, LogLevel.Warning, "{Context} is no longer in the list of tenants; messages that remain in its outbox are not published")]
+    [LoggerMessage(
+        20207,
+        LogLevel.Warning,
+        "{Context} is no longer in the list of tenants; messages that remain in its outbox are not published"
+    )]
     public partial void TenantRemoved(string context);
 
     [LoggerMessage(20208, LogLevel.Information, "Group {Group} has already processed {Topic}/{Partition} offset {Offset} and skips it")]

@@ -30,7 +30,9 @@ public sealed class OutboxOptions
     internal (Func<IServiceProvider, IEnumerable<string>> List, Action<IServiceProvider, string> Select)? Tenants { get; private set; }
 
     /// <summary>Relays one database per tenant instead of the context's default database.</summary>
-    /// <param name="list">Returns the tenants. It runs in a new scope every 10 s, and when a message is added for an unknown database.</param>
+    /// <param name="list">
+    /// Returns the tenants. It runs in a new scope every 10 s, and when a message is added for an unknown database.
+    /// </param>
     /// <param name="select">Prepares a new scope so that its context connects to the given tenant's database.</param>
     public void UseTenants(Func<IServiceProvider, IEnumerable<string>> list, Action<IServiceProvider, string> select)
     {

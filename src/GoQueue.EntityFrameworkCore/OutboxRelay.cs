@@ -14,7 +14,7 @@ internal sealed class OutboxRelay<TContext>(OutboxStore<TContext> store, IServic
     where TContext : DbContext
 {
     /// <summary>How long a batch waits without any acknowledgement before the relay reads the next batch.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan BatchTimeout = TimeSpan.FromMilliseconds(200);
 
     /// <summary>After this time without an acknowledgement, a partition gets no more keys. That bounds the messages in memory.</summary>
     private static readonly TimeSpan StalledAfter = TimeSpan.FromSeconds(2);
@@ -38,7 +38,8 @@ internal sealed class OutboxRelay<TContext>(OutboxStore<TContext> store, IServic
             .ToLookup(run => inFlight.ContainsKey(KeyRun.KeyOf(run.First)) || (stalled.Count > 0 && stalled.Contains(PartitionOf(run))));
         foreach (IGrouping<(string Topic, int Partition), KeyRun> runs in mustWait[true].GroupBy(PartitionOf))
         {
-            string where = runs.Key.Partition < 0 ? $"topic '{runs.Key.Topic}'" : $"partition {runs.Key.Partition} of topic '{runs.Key.Topic}'";
+            string where =
+                runs.Key.Partition < 0 ? $"topic '{runs.Key.Topic}'" : $"partition {runs.Key.Partition} of topic '{runs.Key.Topic}'";
             string? error = stalled.Contains(runs.Key) ? $"The broker has not acknowledged a message for {where}" : null;
             await store.PostponeAsync(runs.Select(static run => run.First), error, cancellationToken).ConfigureAwait(false);
         }
@@ -60,9 +61,9 @@ internal sealed class OutboxRelay<TContext>(OutboxStore<TContext> store, IServic
         }
 
         Task all = Task.WhenAll(runs.Select(static run => run.Completion));
-        while (!all.IsCompleted && runs.Exists(static run => !run.Completion.IsCompleted && run.IdleTime < Patience))
+        while (!all.IsCompleted && runs.Exists(static run => !run.Completion.IsCompleted && run.IdleTime < BatchTimeout))
         {
-            await all.WaitAsync(Patience / 4, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await all.WaitAsync(BatchTimeout / 4, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
         }
 
@@ -102,7 +103,9 @@ internal sealed class OutboxRelay<TContext>(OutboxStore<TContext> store, IServic
     private HashSet<(string Topic, int Partition)> FindStalledPartitions(CancellationToken cancellationToken)
     {
         HashSet<string> topics = [.. inFlight.Keys.Select(static key => key.Topic)];
-        foreach (string topic in slowTopics.Keys.Where(topic => !topics.Contains(topic) || slowTopics[topic].Exception is not null).ToArray())
+        foreach (
+            string topic in slowTopics.Keys.Where(topic => !topics.Contains(topic) || slowTopics[topic].Exception is not null).ToArray()
+        )
         {
             slowTopics.Remove(topic);
         }
@@ -119,6 +122,8 @@ internal sealed class OutboxRelay<TContext>(OutboxStore<TContext> store, IServic
     private (string Topic, int Partition) PartitionOf(KeyRun run) =>
         (
             run.First.Topic,
-            slowTopics.GetValueOrDefault(run.First.Topic) is { IsCompletedSuccessfully: true } known ? run.PartitionIn(known.Result).Index : -1
+            slowTopics.GetValueOrDefault(run.First.Topic) is { IsCompletedSuccessfully: true } known
+                ? run.PartitionIn(known.Result).Index
+                : -1
         );
 }

@@ -53,12 +53,16 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, OutboxO
             using TContext? owned = isOwned ? db : null;
             if (db.Model.FindEntityType(typeof(OutboxMessage)) is not { } entity)
             {
-                throw new InvalidOperationException($"{Name} has no outbox tables: call modelBuilder.AddGoQueueOutbox() in OnModelCreating");
+                throw new InvalidOperationException(
+                    $"{Name} has no outbox tables: call modelBuilder.AddGoQueueOutbox() in OnModelCreating"
+                );
             }
 
             if (entity.GetProperty(nameof(OutboxMessage.Id)).ValueGenerated == ValueGenerated.Never)
             {
-                throw new InvalidOperationException($"The outbox of {Name} needs generated ids: call AddGoQueueOutbox() at the end of OnModelCreating");
+                throw new InvalidOperationException(
+                    $"The outbox of {Name} needs generated ids: call AddGoQueueOutbox() at the end of OnModelCreating"
+                );
             }
 
             Identity = DatabaseIdentity.Of<OutboxMessage>(db);
@@ -125,7 +129,8 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, OutboxO
             IQueryable<OutboxLease> leases = All<OutboxLease>(db);
             IQueryable<OutboxMessage> failed = rows.Where(row => row.RetryAt != null);
             IQueryable<OutboxMessage> unblocked = rows.Where(row =>
-                leases.Any(lease => lease.Owner == owner) && !failed.Any(earlier =>
+                leases.Any(lease => lease.Owner == owner)
+                && !failed.Any(earlier =>
                     earlier.Key != null && row.Key != null && earlier.Key == row.Key && earlier.Topic == row.Topic && earlier.Id < row.Id
                 )
             );

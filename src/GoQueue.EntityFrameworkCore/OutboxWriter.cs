@@ -10,7 +10,9 @@ namespace GoQueue.EntityFrameworkCore;
 /// <summary>Converts a typed message into an outbox row.</summary>
 internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions client)
 {
-    /// <summary>The table has no column for the time of saving, so the row's headers hold it. The relay does not publish this header.</summary>
+    /// <summary>
+    /// The table has no column for the time of saving, so the row's headers hold it. The relay does not publish this header.
+    /// </summary>
     public const string SavedAtHeader = "outbox-saved-at";
 
     /// <summary>Returns Unix milliseconds, or null if the row has no readable time.</summary>

@@ -79,7 +79,11 @@ internal sealed class PublishedMessageFinder(IGoQueueClient client, OutboxLog lo
     private static string IdOf(IReadOnlyList<RecordHeader> headers) =>
         Encoding.UTF8.GetString(headers.LastOrDefault(static header => header.Key == RecordId.HeaderName).Value.Span);
 
-    private async Task RemovePendingAsync(TopicDescription topic, HashSet<(string? Key, string Id)> missing, CancellationToken cancellationToken)
+    private async Task RemovePendingAsync(
+        TopicDescription topic,
+        HashSet<(string? Key, string Id)> missing,
+        CancellationToken cancellationToken
+    )
     {
         await foreach (
             WaitingMessage message in client

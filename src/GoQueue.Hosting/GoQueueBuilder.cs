@@ -79,10 +79,16 @@ public sealed class GoQueueBuilder
         return Subscribe(new HandlerRegistration(topic, group, typeof(TMessage)) { InvokeBatch = InvokeAsync }, configure);
 
         Task InvokeAsync(IEnumerable<BatchItem<object>> batch, IServiceProvider services, CancellationToken cancellationToken) =>
-            handler([.. batch.Select(static one => new BatchItem<TMessage>((TMessage)one.Message, one.Context))], services, cancellationToken);
+            handler(
+                [.. batch.Select(static one => new BatchItem<TMessage>((TMessage)one.Message, one.Context))],
+                services,
+                cancellationToken
+            );
     }
 
-    /// <summary>Adds middleware around every handler. The first one added is the outermost. Each delivery resolves it from its scope.</summary>
+    /// <summary>
+    /// Adds middleware around every handler. The first one added is the outermost. Each delivery resolves it from its scope.
+    /// </summary>
     public GoQueueBuilder UseMiddleware<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMiddleware>()
         where TMiddleware : class, IMessageMiddleware
     {

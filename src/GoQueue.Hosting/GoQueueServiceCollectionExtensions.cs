@@ -58,7 +58,9 @@ public static class GoQueueServiceCollectionExtensions
         where TBuilder : IOpenTelemetryBuilder
     {
         builder.Services.ConfigureOpenTelemetryTracerProvider(static tracing => tracing.AddSource(GoQueueTelemetry.SourceName));
-        builder.Services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(GoQueueTelemetry.MeterName, OutboxMeterName));
+        builder.Services.ConfigureOpenTelemetryMeterProvider(static metrics =>
+            metrics.AddMeter(GoQueueTelemetry.MeterName, OutboxMeterName)
+        );
         return builder;
     }
 

@@ -63,7 +63,11 @@ internal sealed partial class HostingLog(ILoggerFactory factory)
     [LoggerMessage(20111, LogLevel.Information, "The declaration changed group {Group}. {Changes}")]
     public partial void GroupChanged(string group, string changes);
 
-    [LoggerMessage(20112, LogLevel.Warning, "Group {Group} has settings that this application does not declare, which stay in effect. {Settings}")]
+    [LoggerMessage(
+        20112,
+        LogLevel.Warning,
+        "Group {Group} has settings that this application does not declare, which stay in effect. {Settings}"
+    )]
     public partial void GroupHasOtherSettings(string group, string settings);
 
     [LoggerMessage(

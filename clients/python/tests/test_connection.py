@@ -79,8 +79,17 @@ def test_invalid_option_is_named(options):
 
 @pytest.mark.parametrize(
     "url",
-    ["http://user:s3cret@localhost", "localhost:s3cret", "localhost?key=s3cret", "Http=localhost;Pass=s3cret", "Http=localhost,ApiKey=s3cret",
-     "Http=localhost;ApiKey='s3cret", "Address=localhost;ApiKey=s3cret", "Http=localhost;ApiKeyFile=s3cret", "gqk_s3cret"],
+    [
+        "http://user:s3cret@localhost",
+        "localhost:s3cret",
+        "localhost?key=s3cret",
+        "Http=localhost;Pass=s3cret",
+        "Http=localhost,ApiKey=s3cret",
+        "Http=localhost;ApiKey='s3cret",
+        "Address=localhost;ApiKey=s3cret",
+        "Http=localhost;ApiKeyFile=s3cret",
+        "gqk_s3cret",
+    ],
 )
 def test_a_mistyped_url_is_not_quoted(url):
     with pytest.raises(ValueError, match="url") as failure:

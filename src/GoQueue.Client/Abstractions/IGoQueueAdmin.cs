@@ -84,32 +84,65 @@ public interface IGoQueueAdmin
     Task<long> CountMessagesAsync(string topic, int partition, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="GoQueueAdmin.PurgeTopicAsync"/>
-    Task<IReadOnlyList<PartitionPurge>> PurgeTopicAsync(string topic, bool dryRun = false, IReadOnlyList<PartitionPurge>? planned = null, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<IReadOnlyList<PartitionPurge>> PurgeTopicAsync(
+        string topic,
+        bool dryRun = false,
+        IReadOnlyList<PartitionPurge>? planned = null,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueAdmin.CreateTopicWithKafkaBoundsAsync"/>
-    Task<TopicDescription> CreateTopicWithKafkaBoundsAsync(string name, int partitions, TopicConfiguration configuration, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<TopicDescription> CreateTopicWithKafkaBoundsAsync(
+        string name,
+        int partitions,
+        TopicConfiguration configuration,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueAdmin.ListTopicStatsAsync"/>
-    Task<Contracts.V1.ListTopicStatsResponse> ListTopicStatsAsync(Contracts.V1.ListTopicStatsRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.ListTopicStatsResponse> ListTopicStatsAsync(
+        Contracts.V1.ListTopicStatsRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueAdmin.PlanPartitionsAsync"/>
-    Task<Contracts.V1.Plan> PlanPartitionsAsync(string name, int total, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.Plan> PlanPartitionsAsync(string name, int total, CancellationToken cancellationToken = default) =>
+        throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueAdmin.AddPartitionsAsync(Contracts.V1.Plan, string, int, CancellationToken)"/>
-    Task<TopicDescription> AddPartitionsAsync(Contracts.V1.Plan plan, string name, int total, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<TopicDescription> AddPartitionsAsync(
+        Contracts.V1.Plan plan,
+        string name,
+        int total,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueAdmin.PlanTopicAlterationAsync"/>
-    Task<Contracts.V1.Plan> PlanTopicAlterationAsync(string name, TopicConfiguration changes, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.Plan> PlanTopicAlterationAsync(
+        string name,
+        TopicConfiguration changes,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueAdmin.AlterTopicAsync(Contracts.V1.Plan, string, TopicConfiguration, CancellationToken)"/>
-    Task<TopicDescription> AlterTopicAsync(Contracts.V1.Plan plan, string name, TopicConfiguration changes, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<TopicDescription> AlterTopicAsync(
+        Contracts.V1.Plan plan,
+        string name,
+        TopicConfiguration changes,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueAdmin.PlanTopicDeletionAsync"/>
-    Task<Contracts.V1.TopicDeletion> PlanTopicDeletionAsync(string name, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.TopicDeletion> PlanTopicDeletionAsync(string name, CancellationToken cancellationToken = default) =>
+        throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueAdmin.DeleteTopicAsync(Contracts.V1.TopicDeletion, bool, CancellationToken)"/>
-    Task DeleteTopicAsync(Contracts.V1.TopicDeletion plan, bool isForGood = false, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task DeleteTopicAsync(Contracts.V1.TopicDeletion plan, bool isForGood = false, CancellationToken cancellationToken = default) =>
+        throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueAdmin.DeleteMessagesAsync(Contracts.V1.DeleteMessagesRequest, CancellationToken)"/>
-    Task<Contracts.V1.DeleteMessagesResponse> DeleteMessagesAsync(Contracts.V1.DeleteMessagesRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.DeleteMessagesResponse> DeleteMessagesAsync(
+        Contracts.V1.DeleteMessagesRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 }

@@ -79,11 +79,21 @@ public interface IGoQueueDelayed
     Task<bool> MoveAsync(string topic, int partition, long offset, DateTimeOffset deliverAt, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="GoQueueDelayed.CancelAsync(Contracts.V1.DelayedCancelRequest, CancellationToken)"/>
-    Task<Contracts.V1.DelayedCancelResponse> CancelAsync(Contracts.V1.DelayedCancelRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.DelayedCancelResponse> CancelAsync(
+        Contracts.V1.DelayedCancelRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueDelayed.MoveAsync(Contracts.V1.DelayedMoveRequest, CancellationToken)"/>
-    Task<Contracts.V1.DelayedMoveResponse> MoveAsync(Contracts.V1.DelayedMoveRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.DelayedMoveResponse> MoveAsync(
+        Contracts.V1.DelayedMoveRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueDelayed.PublishAsync(string, IReadOnlyList{ValueTuple{ProducerMessage, DateTimeOffset}}, CancellationToken)"/>
-    Task<IReadOnlyList<DelayedReport>> PublishAsync(string topic, IReadOnlyList<(ProducerMessage Message, DateTimeOffset DeliverAt)> messages, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<IReadOnlyList<DelayedReport>> PublishAsync(
+        string topic,
+        IReadOnlyList<(ProducerMessage Message, DateTimeOffset DeliverAt)> messages,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 }

@@ -80,11 +80,23 @@ public interface IGoQueueGroupAdmin
     Task ResumeAsync(string group, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="GoQueueGroupAdmin.PurgeAsync"/>
-    Task<IReadOnlyList<PartitionPurge>> PurgeAsync(string group, string topic, bool dryRun = false, IReadOnlyList<PartitionPurge>? planned = null, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<IReadOnlyList<PartitionPurge>> PurgeAsync(
+        string group,
+        string topic,
+        bool dryRun = false,
+        IReadOnlyList<PartitionPurge>? planned = null,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueGroupAdmin.DeleteAsync(Contracts.V1.GroupsDeleteRequest, CancellationToken)"/>
-    Task<Contracts.V1.GroupsDeleteResponse> DeleteAsync(Contracts.V1.GroupsDeleteRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.GroupsDeleteResponse> DeleteAsync(
+        Contracts.V1.GroupsDeleteRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueGroupAdmin.PauseAsync(Contracts.V1.GroupsPauseRequest, CancellationToken)"/>
-    Task<Contracts.V1.GroupsPauseResponse> PauseAsync(Contracts.V1.GroupsPauseRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.GroupsPauseResponse> PauseAsync(
+        Contracts.V1.GroupsPauseRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 }

@@ -4,7 +4,10 @@ namespace GoQueue.Client;
 public interface IGoQueueMessages
 {
     /// <inheritdoc cref="GoQueueMessages.SearchAsync"/>
-    Task<Contracts.V1.SearchMessagesResponse> SearchAsync(Contracts.V1.SearchMessagesRequest request, CancellationToken cancellationToken = default);
+    Task<Contracts.V1.SearchMessagesResponse> SearchAsync(
+        Contracts.V1.SearchMessagesRequest request,
+        CancellationToken cancellationToken = default
+    );
 
     /// <inheritdoc cref="GoQueueMessages.GetAsync"/>
     Task<Contracts.V1.Message?> GetAsync(string topic, int partition, long offset, CancellationToken cancellationToken = default);

@@ -22,5 +22,9 @@ public interface IGoQueueRedrives
     Task<IReadOnlyList<Contracts.V1.Redrive>> ListAsync(CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="GoQueueRedrives.WaitAsync"/>
-    Task<Contracts.V1.Redrive> WaitAsync(long id, Action<Contracts.V1.Redrive>? onProgress = null, CancellationToken cancellationToken = default);
+    Task<Contracts.V1.Redrive> WaitAsync(
+        long id,
+        Action<Contracts.V1.Redrive>? onProgress = null,
+        CancellationToken cancellationToken = default
+    );
 }

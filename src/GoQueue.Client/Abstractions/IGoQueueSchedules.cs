@@ -37,5 +37,8 @@ public interface IGoQueueSchedules
     Task<bool> DeleteAsync(string topic, string name, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="GoQueueSchedules.DeleteAsync(Contracts.V1.SchedulesDeleteRequest, CancellationToken)"/>
-    Task<Contracts.V1.SchedulesDeleteResponse> DeleteAsync(Contracts.V1.SchedulesDeleteRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.SchedulesDeleteResponse> DeleteAsync(
+        Contracts.V1.SchedulesDeleteRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 }

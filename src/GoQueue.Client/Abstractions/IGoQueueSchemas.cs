@@ -47,11 +47,20 @@ public interface IGoQueueSchemas
     Task ImportAsync(IReadOnlyCollection<SchemaDescription> schemas, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="GoQueueSchemas.DeleteAsync(Contracts.V1.SchemasDeleteRequest, CancellationToken)"/>
-    Task<Contracts.V1.SchemasDeleteResponse> DeleteAsync(Contracts.V1.SchemasDeleteRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.SchemasDeleteResponse> DeleteAsync(
+        Contracts.V1.SchemasDeleteRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueSchemas.SetCompatibilityAsync(Contracts.V1.SchemasSetCompatibilityRequest, CancellationToken)"/>
-    Task<Contracts.V1.SchemasSetCompatibilityResponse> SetCompatibilityAsync(Contracts.V1.SchemasSetCompatibilityRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.SchemasSetCompatibilityResponse> SetCompatibilityAsync(
+        Contracts.V1.SchemasSetCompatibilityRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 
     /// <inheritdoc cref="GoQueueSchemas.GetWithReferencesAsync"/>
-    Task<(SchemaDescription Schema, IReadOnlyList<SchemaDescription> References)> GetWithReferencesAsync(int id, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<(SchemaDescription Schema, IReadOnlyList<SchemaDescription> References)> GetWithReferencesAsync(
+        int id,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 }

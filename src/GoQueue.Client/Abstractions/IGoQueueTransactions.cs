@@ -16,5 +16,8 @@ public interface IGoQueueTransactions
     Task AbortAsync(string transactionalId, CancellationToken cancellationToken = default);
 
     /// <inheritdoc cref="GoQueueTransactions.AbortAsync(Contracts.V1.TransactionsCancelRequest, CancellationToken)"/>
-    Task<Contracts.V1.TransactionsCancelResponse> AbortAsync(Contracts.V1.TransactionsCancelRequest request, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
+    Task<Contracts.V1.TransactionsCancelResponse> AbortAsync(
+        Contracts.V1.TransactionsCancelRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 }

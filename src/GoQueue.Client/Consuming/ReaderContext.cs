@@ -33,7 +33,8 @@ internal sealed class ReaderContext(
     public PartitionState Progress(int partition) => progress.GetOrAdd(partition, number => new PartitionState(number));
 
     /// <summary>The consumer's own connection to that node.</summary>
-    public GrpcChannel ChannelTo(Uri address) => channels.GetOrAdd(address, at => new GrpcChannel(client, at, failsFast: ForwardingAddress.Matches(at) && Nodes.HasAlternative));
+    public GrpcChannel ChannelTo(Uri address) =>
+        channels.GetOrAdd(address, at => new GrpcChannel(client, at, failsFast: ForwardingAddress.Matches(at) && Nodes.HasAlternative));
 
     public void Dispose()
     {

@@ -198,7 +198,8 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
         }
 
         context.DelayedReleases.ReleaseAll();
-        TimeSpan left = context.Options.StopTimeout - TimeSpan.FromTicks(Math.Max(0, context.Clock.Ticks - Interlocked.Read(ref stoppedAt)));
+        TimeSpan left =
+            context.Options.StopTimeout - TimeSpan.FromTicks(Math.Max(0, context.Clock.Ticks - Interlocked.Read(ref stoppedAt)));
         Task flushing = context.FlushAsync();
         await flushing
             .WaitAsync(left > MinFlushTime ? left : MinFlushTime, context.Client.Time, CancellationToken.None)

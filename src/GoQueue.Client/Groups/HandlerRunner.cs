@@ -120,7 +120,11 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
                 }
 
                 // When stopping, skip unstarted messages; they are released.
-                if (!stop.IsCancellationRequested && source.TryBegin(message) && !await HandleAsync(worker, message, stop).ConfigureAwait(false))
+                if (
+                    !stop.IsCancellationRequested
+                    && source.TryBegin(message)
+                    && !await HandleAsync(worker, message, stop).ConfigureAwait(false)
+                )
                 {
                     return; // Another worker has replaced this one.
                 }

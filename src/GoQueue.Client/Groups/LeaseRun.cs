@@ -68,9 +68,12 @@ internal sealed class LeaseRun
 
     /// <summary>Whether the broker has rejected a renewal of the message's lease, or the lease has run out without a renewal.</summary>
     /// <param name="now">Ticks of the client's clock.</param>
-    public bool HasEnded(long offset, long now) => IsSet(Volatile.Read(ref revoked), offset) || (ExpiresAt <= now && !IsSet(extended, offset));
+    public bool HasEnded(long offset, long now) =>
+        IsSet(Volatile.Read(ref revoked), offset) || (ExpiresAt <= now && !IsSet(extended, offset));
 
-    /// <summary>Records that the broker no longer knows these leases. The messages stay open, so that settling them reports the error.</summary>
+    /// <summary>
+    /// Records that the broker no longer knows these leases. The messages stay open, so that settling them reports the error.
+    /// </summary>
     public void Revoke(long first, int count)
     {
         ulong[] bits = LazyInitializer.EnsureInitialized(ref revoked, () => new ulong[open.Length]);
@@ -201,7 +204,11 @@ internal sealed class LeaseRun
 
             if (count > 0)
             {
-                yield return within with { First = first, Count = count };
+                yield return within with
+                {
+                    First = first,
+                    Count = count,
+                };
                 first += count;
             }
         }

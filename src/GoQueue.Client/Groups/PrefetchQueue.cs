@@ -25,7 +25,9 @@ internal sealed class PrefetchQueue(GroupContext context)
 
     public PrefetchWindow Window { get; } = new(context.Options.PrefetchMessages, context.Options.PrefetchBytes, context.Clock);
 
-    /// <summary>Waits until the broker has the released messages, so that they come first, and returns the number of the next poll.</summary>
+    /// <summary>
+    /// Waits until the broker has the released messages, so that they come first, and returns the number of the next poll.
+    /// </summary>
     public async ValueTask<long> BeginPollAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -145,7 +147,8 @@ internal sealed class PrefetchQueue(GroupContext context)
             while (queue.Reader.TryPeek(out _) && !stop.IsCancellationRequested)
             {
                 await Task.Delay(interval, context.Client.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                bool isOld = queue.Reader.TryPeek(out GroupMessage? oldest) && context.Clock.Ticks - oldest.Lease.ReceivedAt >= interval.Ticks;
+                bool isOld =
+                    queue.Reader.TryPeek(out GroupMessage? oldest) && context.Clock.Ticks - oldest.Lease.ReceivedAt >= interval.Ticks;
                 if (Window.ShouldRelease(isFirst: !isOld) && !stop.IsCancellationRequested)
                 {
                     ReleaseQueued();

@@ -36,7 +36,8 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
     /// Whether half of the prefetched messages have been consumed. They may be fewer than the window if the broker's in-flight limit
     /// applies. Polling sooner would repeatedly fetch only the few messages that the last acknowledgement allows.
     /// </summary>
-    private bool HasCapacity => isStopped || (bytes * 2 <= mostBytes && (waiting < idleReaders || (size > 0 && waiting * 2 <= Math.Min(size, had))));
+    private bool HasCapacity =>
+        isStopped || (bytes * 2 <= mostBytes && (waiting < idleReaders || (size > 0 && waiting * 2 <= Math.Min(size, had))));
 
     /// <summary>Waits for free capacity and returns how much to request. One caller at a time.</summary>
     public async ValueTask<(int Messages, int Bytes)> WaitAsync()
@@ -47,7 +48,10 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
             {
                 if (HasCapacity)
                 {
-                    return (Math.Clamp(Math.Max(size, idleReaders) - waiting, 1, mostMessages), (int)Math.Clamp(mostBytes - bytes, 1, MaxResponseBytes));
+                    return (
+                        Math.Clamp(Math.Max(size, idleReaders) - waiting, 1, mostMessages),
+                        (int)Math.Clamp(mostBytes - bytes, 1, MaxResponseBytes)
+                    );
                 }
             }
 

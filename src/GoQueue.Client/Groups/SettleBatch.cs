@@ -56,7 +56,10 @@ internal sealed class SettleBatch(SettlementOperation operation, List<LeasePart>
     /// <summary>Returns the ranges sorted by partition and offset, with adjacent ranges merged.</summary>
     public List<LeasePart> PartsInOrder()
     {
-        List<LeasePart> inOrder = [.. operation.Settlement == Settlement.Renew ? parts.SelectMany(part => part.Run.OpenParts(part)) : parts];
+        List<LeasePart> inOrder =
+        [
+            .. operation.Settlement == Settlement.Renew ? parts.SelectMany(part => part.Run.OpenParts(part)) : parts,
+        ];
         inOrder.Sort(
             static (one, other) =>
             {

@@ -28,7 +28,9 @@ internal readonly record struct SettlementOperation(Settlement Settlement, long?
 
     public static SettlementOperation GiveBack => new(Settlement.GiveBack, 0);
 
-    /// <summary>Releases a message that the application has not processed, so that it keeps its attempt number and its rate permit.</summary>
+    /// <summary>
+    /// Releases a message that the application has not processed, so that it keeps its attempt number and its rate permit.
+    /// </summary>
     public static SettlementOperation GiveBackUnstarted => GiveBack with { IsUnstarted = true };
 
     public bool IsUnstarted { get; private init; }

@@ -34,7 +34,9 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
             Uri address = nodes.Any;
             try
             {
-                TResponse response = await ChannelTo(address, isRepeatable && nodes.HasAlternative).CallAsync(method, request, parser, cancellationToken).ConfigureAwait(false);
+                TResponse response = await ChannelTo(address, isRepeatable && nodes.HasAlternative)
+                    .CallAsync(method, request, parser, cancellationToken)
+                    .ConfigureAwait(false);
                 nodes.Responded(address);
                 return response;
             }

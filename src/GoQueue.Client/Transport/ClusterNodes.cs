@@ -10,7 +10,7 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
 {
     private readonly Lock gate = new();
     private volatile Known entry = new([], [], [.. given]);
-    private volatile Uri[]? forwarding = options.DirectConnection ? [.. given.Select(ForwardingAddress.Of)] : null; // in order of preference
+    private volatile Uri[]? forwarding = options.DirectConnection ? [.. given.Select(ForwardingAddress.Of)] : null; // by preference
     private volatile Circuit[] circuits = []; // nodes that did not respond to their last request
 
     public ClientLog Log { get; } = new(options);

@@ -12,8 +12,14 @@ public static class GoQueueInboxBuilderExtensions
     /// Runs each handler in a transaction of the delivery's <typeparamref name="TContext"/>, and skips messages whose transaction has
     /// already committed. The model must call <c>AddGoQueueInbox</c>. The inbox is middleware, so add it after any that selects a tenant.
     /// </summary>
-    /// <param name="group">The consumer group whose handlers use the inbox; null for all groups. Call the method again for more groups.</param>
-    public static GoQueueBuilder AddInbox<TContext>(this GoQueueBuilder builder, string? group = null, Action<InboxOptions>? configure = null)
+    /// <param name="group">
+    /// The consumer group whose handlers use the inbox; null for all groups. Call the method again for more groups.
+    /// </param>
+    public static GoQueueBuilder AddInbox<TContext>(
+        this GoQueueBuilder builder,
+        string? group = null,
+        Action<InboxOptions>? configure = null
+    )
         where TContext : DbContext
     {
         IServiceCollection services = builder.Services;

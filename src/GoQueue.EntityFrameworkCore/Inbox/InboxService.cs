@@ -6,7 +6,9 @@ using Microsoft.Extensions.Options;
 
 namespace GoQueue.EntityFrameworkCore;
 
-/// <summary>Checks the inbox's setup before any handler starts, and cleans the context's default database while no messages arrive.</summary>
+/// <summary>
+/// Checks the inbox's setup before any handler starts, and cleans the context's default database while no messages arrive.
+/// </summary>
 internal sealed class InboxService<TContext>(
     IOptionsMonitor<InboxOptions> monitor,
     IOptions<GoQueueOptions> goqueue,
@@ -63,7 +65,8 @@ internal sealed class InboxService<TContext>(
     {
         for (bool hasMore = false; hasDefaultDatabase && !stoppingToken.IsCancellationRequested; )
         {
-            await Task.Delay(hasMore ? TimeSpan.Zero : cleaner.Interval, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(hasMore ? TimeSpan.Zero : cleaner.Interval, stoppingToken)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stoppingToken.IsCancellationRequested)
             {
                 return;
@@ -72,7 +75,8 @@ internal sealed class InboxService<TContext>(
             AsyncServiceScope scope = scopes.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
             {
-                hasMore = OpenDefault(scope.ServiceProvider) is { } db && await cleaner.CleanIfDueAsync(db, stoppingToken).ConfigureAwait(false);
+                hasMore =
+                    OpenDefault(scope.ServiceProvider) is { } db && await cleaner.CleanIfDueAsync(db, stoppingToken).ConfigureAwait(false);
             }
         }
     }

@@ -44,7 +44,9 @@ public sealed class GroupOptions
     /// <summary>Whether messages with the same key are handled in order across all instances. Fixed when the group is created.</summary>
     public bool KeepKeyOrder { get; set; }
 
-    /// <summary>Whether a message of a type without a handler is acknowledged. Default false: see <see cref="UnknownTypeTimeout"/>.</summary>
+    /// <summary>
+    /// Whether a message of a type without a handler is acknowledged. Default false: see <see cref="UnknownTypeTimeout"/>.
+    /// </summary>
     public bool IgnoreUnknownTypes { get; set; }
 
     /// <summary>

@@ -118,7 +118,9 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
     {
         public TaskCompletionSource Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>Returns true if the message needs no handler call, because it is already settled or its delivery was cancelled.</summary>
+        /// <summary>
+        /// Returns true if the message needs no handler call, because it is already settled or its delivery was cancelled.
+        /// </summary>
         public bool TryEndEarly() =>
             Token.IsCancellationRequested ? Outcome.TrySetCanceled(Token) : Item.Context.Delivery.IsSettled && Outcome.TrySetResult();
     }

@@ -126,7 +126,13 @@ internal sealed class MessageDispatcher(
         }
     }
 
-    private Task InvokeAsync(int step, HandlerRegistration handler, object body, MessageContext context, CancellationToken cancellationToken) =>
+    private Task InvokeAsync(
+        int step,
+        HandlerRegistration handler,
+        object body,
+        MessageContext context,
+        CancellationToken cancellationToken
+    ) =>
         step == middleware.Count
             ? handler.Invoke!(body, context, cancellationToken)
             : middleware[step](body, context, () => InvokeAsync(step + 1, handler, body, context, cancellationToken), cancellationToken);
@@ -143,7 +149,9 @@ internal sealed class MessageDispatcher(
         HandlerRegistration? handler = handlers.GetValueOrDefault(type ?? "") ?? rawHandler;
         if (handler is null && type is null)
         {
-            context.DeadLetter($"The {MessageTypeAttribute.HeaderName} header is missing; the group handles {string.Join(", ", handlers.Keys)}");
+            context.DeadLetter(
+                $"The {MessageTypeAttribute.HeaderName} header is missing; the group handles {string.Join(", ", handlers.Keys)}"
+            );
         }
         else if (handler is null && type is not null && !options.IgnoreUnknownTypes)
         {

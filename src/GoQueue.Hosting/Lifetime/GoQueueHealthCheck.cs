@@ -5,8 +5,12 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace GoQueue.Hosting;
 
 /// <summary>Checks the connection, the declarations and the consumers. A handler that waits for its topic is degraded.</summary>
-internal sealed class GoQueueHealthCheck(IGoQueueClient client, StartupDeclarations declarations, GroupDeclarations groups, GoQueueHostedService service)
-    : IHealthCheck
+internal sealed class GoQueueHealthCheck(
+    IGoQueueClient client,
+    StartupDeclarations declarations,
+    GroupDeclarations groups,
+    GoQueueHostedService service
+) : IHealthCheck
 {
     /// <summary>Sends a cheap request that needs a valid credential but no permission.</summary>
     public static Task PingAsync(IGoQueueClient client, CancellationToken cancellationToken) =>

@@ -18,7 +18,13 @@ internal sealed class StartupDeclarations : IAsyncDisposable
     private volatile TaskCompletionSource nextAttempt = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile GoQueueException? failure;
 
-    public StartupDeclarations(IGoQueueClient client, HostSettings settings, MessageEncoder encoder, GroupDeclarations groups, HostingLog log)
+    public StartupDeclarations(
+        IGoQueueClient client,
+        HostSettings settings,
+        MessageEncoder encoder,
+        GroupDeclarations groups,
+        HostingLog log
+    )
     {
         this.client = client;
         this.log = log;

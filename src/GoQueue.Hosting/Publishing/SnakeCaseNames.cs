@@ -10,7 +10,9 @@ namespace GoQueue.Hosting;
 /// </summary>
 internal static class SnakeCaseNames
 {
-    /// <summary>Returns the JSON with the names that the type expects. Invalid JSON is returned unchanged, for the serializer to report.</summary>
+    /// <summary>
+    /// Returns the JSON with the names that the type expects. Invalid JSON is returned unchanged, for the serializer to report.
+    /// </summary>
     public static ReadOnlySpan<byte> Translate(ReadOnlySpan<byte> json, JsonTypeInfo type)
     {
         try
@@ -108,7 +110,9 @@ internal static class SnakeCaseNames
             .FirstOrDefault(member => !member.IsExtensionData && member.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     private static JsonTypeInfo? ItemTypeOf(JsonTypeInfo collection) =>
-        (collection.Type.GetElementType() ?? collection.Type.GenericTypeArguments.LastOrDefault()) is { } item ? InfoOf(item, collection) : null;
+        (collection.Type.GetElementType() ?? collection.Type.GenericTypeArguments.LastOrDefault()) is { } item
+            ? InfoOf(item, collection)
+            : null;
 
     private static JsonTypeInfo? InfoOf(Type type, JsonTypeInfo parent) =>
         parent.Options.TryGetTypeInfo(Nullable.GetUnderlyingType(type) ?? type, out JsonTypeInfo? info) ? info : null;

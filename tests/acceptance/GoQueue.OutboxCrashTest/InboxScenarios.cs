@@ -68,7 +68,13 @@ internal sealed class InboxScenarios(string broker, string database)
         for (int i = 0; i < Messages * copies; i++)
         {
             // Single copies have no id, so the inbox must identify them by their offsets.
-            await producer.SendAsync(topic, ProducerMessage.OfText(null, $"{i / copies}") with { MessageId = copies > 1 ? $"{i / copies}" : null });
+            await producer.SendAsync(
+                topic,
+                ProducerMessage.OfText(null, $"{i / copies}") with
+                {
+                    MessageId = copies > 1 ? $"{i / copies}" : null,
+                }
+            );
         }
 
         return topic;
@@ -79,7 +85,8 @@ internal sealed class InboxScenarios(string broker, string database)
         using IHost host = await StartAsync(topic, relays: true, _ => { });
         await using OrderDb db = await host.Services.GetRequiredService<IDbContextFactory<OrderDb>>().CreateDbContextAsync();
         await Eventually.TrueAsync(
-            async () => (await client.Groups.DescribeAsync(topic)).Positions.Sum(one => one.Lag) == 0 && !await db.Set<OutboxMessage>().AnyAsync(),
+            async () =>
+                (await client.Groups.DescribeAsync(topic)).Positions.Sum(one => one.Lag) == 0 && !await db.Set<OutboxMessage>().AnyAsync(),
             $"all messages of {topic} are processed"
         );
         await host.StopAsync();
@@ -98,7 +105,9 @@ internal sealed class InboxScenarios(string broker, string database)
         builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft.EntityFrameworkCore", LogLevel.None);
         builder.Services.AddDbContextFactory<OrderDb>(options =>
             (
-                database.StartsWith("Host=") ? options.UseNpgsql(database, npgsql => npgsql.EnableRetryOnFailure()) : options.UseSqlite(database)
+                database.StartsWith("Host=")
+                    ? options.UseNpgsql(database, npgsql => npgsql.EnableRetryOnFailure())
+                    : options.UseSqlite(database)
             ).AddInterceptors(new Commits(reached))
         );
         builder

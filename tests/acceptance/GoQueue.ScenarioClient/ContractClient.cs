@@ -11,7 +11,14 @@ internal sealed record Step(string Name, int Ms, string? Gate, bool FailsOnce, b
 
 internal sealed record OrderPlaced(int OrderId, DateTimeOffset PlacedAt, decimal Total);
 
-internal sealed record ContractOptions(string Topic, int Concurrency, double HandlerTimeout, double StopTimeout, bool HandlesOrders, double UnknownTypeTimeout);
+internal sealed record ContractOptions(
+    string Topic,
+    int Concurrency,
+    double HandlerTimeout,
+    double StopTimeout,
+    bool HandlesOrders,
+    double UnknownTypeTimeout
+);
 
 /// <summary>The .NET programs of tests/acceptance/client-scenarios/test_contract.py, which describes their input and output.</summary>
 internal static class ContractClient
@@ -48,13 +55,18 @@ internal static class ContractClient
 
     private static void AddHandlers(GoQueueBuilder queue, ContractOptions options)
     {
-        queue.AddHandler<Step>(options.Topic, options.Topic, static (step, _, cancel) => HandleAsync(step, cancel), group =>
-        {
-            group.Concurrency = options.Concurrency;
-            group.HandlerTimeout = TimeSpan.FromSeconds(options.HandlerTimeout);
-            group.StopTimeout = TimeSpan.FromSeconds(options.StopTimeout);
-            group.UnknownTypeTimeout = TimeSpan.FromSeconds(options.UnknownTypeTimeout);
-        });
+        queue.AddHandler<Step>(
+            options.Topic,
+            options.Topic,
+            static (step, _, cancel) => HandleAsync(step, cancel),
+            group =>
+            {
+                group.Concurrency = options.Concurrency;
+                group.HandlerTimeout = TimeSpan.FromSeconds(options.HandlerTimeout);
+                group.StopTimeout = TimeSpan.FromSeconds(options.StopTimeout);
+                group.UnknownTypeTimeout = TimeSpan.FromSeconds(options.UnknownTypeTimeout);
+            }
+        );
         if (options.HandlesOrders)
         {
             queue.AddHandler<OrderPlaced>(options.Topic, options.Topic, static (order, _, _) =>

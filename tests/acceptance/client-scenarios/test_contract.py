@@ -146,7 +146,9 @@ def test_slow_jobs_after_quick_ones_are_shared_evenly(cluster, run, client):
     started = time.monotonic()
     cluster.publish(topic, [{"name": "slow", "ms": 200}] * 100)
     until(lambda: len(printed(workers, "done slow")) == 100)
-    print(f"MEASURED {client}: {(time.monotonic() - started) / 2:.2f} times the ideal", sorted(len(one.printed("done ")) for one in workers))
+    print(
+        f"MEASURED {client}: {(time.monotonic() - started) / 2:.2f} times the ideal", sorted(len(one.printed("done ")) for one in workers)
+    )
     assert max(len(worker.printed("done ")) for worker in workers) <= 12
 
 
@@ -221,7 +223,9 @@ def test_clients_and_the_cli_work_through_one_address(start, tmp_path):
         def cli(*arguments, lines=()):
             server = ["--server", f"127.0.0.1:{balancer.ports['grpc']}"]
             text = "".join(f"{line}\n" for line in lines)
-            return subprocess.run([f"{BIN}/goqueue", *arguments, *server], input=text, stdout=subprocess.PIPE, text=True, timeout=90, check=True)
+            return subprocess.run(
+                [f"{BIN}/goqueue", *arguments, *server], input=text, stdout=subprocess.PIPE, text=True, timeout=90, check=True
+            )
 
         for_each(scenario)
         topic, numbers = hidden.queue(partitions=3), [str(number) for number in range(3000)]

@@ -28,7 +28,9 @@ public sealed class ClientInterfaceTests : HostTest
         static IEnumerable<string> MembersOf(Type type) =>
             type.GetMethods()
                 .Where(method => method.DeclaringType == type && !method.IsStatic && method.Name != nameof(IAsyncDisposable.DisposeAsync))
-                .Select(method => $"{method.Name}({string.Join(", ", method.GetParameters().Select(one => one.ParameterType.Name.TrimEnd('&')))})");
+                .Select(method =>
+                    $"{method.Name}({string.Join(", ", method.GetParameters().Select(one => one.ParameterType.Name.TrimEnd('&')))})"
+                );
 
         Assert.Empty(
             from type in typeof(GoQueueClient).Assembly.GetExportedTypes()

@@ -34,7 +34,9 @@ public sealed class DatabaseTests : HostTest
     [Fact]
     public async Task Model_wide_conventions_do_not_apply_to_the_outbox()
     {
-        IHost host = await StartWithDatabaseAsync(goqueue => goqueue.AddHandler<OrderPlaced>("orders", "billing", RecordAsync).AddOutbox<Db>());
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+            goqueue.AddHandler<OrderPlaced>("orders", "billing", RecordAsync).AddOutbox<Db>()
+        );
         Db db = await OpenAsync(host);
 
         await SaveAsync(db, new OrderPlaced(1));
@@ -51,7 +53,9 @@ public sealed class DatabaseTests : HostTest
     [Fact]
     public async Task A_failing_relay_is_unhealthy_and_reports_its_backlog()
     {
-        IHost host = await StartWithDatabaseAsync(goqueue => goqueue.AddOutbox<Db>(outbox => outbox.RetryBackoff = TimeSpan.FromMilliseconds(20)));
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+            goqueue.AddOutbox<Db>(outbox => outbox.RetryBackoff = TimeSpan.FromMilliseconds(20))
+        );
         IMeterFactory meters = host.Services.GetRequiredService<IMeterFactory>();
         long backlog = 0;
         using MeterListener listener = new();
@@ -65,12 +69,16 @@ public sealed class DatabaseTests : HostTest
         listener.SetMeasurementEventCallback<long>((_, value, _, _) => backlog = value);
         listener.Start();
         Db db = await OpenAsync(host);
-        await db.Database.ExecuteSqlRawAsync("CREATE TRIGGER denied BEFORE UPDATE ON goqueue_outbox BEGIN SELECT RAISE(ABORT, 'denied'); END");
+        await db.Database.ExecuteSqlRawAsync(
+            "CREATE TRIGGER denied BEFORE UPDATE ON goqueue_outbox BEGIN SELECT RAISE(ABORT, 'denied'); END"
+        );
 
         await SaveAsync(db, new OrderPlaced(1));
 
         await HealthIsAsync(host, HealthStatus.Unhealthy);
-        HealthReportEntry entry = (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["goqueue-outbox-Db"];
+        HealthReportEntry entry = (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries[
+            "goqueue-outbox-Db"
+        ];
         Assert.Contains("denied", entry.Description);
         Assert.Equal(1L, entry.Data["backlog"]);
         await Eventually.TrueAsync(

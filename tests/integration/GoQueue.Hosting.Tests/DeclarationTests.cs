@@ -26,7 +26,12 @@ public sealed class DeclarationTests : HostTest
     public async Task An_operators_settings_stay_and_an_unexpected_filter_is_reported(bool isManagedElsewhere, HealthStatus health)
     {
         await Broker.Client.Admin.CreateTopicAsync("orders", 1);
-        await Broker.Client.Groups.DeclareAsync(new("billing") { Settings = new() { Topics = ["orders"], Filter = "key == 'eu'" } });
+        await Broker.Client.Groups.DeclareAsync(
+            new("billing")
+            {
+                Settings = new() { Topics = ["orders"], Filter = "key == 'eu'" },
+            }
+        );
 
         IHost host = await StartAsync(
             goqueue => goqueue.AddHandler<OrderPlaced>("orders", "billing", RecordAsync),

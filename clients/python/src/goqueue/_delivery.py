@@ -55,7 +55,9 @@ class Delivery:
             self.stop_renewing()
 
         if handling in finished:
-            return await self._complete(asyncio.CancelledError("the handler was cancelled") if handling.cancelled() else handling.exception())
+            return await self._complete(
+                asyncio.CancelledError("the handler was cancelled") if handling.cancelled() else handling.exception()
+            )
         if self._renewing in finished:
             log.warning("The lease of %s was lost; the broker redelivers the message: %s", self.message, self._renewing.result())
         elif abandon in finished:
@@ -101,7 +103,9 @@ class Delivery:
             sent_at = time.monotonic()
             try:
                 if not self.message.in_transaction:
-                    renewal = self._settler.send("visibility", [self.message.receipt], visibility_ms=millis("visibility", self._lease_seconds))
+                    renewal = self._settler.send(
+                        "visibility", [self.message.receipt], visibility_ms=millis("visibility", self._lease_seconds)
+                    )
                     await asyncio.wait_for(renewal, max(expires_at - sent_at, _LAST_RENEWAL_SECONDS))
                 expires_at = sent_at + self._lease_seconds
             except Exception as error:  # includes the errors of an api_key function

@@ -26,7 +26,9 @@ class Settler:
         task.add_done_callback(self.tasks.discard)
 
     async def send(self, action: str, receipts: list[str], **values: object) -> Any:
-        return await self._transport.run(self._session.call("POST", path("groups", self._group, action), fields(receipts=receipts, **values)))
+        return await self._transport.run(
+            self._session.call("POST", path("groups", self._group, action), fields(receipts=receipts, **values))
+        )
 
     async def release_unstarted(self, receipts: list[str]) -> None:
         """Releases messages that no handler has processed, so that they keep their attempt number."""

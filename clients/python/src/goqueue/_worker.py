@@ -229,7 +229,9 @@ class _Run:
             return False  # The poll creates the group, or reports the same error.
 
     async def _call(self, method: str, route: str, body: object = None, wait: float = 0) -> Any:
-        return await self._transport.run(self._session.call(method, route, body, wait=wait, retry=False, attempt_seconds=self._attempt_seconds))
+        return await self._transport.run(
+            self._session.call(method, route, body, wait=wait, retry=False, attempt_seconds=self._attempt_seconds)
+        )
 
 
 def worker_method(kind: Callable[[Session, WorkerOptions], T], options: Callable[P, WorkerOptions]) -> Callable[Concatenate[Any, P], T]:

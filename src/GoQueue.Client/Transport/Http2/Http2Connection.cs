@@ -69,7 +69,12 @@ internal sealed partial class Http2Connection : IDisposable
         output = new FrameOutput(stream, socket);
         reader = new FrameReader(this);
         lastReceived = time.GetTimestamp();
-        watch = time.CreateTimer(static state => ((Http2Connection)state!).Watch(), this, this.keepAlive.CheckInterval, this.keepAlive.CheckInterval);
+        watch = time.CreateTimer(
+            static state => ((Http2Connection)state!).Watch(),
+            this,
+            this.keepAlive.CheckInterval,
+            this.keepAlive.CheckInterval
+        );
     }
 
     /// <summary>The reason the connection closed, or null while it is open.</summary>

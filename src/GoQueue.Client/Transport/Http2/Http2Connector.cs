@@ -53,7 +53,13 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address, 
                 stream = await EncryptAsync(stream, cancellationToken).ConfigureAwait(false);
             }
 
-            connection = new Http2Connection(stream, isEncrypted ? null : socket, TimeProvider.System, () => hadProtocolError = true, keepAlive);
+            connection = new Http2Connection(
+                stream,
+                isEncrypted ? null : socket,
+                TimeProvider.System,
+                () => hadProtocolError = true,
+                keepAlive
+            );
             await connection.StartAsync(cancellationToken).ConfigureAwait(false);
             return connection;
         }

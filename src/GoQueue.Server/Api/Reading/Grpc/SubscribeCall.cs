@@ -72,9 +72,10 @@ internal sealed class SubscribeCall(
         }
 
         // Only the leader can resolve a timestamp or the log end.
-        Offset from = (
-            await start.ResolveAsync(request.FromFollower ? partitions : Source, partition, cancellationToken)
-        ).OrThrowRpc(partitions, partition);
+        Offset from = (await start.ResolveAsync(request.FromFollower ? partitions : Source, partition, cancellationToken)).OrThrowRpc(
+            partitions,
+            partition
+        );
         FetchResult first = await FetchFirstAsync(partition, from, cancellationToken);
         if (!first.IsOk)
         {
