@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using GoQueue.Certificates;
 using GoQueue.Client.Transport.Tls;
+using GoQueue.Core.Text;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Client;
@@ -100,21 +101,26 @@ public sealed record GoQueueClientOptions
     {
         OptionValidationErrors errors = new();
         List<Uri> addresses = [];
+        string shown = Secrets.RedactAddress(Address);
         foreach (string one in Address.Split(',', StringSplitOptions.TrimEntries))
         {
             bool isAddress = TryParseAddress(one, out Uri? uri);
-            errors.Unless(isAddress, $"Address '{one}' is not host:port, http://host:port or https://host:port");
+            errors.Unless(
+                isAddress,
+                $"Address '{(shown == Address ? one : shown)}' is not host:port, http://host:port or https://host:port"
+            );
             if (isAddress && !addresses.Contains(uri!))
             {
                 addresses.Add(uri!);
             }
         }
 
-        errors.Unless(addresses.Select(uri => uri.Scheme).Distinct().Count() <= 1, $"Address '{Address}' mixes TLS and non-TLS addresses");
+        errors.Unless(addresses.Select(uri => uri.Scheme).Distinct().Count() <= 1, $"Address '{shown}' mixes TLS and non-TLS addresses");
         errors.Unless(
             ClientId.Length > 0 && ClientId.All(c => c is > ' ' and <= '~'),
-            $"ClientId '{ClientId}' must consist of printable ASCII characters without spaces"
+            $"ClientId '{Secrets.RedactAddress(ClientId)}' must consist of printable ASCII characters without spaces"
         );
+        errors.Unless(Secrets.Redact(ClientId) == ClientId, "ClientId contains a credential; separate settings with semicolons");
         errors.Unless(!DirectConnection || addresses.Count <= 1, $"{nameof(DirectConnection)} requires a single address");
         errors.UnlessDuration(RequestTimeout, nameof(RequestTimeout));
         errors.UnlessDuration(ConnectTimeout, nameof(ConnectTimeout));
@@ -128,7 +134,7 @@ public sealed record GoQueueClientOptions
         errors.Unless(TlsFiles is null || Tls is null, $"{nameof(TlsFiles)} and {nameof(Tls)} are both set; set only one of them");
         errors.Unless(
             TlsFiles is null || addresses.Exists(static uri => uri.Scheme == Uri.UriSchemeHttps),
-            $"{nameof(TlsFiles)} is set, but Address '{Address}' does not use TLS: use https://"
+            $"{nameof(TlsFiles)} is set, but Address '{shown}' does not use TLS: use https://"
         );
         errors.Throw(nameof(GoQueueClientOptions));
         return addresses;
@@ -162,7 +168,16 @@ public sealed record GoQueueClientOptions
         }
 
         bool namesPort = text.TrimEnd('/').EndsWith(":" + uri.Port, StringComparison.Ordinal); // Uri leaves the port of its scheme out
-        uri = namesPort ? uri : new UriBuilder(uri) { Port = 9000 }.Uri;
+
+        // Errors and logs show the address, so it keeps only the parts that the client uses.
+        uri = new UriBuilder(uri)
+        {
+            Port = namesPort ? uri.Port : 9000,
+            UserName = string.Empty,
+            Password = string.Empty,
+            Query = string.Empty,
+            Fragment = string.Empty,
+        }.Uri;
         return uri.AbsolutePath == "/";
     }
 }

@@ -50,6 +50,8 @@ public sealed record MetadataImage
 
     public int TopicCount => Registry.Count;
 
+    public int GroupCount => GroupRegistry.Count;
+
     /// <summary>The total number of partitions in all topics.</summary>
     public int PartitionCount => Registry.PartitionCount;
 
@@ -97,6 +99,9 @@ public sealed record MetadataImage
     /// <summary>The API keys and ACLs.</summary>
     public AccessRegistry Access { get; internal init; } = AccessRegistry.Empty;
 
+    /// <summary>The source topics of named dead-letter topics, whose ACLs follow the messages.</summary>
+    public DeadLetterSources DeadLetterSources { get; internal init; } = DeadLetterSources.Empty;
+
     /// <summary>The tenants, each with its own namespace.</summary>
     public TenantRegistry Tenants { get; internal init; } = TenantRegistry.Empty;
 
@@ -127,6 +132,9 @@ public sealed record MetadataImage
     public bool TryGetTopic(string name, [MaybeNullWhen(false)] out TopicImage topic) => Registry.TryGet(name, out topic);
 
     public bool TryGetTopic(TopicId id, [MaybeNullWhen(false)] out TopicImage topic) => Registry.TryGet(id, out topic);
+
+    /// <summary>Returns the name of the topic that matches when case is ignored; null if there is none.</summary>
+    public string? SpellingOfTopic(string name) => Registry.SpellingOf(name);
 
     public bool TryGetBroker(NodeId node, [MaybeNullWhen(false)] out BrokerImage broker) => BrokerRegistry.TryGet(node, out broker);
 

@@ -1,6 +1,8 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Metadata;
 
@@ -28,7 +30,8 @@ public sealed partial class MetadataState
             access = next;
         }
 
-        if (!command.MayLeaveNoAdmin && Image.Access.HasPermanentAdmin && !access.HasPermanentAdmin)
+        TenantRegistry users = Image.Level < FormatLevel.Three ? TenantRegistry.Empty : Image.Tenants;
+        if (!command.MayLeaveNoAdmin && Image.Access.HasPermanentAdmin(users) && !access.HasPermanentAdmin(users))
         {
             return Refused(
                 ErrorCode.PreconditionFailed,

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
@@ -90,7 +91,12 @@ public sealed partial class MetadataState
         Image = Image with { DeletedTopics = Image.DeletedTopics.With(topic) };
         if (Image.DeletedTopics.Count > DeletedTopics.MaxCount)
         {
-            Forget(Image.DeletedTopics.All.MinBy(static one => one.Version)!.Topic.Id, topic.Version);
+            // From level 3, the tenant with the most deleted topics loses one, so that no tenant can evict those of the others.
+            IEnumerable<DeletedTopic> candidates =
+                Image.Level < FormatLevel.Three
+                    ? Image.DeletedTopics.All
+                    : Image.DeletedTopics.All.GroupBy(one => Image.Tenants.OwnerOf(one.Name)).MaxBy(static all => all.Count())!;
+            Forget(candidates.MinBy(static one => one.Version)!.Topic.Id, topic.Version);
         }
     }
 

@@ -1,12 +1,14 @@
 using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Backups;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Snapshots;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata;
@@ -75,6 +77,7 @@ public sealed partial class MetadataState
         MetadataImage before = Image;
         MetadataOutcome outcome = Dispatch(command, version);
         Image = OffsetRules.Follow(before, Image, outcome);
+        Image = DeadLetterSources.Follow(before, Image, command, outcome);
         return outcome;
     }
 
@@ -113,6 +116,7 @@ public sealed partial class MetadataState
             DeleteSchemasCommand delete => DeleteSchemas(delete, version),
             SetSchemaSettingCommand set => SetSchemaSetting(set, version),
             AlterAccessCommand alter => AlterAccess(alter, version),
+            AddDeadLetterSourceCommand add => Adopt(DeadLetterSources.Apply(Image, add, version)),
             AlterTenantCommand alter => AlterTenant(alter.Change, version),
             AlterJobCommand alter => AlterJob(alter, version),
             ImportCommand import => Adopt(new MetadataImport(Image, version).Apply(import)),
@@ -190,7 +194,7 @@ public sealed partial class MetadataState
     {
         if (command.Level > Image.Level)
         {
-            Image = Image with { Version = version, Level = command.Level };
+            Image = TenantUsers.Migrate(Image, command.Level, version) with { Version = version, Level = command.Level };
         }
 
         return new MetadataOutcome.LevelRaised(Image.Level);

@@ -25,6 +25,10 @@ public static class SchemaParser
     public static Result<SchemaDocument> ParseStored(SchemaSource source, bool isNormalized = false) =>
         Parse(source, isNormalized, isStored: true);
 
+    /// <summary>Returns whether a stored schema is too large to be registered as a new one. Takes linear time.</summary>
+    public static bool ExceedsLimits(SchemaType type, string text) =>
+        type == SchemaType.Protobuf && ProtoShape.Of(text).Width > ProtobufDocument.MaxDeclarations;
+
     private static Result<SchemaDocument> Parse(SchemaSource source, bool isNormalized, bool isStored)
     {
         if (source.Text.Length > MaxTextLength)
@@ -48,7 +52,7 @@ public static class SchemaParser
             {
                 SchemaType.Avro => AvroDocument.Parse(source, isNormalized, isStored),
                 SchemaType.Json => JsonSchemaDocument.Parse(source, isNormalized, isStored),
-                SchemaType.Protobuf => ProtobufDocument.Parse(source, firstLine),
+                SchemaType.Protobuf => ProtobufDocument.Parse(source, firstLine, isStored),
                 _ => throw new InvariantViolationException($"schemas of type {source.Type} have no parser"),
             };
         }

@@ -51,7 +51,9 @@ internal static class ConnectionSettings
         foreach (string written in pairs.Keys)
         {
             string key = Keys.FirstOrDefault(known => known.Equals(written.Replace(" ", ""), StringComparison.OrdinalIgnoreCase))
-                ?? throw new FormatException($"unknown key '{written}'; the keys are {string.Join(", ", Keys)}");
+                ?? throw new FormatException(
+                    $"unknown key '{(written.All(static c => char.IsAsciiLetter(c) || c is ' ' or '-' or '_') && written.Length <= 30 ? written : "***")}'; the keys are {string.Join(", ", Keys)}"
+                );
             try
             {
                 options = Apply(options, key, (string)pairs[written]);
@@ -72,7 +74,9 @@ internal static class ConnectionSettings
             : Setters[key](options, value);
 
     public static bool Boolean(string value) =>
-        bool.TryParse(value, out bool result) ? result : throw new FormatException($"'{value}' is not true or false");
+        bool.TryParse(value, out bool result)
+            ? result
+            : throw new FormatException($"'{Secrets.RedactAddress(value)}' is not true or false");
 
     // Rejects 30 and 00:30, which .NET would read as 30 days and 30 minutes.
     public static TimeSpan Duration(string value, int maxDays = 1)
@@ -84,7 +88,9 @@ internal static class ConnectionSettings
                 : value.Any(char.IsLetter) && DurationParser.TryParse(value, out duration);
         return isValid && duration >= TimeSpan.Zero && duration <= TimeSpan.FromDays(maxDays)
             ? duration
-            : throw new FormatException($"'{value}' is not a duration of at most {maxDays}d, such as 30s or 00:00:30");
+            : throw new FormatException(
+                $"'{Secrets.RedactAddress(value)}' is not a duration of at most {maxDays}d, such as 30s or 00:00:30"
+            );
     }
 
     private static TlsFiles TlsOf(GoQueueClientOptions options) => options.TlsFiles ?? new TlsFiles();

@@ -11,8 +11,10 @@ public static class BackupOmissions
     public const string Producers = "producer sessions, transactional ids and open transactions";
     public const string Jobs = "redrive jobs";
     public const string DeletedTopics = "deleted topics";
+    public const string DeadLetterSources = "former sources of named dead-letter topics";
     public const string Ages = "elapsed retention and idle times";
     public const string History = "cluster events, message traces and audit logs";
 
-    public static IReadOnlyList<string> All { get; } = [Nodes, Identity, Members, Producers, Jobs, DeletedTopics, Ages, History];
+    public static IReadOnlyList<string> All { get; } =
+    [Nodes, Identity, Members, Producers, Jobs, DeletedTopics, DeadLetterSources, Ages, History];
 }

@@ -46,6 +46,7 @@ internal sealed class BrokerServices
         TraceWriter? traces
     )
     {
+        metadata = new TenantShareLog(metadata, new SharedUsage(environment.Time));
         this.options = options;
         this.environment = environment;
         this.metadata = metadata;

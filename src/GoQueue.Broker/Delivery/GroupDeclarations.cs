@@ -90,6 +90,11 @@ internal sealed class GroupDeclarations(
         bool isNew = before.Version == 0;
         GroupSettings settings = request.Change(before.Settings ?? GroupSettings.Empty);
         settings = settings with { Topics = [.. settings.Topics.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)] };
+        if (request.Authorize is { } authorize && await authorize(before, settings) is { } denied)
+        {
+            return denied;
+        }
+
         Error? bypassed = before is { Protocol: not null, Members.Count: > 0 } ? settings.CheckKafkaConsumer(before.Name) : null;
         if ((settings.Validate(before.Type) ?? bypassed ?? CheckTopics(image, before, settings)) is { } invalid)
         {
@@ -196,6 +201,24 @@ internal sealed class GroupDeclarations(
         return settings.DeadLetterTopic is not { } target ? null
             : settings.Topics.Append(before.Name).Any(name => TenantName.Of(name) != TenantName.Of(target))
                 ? new Error(ErrorCode.InvalidConfiguration, "a dead-letter topic must belong to the tenant of the group and of its topics")
-            : image.ValidateTopicName(target);
+            : image.ValidateTopicName(target) ?? (target == before.Settings?.DeadLetterTopic ? null : CheckSpelling(image, before, target));
+    }
+
+    /// <summary>Topic names must differ by more than case, so the broker could create only one of two such dead-letter topics.</summary>
+    private static Error? CheckSpelling(MetadataImage image, GroupImage group, string target)
+    {
+        string? source = image.SpellingOfTopic(DeadLetterTopic.SourceOf(target) ?? target);
+        IEnumerable<string?> rivals = image
+            .Groups.Where(other => other.Id != group.Id)
+            .Select(static other => other.Settings?.DeadLetterTopic)
+            .Concat([image.SpellingOfTopic(target), source is null ? null : DeadLetterTopic.Of(source)]);
+        return
+            !image.TryGetTopic(target, out _)
+            && rivals.Any(name => name != target && target.Equals(name, StringComparison.OrdinalIgnoreCase))
+            ? new Error(
+                ErrorCode.InvalidConfiguration,
+                $"the dead-letter topic {target} cannot be created: its name differs only in case from another dead-letter topic"
+            )
+            : null;
     }
 }

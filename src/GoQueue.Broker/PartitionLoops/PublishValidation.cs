@@ -10,7 +10,7 @@ namespace GoQueue.Broker.PartitionLoops;
 /// </summary>
 /// <param name="IsRepublished">
 /// Whether the broker is dead-lettering or redriving the messages. The size limit then does not apply: the copies have more headers and
-/// are not compressed, and the limit may have been lowered since the messages were accepted.
+/// are not compressed, and the limit may have been lowered since the messages were accepted. Only such a batch can be targeted.
 /// </param>
 internal readonly record struct PublishValidation(TopicSettings Topic, TimeProvider Time, bool IsTransactional, bool IsRepublished)
 {
@@ -26,7 +26,7 @@ internal readonly record struct PublishValidation(TopicSettings Topic, TimeProvi
         }
 
         ids = new RecordBatchHeader(batch.Span).HasMessageIds ? new BatchIds() : null;
-        Error? error = TimestampLimits.ValidateRecords(batch.Span, Topic, Time, ids);
+        Error? error = TimestampLimits.ValidateRecords(batch.Span, Topic, Time, ids, mayBeTargeted: IsRepublished);
         if (error != TtlHeader.NeedsConversion || TtlHeader.ConvertToMillis(batch.Span, maxBytes) is not { } converted)
         {
             return error;

@@ -8,13 +8,25 @@ namespace GoQueue.Broker.PartitionLoops;
 internal static class TimestampLimits
 {
     /// <summary>Validates the records of a batch. Only a topic with a one-sided limit needs a second pass over the records.</summary>
-    public static Error? ValidateRecords(ReadOnlySpan<byte> batch, TopicSettings topic, TimeProvider time, BatchIds? ids)
+    public static Error? ValidateRecords(
+        ReadOnlySpan<byte> batch,
+        TopicSettings topic,
+        TimeProvider time,
+        BatchIds? ids,
+        bool mayBeTargeted
+    )
     {
         bool usesProducerTime = topic.TimestampType == TimestampType.Create;
         UnixMillis now = usesProducerTime && topic.TimestampDifferenceMillis >= 0 ? UnixMillis.From(time) : UnixMillis.None;
         bool hasOneSidedLimit = usesProducerTime && (topic.TimestampBeforeMaxMillis >= 0 || topic.TimestampAfterMaxMillis >= 0);
-        return RecordBatchValidator.ValidateRecords(batch, RecordReadLimits.Default, now, topic.TimestampDifferenceMillis, ids)
-            ?? (hasOneSidedLimit ? CheckOneSidedLimits(batch, topic, UnixMillis.From(time)) : null);
+        return RecordBatchValidator.ValidateRecords(
+            batch,
+            RecordReadLimits.Default,
+            now,
+            topic.TimestampDifferenceMillis,
+            ids,
+            mayBeTargeted
+        ) ?? (hasOneSidedLimit ? CheckOneSidedLimits(batch, topic, UnixMillis.From(time)) : null);
     }
 
     private static Error? CheckOneSidedLimits(ReadOnlySpan<byte> batch, TopicSettings topic, UnixMillis now)

@@ -6,6 +6,7 @@ using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Jobs;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Redriving;
@@ -57,7 +58,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             return upgrade with { Detail = $"{upgrade.Detail}; until then, redrive to all groups and do not filter by source topic" };
         }
 
-        DeadLetterSorter sorter = new(topics, deadLetters, choice, mayPublish);
+        DeadLetterSorter sorter = new(topics, deadLetters, choice, name => IsTarget(deadLetters, choice, name) && mayPublish(name));
         if (
             !(await scan.ReadAsync(deadLetters, choice.Ends, MaxScanTime, sorter.Count, cancellationToken)).TryGet(
                 out DeadLettersRead? read,
@@ -221,6 +222,12 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         );
         return error.Code == ErrorCode.None ? changed : error;
     }
+
+    /// <summary>A message goes to the topic in its source header only if that is a real source, or the operator has named it.</summary>
+    private bool IsTarget(TopicImage deadLetters, RedriveChoice choice, string name) =>
+        choice.To is not null
+        || choice.Source == TenantName.Unqualified(name)
+        || DeadLetterOrigins.IsSource(metadata.Image, deadLetters.Name, name);
 
     private Redrive? Find(long id) => metadata.Image.Jobs.TryGetValue(id, out JobImage? job) ? Redrive.Of(job) : null;
 

@@ -229,7 +229,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
                 .TryGet(out SchemaSource? source, out Error unresolved)
                 ? unresolved
             : SchemaParser.Parse(source, draft.IsNormalized).TryGet(out SchemaDocument? document, out Error invalid) ? (registry, document)
-            : ParseAsStored(registry, subject, source, draft.IsNormalized) is { } stored ? (registry, stored)
+            : ParseAsStored(registry, subject, source, draft.IsNormalized, invalid.Code) is { } stored ? (registry, stored)
             : invalid;
     }
 
@@ -237,9 +237,14 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
     /// A schema that only an earlier release accepts stays usable in two cases: serializers register or look up an existing version each
     /// time they start, and a restore imports it. Returns null in any other case.
     /// </summary>
-    private SchemaDocument? ParseAsStored(SchemaRegistry registry, string subject, SchemaSource source, bool isNormalized)
+    private SchemaDocument? ParseAsStored(SchemaRegistry registry, string subject, SchemaSource source, bool isNormalized, ErrorCode fault)
     {
         registry.TryGetSubject(subject, out SubjectImage? known);
+        if (fault == ErrorCode.SchemaTooLarge && registry.ModeOf(known) != SchemaMode.Import && !(known?.Versions ?? []).Any(IsAsLarge))
+        {
+            return null; // parsing such a schema is what takes too long
+        }
+
         return
             SchemaParser.ParseStored(source, isNormalized).TryGet(out SchemaDocument? document, out _)
             && (
@@ -248,6 +253,9 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
             )
             ? document
             : null;
+
+        bool IsAsLarge(SubjectVersion version) =>
+            registry.TryGetSchema(version.SchemaId, out SchemaImage? stored) && SchemaParser.ExceedsLimits(stored.Type, stored.Text);
     }
 
     private async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) =>

@@ -346,7 +346,7 @@ internal sealed partial class TopicRequests(
 
     private TopicSettings Replicated(TopicSettings settings, TopicSettingsPatch asked, MetadataImage image)
     {
-        int nodes = Math.Max(image.Brokers.Count, (metadata as IMetadataQuorum)?.Status.Members.Count ?? 1);
+        int nodes = Math.Max(image.Brokers.Count, environment.Quorum?.Status.Members.Count ?? 1);
         int factor = asked.ReplicationFactor ?? Math.Clamp(nodes, 1, DefaultReplicationFactor);
         return settings with
         {

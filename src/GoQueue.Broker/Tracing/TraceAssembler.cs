@@ -145,6 +145,7 @@ internal sealed class TraceAssembler(TraceNodes nodes, CancellationToken cancell
         return new MessageTrace(parent?[3..35] ?? places[0].Id, places[0].Name, StatusOf(events), events)
         {
             TraceParent = parent,
+            Details = [.. places.Select(static one => (one.Name.Topic, one.Key, one.TraceParent))],
             Key = places.Select(static one => one.Key).FirstOrDefault(static one => one is not null),
         };
     }

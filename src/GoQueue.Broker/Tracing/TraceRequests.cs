@@ -190,7 +190,16 @@ internal sealed class TraceRequests(TraceNodes nodes, IMetadataLog metadata) : I
         }
 
         TraceEvent[] events = [.. life.Events.Where(one => maySee(one.Place.Topic))];
-        return events.Length == 0 ? null : life with { Events = events, Place = events[0].Place };
+        (string Topic, string? Key, string? TraceParent)[] details = [.. life.Details.Where(one => maySee(one.Topic))];
+        return events.Length == 0
+            ? null
+            : life with
+            {
+                Events = events,
+                Place = events[0].Place,
+                Key = details.Select(static one => one.Key).FirstOrDefault(static key => key is not null),
+                TraceParent = details.Select(static one => one.TraceParent).FirstOrDefault(static parent => parent is not null),
+            };
     }
 
     private static string LocationIdOf(TraceLine step, long offset) => step.Log + offset.ToString("x16");

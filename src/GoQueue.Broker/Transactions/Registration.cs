@@ -111,7 +111,7 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
         Error error = rejection.Code == ErrorCode.None ? quota.Check(request.Partition.Topic, transaction.Id) : rejection;
         if (error.Code == ErrorCode.None)
         {
-            bool isRepublished = request.Batch.Length > partition.Topic.MaxMessageBytes && quota.IsInternal(transaction.Id);
+            bool isRepublished = quota.IsInternal(transaction.Id);
             return partition.Publish(request.Batch, request.Acks, leadership, request.Since, request.KnownPartitions, isRepublished);
         }
 

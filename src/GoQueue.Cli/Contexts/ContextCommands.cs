@@ -5,6 +5,7 @@ using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Values;
 using GoQueue.Client;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Cli.Contexts;
 
@@ -139,7 +140,10 @@ internal static class ContextCommands
                     server = ServerAddresses.TryParse(server, out _)
                         // stored as typed, so that the default port may change
                         ? string.Join(',', server.Split(',', StringSplitOptions.TrimEntries))
-                        : throw CommandFailure.Usage($"'{server}' (--server) is not a valid address", $"use {ServerAddresses.Expected}");
+                        : throw CommandFailure.Usage(
+                            $"'{Secrets.RedactAddress(server)}' (--server) is not a valid address",
+                            $"use {ServerAddresses.Expected}"
+                        );
                 }
 
                 CliContext old = book.Contexts.GetValueOrDefault(chosen, new CliContext(chosen, null, null));

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using GoQueue.Cli.Output;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Cli.Failures;
 
@@ -22,7 +23,7 @@ internal static class UsageErrors
                 .Distinct(StringComparer.Ordinal)
         )
         {
-            streams.Error.WriteLine($"goqueue: {char.ToLowerInvariant(message[0])}{message[1..].TrimEnd('.')}");
+            streams.Error.WriteLine($"goqueue: {char.ToLowerInvariant(message[0])}{Secrets.Redact(message[1..].TrimEnd('.'))}");
         }
 
         if (parse.UnmatchedTokens.Count == 0 && command.Subcommands.Count > 0)

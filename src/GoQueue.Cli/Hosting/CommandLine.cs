@@ -1,6 +1,7 @@
 using System.CommandLine;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Output;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Cli.Hosting;
 
@@ -70,15 +71,15 @@ internal static class CommandLine
             // Report the original failure even if the pipe is closed or the disk is full.
         }
 
-        streams.Error.WriteLine($"goqueue: {failure.Message}");
+        streams.Error.WriteLine($"goqueue: {Secrets.Redact(failure.Message)}");
         if (failure.Next.Length > 0)
         {
-            streams.Error.WriteLine($"  next: {failure.Next}");
+            streams.Error.WriteLine($"  next: {Secrets.Redact(failure.Next)}");
         }
 
         if (verbose && failure.InnerException is { } cause)
         {
-            streams.Error.WriteLine($"  cause: {cause}");
+            streams.Error.WriteLine($"  cause: {Secrets.Redact(cause.ToString())}");
         }
 
         return (int)failure.Code;

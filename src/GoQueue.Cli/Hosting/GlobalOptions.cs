@@ -1,9 +1,11 @@
 using System.CommandLine;
+using GoQueue.Certificates;
 using GoQueue.Cli.Contexts;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Values;
 using GoQueue.Client;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Cli.Hosting;
 
@@ -91,7 +93,10 @@ internal sealed class GlobalOptions
         }
         else if (!ServerAddresses.TryParse(text, out addresses))
         {
-            throw CommandFailure.Usage($"'{text}' ({source}) is not a valid address", $"use {ServerAddresses.Expected}");
+            throw CommandFailure.Usage(
+                $"'{Secrets.RedactAddress(text)}' ({source}) is not a valid address",
+                $"use {ServerAddresses.Expected}"
+            );
         }
 
         // Send a context's key only to that context's cluster.
@@ -143,6 +148,11 @@ internal sealed class GlobalOptions
         {
             GoQueueCredential credential = GoQueueCredential.FromFile(file);
             credential.Check();
+            if (environment.Streams.ErrorIsTerminal && FileModes.IsWorldReadable(file))
+            {
+                environment.Streams.Error.WriteLine($"goqueue: the key file is readable by all local users; run chmod o-r {file}");
+            }
+
             return credential;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using GoQueue.Cli.Output;
 using GoQueue.Cli.Values;
 using GoQueue.Core.Records;
 
@@ -94,7 +95,7 @@ internal sealed class MessageFormat
             switch (part.Letter)
             {
                 case Literal:
-                    output.Write(part.Bytes);
+                    TerminalStream.Unfiltered(output).Write(part.Bytes);
                     break;
                 case 't':
                     WriteText(output, message.Topic);
@@ -106,10 +107,10 @@ internal sealed class MessageFormat
                     WriteNumber(output, message.Offset);
                     break;
                 case 'k':
-                    output.Write(message.Key);
+                    WriteField(output, message.Key);
                     break;
                 case 'v':
-                    output.Write(message.Value);
+                    WriteField(output, message.Value);
                     break;
                 case 'T':
                     WriteNumber(output, message.Timestamp);
@@ -166,7 +167,15 @@ internal sealed class MessageFormat
         return false;
     }
 
-    private static void WriteHeaders(Stream output, IReadOnlyList<RecordHeader> headers)
+    /// <summary>On a terminal, a field beside others stays on its line, so that it cannot pass for further messages.</summary>
+    private void WriteField(Stream output, ReadOnlySpan<byte> bytes) =>
+        output.Write(
+            output is TerminalStream && parts.Count(static part => part.Letter != Literal) > 1
+                ? Encoding.UTF8.GetBytes(TerminalText.OfCell(Encoding.UTF8.GetString(bytes)))
+                : bytes
+        );
+
+    private void WriteHeaders(Stream output, IReadOnlyList<RecordHeader> headers)
     {
         bool first = true;
         foreach (RecordHeader header in headers)
@@ -177,9 +186,9 @@ internal sealed class MessageFormat
             }
 
             first = false;
-            WriteText(output, header.Key);
+            WriteField(output, Encoding.UTF8.GetBytes(header.Key));
             output.Write("="u8);
-            output.Write(header.Value.Span);
+            WriteField(output, header.Value.Span);
         }
     }
 

@@ -10,12 +10,27 @@ internal sealed class CommandStreams : IDisposable
 
     private const int StandardOutput = 1;
 
+    private TerminalStream? terminal;
+
     public required Stream Input { get; init; }
 
     /// <summary>Buffered; <see cref="Stream.Flush"/> after each result and whenever no more data is at hand.</summary>
-    public required Stream Output { get; init; }
+    /// <remarks>On a terminal, control characters are replaced. A pipe or a file gets the bytes unchanged.</remarks>
+    public required Stream Output
+    {
+        get => OutputIsTerminal ? terminal ??= new TerminalStream(field) : field;
+        init;
+    }
 
-    public required TextWriter Error { get; init; }
+    /// <summary>Control characters are replaced.</summary>
+    public required TextWriter Error
+    {
+        get;
+        init => (UnfilteredError, field) = (value, new TerminalWriter(value));
+    }
+
+    /// <summary>Only for the progress display, which moves the cursor.</summary>
+    public TextWriter UnfilteredError { get; private init; } = TextWriter.Null;
 
     /// <summary>The file descriptor of <see cref="Output"/>, or null if it has none.</summary>
     public int? OutputDescriptor { get; init; }
@@ -50,7 +65,8 @@ internal sealed class CommandStreams : IDisposable
 
     public void Dispose()
     {
-        Error.Dispose();
+        terminal?.Dispose();
+        UnfilteredError.Dispose();
         Input.Dispose();
     }
 }

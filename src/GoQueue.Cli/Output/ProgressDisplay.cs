@@ -34,7 +34,7 @@ internal static class ProgressDisplay
             {
                 ColorSystem = session.UseColor ? ColorSystemSupport.Detect : ColorSystemSupport.NoColors,
                 Interactive = InteractionSupport.Yes,
-                Out = new AnsiConsoleOutput(session.Streams.Error),
+                Out = new AnsiConsoleOutput(session.Streams.UnfilteredError),
             }
         );
         await console

@@ -1,4 +1,3 @@
-using System.Text;
 using Spectre.Console;
 
 namespace GoQueue.Cli.Output;
@@ -54,7 +53,7 @@ internal sealed class ResultTable(params string[] columns)
         Table table = new Table { ShowHeaders = HasHeading }.NoBorder();
         for (int i = 0; i < columns.Length; i++)
         {
-            TableColumn column = new(new Text(columns[i], new Style(decoration: Decoration.Bold)))
+            TableColumn column = new(new Text(TerminalText.OfCell(columns[i]), new Style(decoration: Decoration.Bold)))
             {
                 NoWrap = true,
                 Padding = new Padding(0, 0, 3, 0),
@@ -64,27 +63,10 @@ internal sealed class ResultTable(params string[] columns)
 
         foreach (string[] row in rows)
         {
-            table.AddRow(row.Select(cell => new Text(Printable(cell))));
+            table.AddRow(row.Select(cell => new Text(TerminalText.OfCell(cell))));
         }
 
         console.Write(table);
         return string.Concat(text.ToString().Split('\n').Select(line => line.TrimEnd() + "\n")).TrimEnd('\n') + "\n";
-    }
-
-    // A name with control characters must not be able to move the cursor or start an escape sequence.
-    private static string Printable(string cell)
-    {
-        if (!cell.Any(char.IsControl))
-        {
-            return cell;
-        }
-
-        StringBuilder text = new(cell.Length);
-        foreach (char c in cell)
-        {
-            text.Append(char.IsControl(c) ? '\uFFFD' : c);
-        }
-
-        return text.ToString();
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -20,14 +21,17 @@ internal sealed class ResultWriter(CommandStreams streams, OutputFormat format, 
 
     public void Write(CommandResult result)
     {
-        streams.WriteText(
-            format switch
-            {
-                OutputFormat.Json => result.Document.ToJsonString(Indented) + "\n",
-                OutputFormat.Yaml => YamlText.Of(result.Document),
-                _ => string.Join("\n", result.Tables.Select(table => table.Render(color))),
-            }
-        );
+        if (format == OutputFormat.Table)
+        {
+            // A table filters its cells itself, and adds the escape sequences of its styles.
+            string tables = string.Join('\n', result.Tables.Select(table => table.Render(color)));
+            TerminalStream.Unfiltered(streams.Output).Write(Encoding.UTF8.GetBytes(tables));
+        }
+        else
+        {
+            streams.WriteText(format == OutputFormat.Json ? result.Document.ToJsonString(Indented) + "\n" : YamlText.Of(result.Document));
+        }
+
         streams.Output.Flush();
     }
 

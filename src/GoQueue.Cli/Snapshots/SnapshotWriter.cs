@@ -4,6 +4,7 @@ using GoQueue.Cli.Failures;
 using GoQueue.Cli.Messages;
 using GoQueue.Cli.Transactions;
 using GoQueue.Client;
+using GoQueue.Core;
 using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Snapshots;
@@ -114,7 +115,7 @@ internal sealed class SnapshotWriter(
         using MessageFile file = new(topic.DelayedFile(folder));
         await foreach (WaitingMessage message in client.Delayed.ReadAllAsync(topic.Name, partitions, cancel))
         {
-            if (message.Headers.Any(static header => header.Key == DelayHeaders.Schedule))
+            if (await IsOccurrenceAsync(topic.Name, message))
             {
                 continue; // a schedule's next occurrence, which the restored schedule re-creates
             }
@@ -130,6 +131,28 @@ internal sealed class SnapshotWriter(
         }
 
         return file.Count;
+    }
+
+    /// <summary>The schedule header alone proves nothing, because applications copy headers into the messages that they publish.</summary>
+    private async Task<bool> IsOccurrenceAsync(string topic, WaitingMessage message)
+    {
+        string[] names =
+        [
+            .. message
+                .Headers.Where(static one => one.Key == DelayHeaders.Schedule)
+                .Select(static one => Encoding.UTF8.GetString(one.Value.Span)),
+        ];
+        try
+        {
+            // A schedule that has fired since the message was read is at a later occurrence.
+            return names is [.., string name]
+                && (await client.Schedules.GetAsync(topic, name, cancel)).NextRun is var next
+                && (message.DeliverAt == next || (message.DeliverAt < next && message.DeliverAt <= TimeProvider.System.GetUtcNow()));
+        }
+        catch (GoQueueException unknown) when (unknown.Code is ErrorCode.UnknownSchedule or ErrorCode.InvalidArgument)
+        {
+            return false;
+        }
     }
 
     private async Task<long> WriteSchedulesAsync(SnapshotTopic topic)

@@ -67,6 +67,8 @@ public readonly ref struct Record
         return new Record(isThere ? Raw[..^lastBytes] : Raw, without, Offset, Timestamp);
     }
 
+    internal byte Attributes => frame.Attributes;
+
     /// <summary>The encoded key, which does not depend on the batch.</summary>
     internal ReadOnlySpan<byte> EncodedKey => Raw[frame.ContentStart..EndOfKey];
 

@@ -68,10 +68,21 @@ public static class RecordBatchValidator
         UnixMillis now,
         long maxDifferenceMillis,
         BatchIds? ids = null
+    ) => ValidateRecords(batch, limits, now, maxDifferenceMillis, ids, mayBeTargeted: true);
+
+    /// <summary>Validates the records, their timestamps and their attributes.</summary>
+    /// <param name="mayBeTargeted">False for a client's batch, which must not pass for a <see cref="TargetedBatch"/>.</param>
+    public static Error? ValidateRecords(
+        ReadOnlySpan<byte> batch,
+        RecordReadLimits limits,
+        UnixMillis now,
+        long maxDifferenceMillis,
+        BatchIds? ids,
+        bool mayBeTargeted
     )
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, limits, out Error? error);
-        return error ?? CheckFreshRecords(reader, now, maxDifferenceMillis, ids);
+        return error ?? CheckFreshRecords(reader, now, maxDifferenceMillis, ids, mayBeTargeted);
     }
 
     /// <summary>Validates the size, magic and length field. All other checks and the record readers rely on these.</summary>
@@ -218,7 +229,13 @@ public static class RecordBatchValidator
         return seen == expected ? null : Corrupt($"the batch declares CRC-32C 0x{expected:x8}, but the computed value is 0x{seen:x8}");
     }
 
-    private static Error? CheckFreshRecords(scoped in RecordBatchReader reader, UnixMillis now, long maxDifferenceMillis, BatchIds? ids)
+    private static Error? CheckFreshRecords(
+        scoped in RecordBatchReader reader,
+        UnixMillis now,
+        long maxDifferenceMillis,
+        BatchIds? ids,
+        bool mayBeTargeted
+    )
     {
         int index = 0;
         long maxTimestamp = long.MinValue;
@@ -244,6 +261,11 @@ public static class RecordBatchValidator
                     $"record {index} has timestamp {record.Timestamp} and the server time is {now}; the topic allows a difference "
                         + $"of {maxDifferenceMillis} ms. Timestamps are milliseconds since 1970"
                 );
+            }
+
+            if ((record.Attributes & TargetedBatch.TargetedBit) != 0 && !mayBeTargeted)
+            {
+                return new Error(ErrorCode.InvalidArgument, $"record {index} sets attribute bit 0, which only brokers set; clients send 0");
             }
 
             if (ids is not null && ids.Add(record) is { } badId)

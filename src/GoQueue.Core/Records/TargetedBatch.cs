@@ -12,7 +12,7 @@ public static class TargetedBatch
     /// <summary>The header that holds the name of the group, without a tenant prefix.</summary>
     public const string GroupHeader = "goqueue-redrive-group";
 
-    private const byte TargetedBit = 1;
+    internal const byte TargetedBit = 1;
 
     /// <summary>Returns the group of a valid batch, or null if the batch is for all groups. An ordinary batch is not decoded.</summary>
     public static string? GroupOf(ReadOnlySpan<byte> batch)

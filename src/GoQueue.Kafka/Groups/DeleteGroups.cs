@@ -21,6 +21,7 @@ internal sealed partial class DeleteGroupsRequest
         for (int i = 0; i < groups.Length; i++)
         {
             KafkaError error = names.Group(Groups[i], AccessActions.Delete, out string group);
+            error = error == KafkaError.None ? await names.AuthorizeTopicsOfAsync(group, gone) : error;
             ErrorCode outcome = error == KafkaError.None ? await DeleteAsync(group, broker, time, gone) : ErrorCode.None;
             if (outcome == ErrorCode.GroupNotEmpty && !hasWaited)
             {

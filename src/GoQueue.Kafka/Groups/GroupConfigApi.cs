@@ -74,7 +74,9 @@ internal static class GroupConfigApi
             return (KafkaError.InvalidRequest, "the group id is empty, or a config appears more than once");
         }
 
-        if (names.Group(name, AccessActions.Alter, AclOperation.AlterConfigs, out string group) is not KafkaError.None and var denied)
+        KafkaError denied = names.Group(name, AccessActions.Alter, AclOperation.AlterConfigs, out string group);
+        denied = denied == KafkaError.None ? await names.AuthorizeTopicsOfAsync(group, gone) : denied;
+        if (denied != KafkaError.None)
         {
             return (denied, null);
         }

@@ -12,6 +12,9 @@ namespace GoQueue.Kafka.Protocol;
 /// </summary>
 internal sealed class ResponseWriter : IDisposable
 {
+    /// <summary>The limit on a response without its record batches. Kafka clients accept about as much by default.</summary>
+    public const int MaxBytes = 100 << 20;
+
     private const int SizeBytes = 4;
     private const int InitialBytes = 512;
 
@@ -25,6 +28,7 @@ internal sealed class ResponseWriter : IDisposable
     private readonly List<(int At, BufferSlice Slice)> stored = [];
     private readonly bool isFlexible;
     private int storedBytes;
+    private int arrayDepth;
     private TaskCompletionSource? sentSignal;
 
     /// <param name="correlation">The correlation ID of the request.</param>
@@ -68,6 +72,12 @@ internal sealed class ResponseWriter : IDisposable
 
     public int ThrottleMillis => (int)Math.Ceiling(Throttled.TotalMilliseconds);
 
+    /// <summary>The first error code in the response, at any depth.</summary>
+    public KafkaError FirstError { get; private set; }
+
+    /// <summary>Whether an entry of an array has the error code None.</summary>
+    public bool HasSuccessfulEntry { get; private set; }
+
     /// <summary>The total size in bytes.</summary>
     public int Length => bytes.Length + storedBytes;
 
@@ -85,7 +95,12 @@ internal sealed class ResponseWriter : IDisposable
 
     public void Uuid(Guid value) => value.TryWriteBytes(bytes.Extend(16), bigEndian: true, out _);
 
-    public void Error(KafkaError error) => Int16((short)error);
+    public void Error(KafkaError error)
+    {
+        FirstError = FirstError == KafkaError.None ? error : FirstError;
+        HasSuccessfulEntry |= error == KafkaError.None && arrayDepth > 0;
+        Int16((short)error);
+    }
 
     public void Text(string? text)
     {
@@ -159,10 +174,17 @@ internal sealed class ResponseWriter : IDisposable
         where T : struct, IMessage<T>
     {
         Count(items?.Length ?? -1);
+        arrayDepth++;
         foreach (ref readonly T item in items.AsSpan())
         {
             item.Write(this);
+            if (bytes.Length > MaxBytes)
+            {
+                throw new ResponseTooLargeException();
+            }
         }
+
+        arrayDepth--;
     }
 
     /// <summary>Writes the records of a request.</summary>

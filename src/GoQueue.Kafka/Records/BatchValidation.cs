@@ -21,7 +21,7 @@ internal static class BatchValidation
     private const short FirstVersionWithZstd = 7;
 
     /// <summary>Bounds the size of the response to a highly compressed batch.</summary>
-    private const int MaxRecordErrors = 10_000;
+    public const int MaxRecordErrors = 10_000;
 
     public static BatchRejection? CheckHeader(ReadOnlySpan<byte> batch, short version)
     {

@@ -20,6 +20,9 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
     private const short FirstVersionWithEmptyBatches = 12;
     private const int LongestWaitMillis = 5 * 60 * 1000;
 
+    /// <summary>The default of Kafka's <c>fetch.max.bytes</c> on the broker.</summary>
+    private const int MaxResponseBytes = 55 << 20;
+
     public async ValueTask HandleAsync(FetchRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
         if (request.SessionEpoch > 0)
@@ -46,7 +49,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
     private async ValueTask ReadAsync(FetchRequest request, PartitionRead[] reads, CancellationToken gone)
     {
         long began = time.GetTimestamp();
-        int maxBytes = Math.Max(0, request.MaxBytes);
+        int maxBytes = Math.Clamp(request.MaxBytes, 0, MaxResponseBytes);
         int length = 0;
         while (true)
         {

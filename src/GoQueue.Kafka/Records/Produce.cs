@@ -145,6 +145,9 @@ internal readonly record struct ProducedBatch(string Topic, int Partition, Share
 
 internal sealed class ProduceApi(IKafkaBroker broker, SequenceGaps gaps, TimeProvider time)
 {
+    /// <summary>How many more invalid records the response can list. Each batch could otherwise add the maximum.</summary>
+    private int recordErrorsLeft = BatchValidation.MaxRecordErrors;
+
     /// <summary>Handles a Produce request. Submits all batches before the first await.</summary>
     public async ValueTask HandleAsync(ProduceRequest request, ResponseWriter to, ClientNames names)
     {
@@ -228,7 +231,9 @@ internal sealed class ProduceApi(IKafkaBroker broker, SequenceGaps gaps, TimePro
         UnixMillis now = UnixMillis.From(time);
         if (BatchValidation.CheckRecords(batch.Span, topic, now, out bool needsRebuild) is { } invalid)
         {
-            return new(invalid.Error, default, default) { Rejection = invalid };
+            ProduceResponse.Record[] listed = [.. invalid.Records.Take(Math.Max(1, recordErrorsLeft))];
+            recordErrorsLeft -= listed.Length;
+            return new(invalid.Error, default, default) { Rejection = invalid with { Records = listed } };
         }
 
         if (rejected is { } corrupt && !needsRebuild)

@@ -69,7 +69,10 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
                 acl.Operation,
                 acl.Permission
             ).ToRule();
-            outcomes[i] = SecurityRequests.MayManage(broker, client, acl.Name) ? AdminOutcome.Of(rule.Error) : AdminOutcome.NeedsAdmin;
+            outcomes[i] =
+                !rule.IsOk || SecurityRequests.MayManage(broker, client, rule.Value)
+                    ? AdminOutcome.Of(rule.Error)
+                    : AdminOutcome.NeedsAdmin;
             if (outcomes[i].IsOk)
             {
                 valid.Add((i, rule.Value));
@@ -198,6 +201,6 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
 
     private IEnumerable<(AccessRule Rule, AclBinding Binding)> Stored() =>
         broker
-            .Image.Access.Rules.Where(rule => SecurityRequests.MayManage(broker, client, rule.Name))
+            .Image.Access.Rules.Where(rule => SecurityRequests.MayManage(broker, client, rule))
             .SelectMany(AclBinding.Of, static (rule, binding) => (rule, binding));
 }

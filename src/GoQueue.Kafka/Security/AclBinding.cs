@@ -91,6 +91,6 @@ internal readonly record struct AclBinding(
             IsPrefix = isWildcard || Pattern == Prefixed,
             Host = Host == Wildcard ? string.Empty : Host,
         };
-        return rule.Validate() is { } invalid ? invalid : rule;
+        return (rule.Validate() ?? AclHost.Validate(rule)) is { } invalid ? invalid : rule;
     }
 }

@@ -66,7 +66,7 @@ internal sealed class QuotaApi(IKafkaBroker broker, IKafkaClient client)
     {
         foreach ((QuotaSubject subject, Quota quota) in broker.Image.Quotas.All)
         {
-            if (QuotaEntity.Of(subject) is { } entity && SecurityRequests.MayManage(broker, client, entity.Client ?? string.Empty))
+            if (QuotaEntity.Of(subject) is { } entity && SecurityRequests.MayManage(broker, client, entity))
             {
                 yield return new()
                 {
@@ -127,7 +127,7 @@ internal sealed class QuotaApi(IKafkaBroker broker, IKafkaClient client)
     {
         QuotaEntity entity = new(NameOf(entry, User), NameOf(entry, ClientId));
         QuotaSubject subject = entity.ToSubject();
-        AdminOutcome outcome = SecurityRequests.MayManage(broker, client, entity.Client ?? string.Empty)
+        AdminOutcome outcome = SecurityRequests.MayManage(broker, client, entity)
             ? AdminOutcome.Of(subject.Validate())
             : AdminOutcome.NeedsAdmin;
         if (!outcome.IsOk || isDryRun)

@@ -44,9 +44,17 @@ internal static class SecurityRequests
                 $"this request needs the admin role, or a Kafka ACL for {operation} on the cluster"
             );
 
-    /// <summary>Only cluster admins can manage the ACLs and quotas of other tenants' names.</summary>
-    public static bool MayManage(IKafkaBroker broker, IKafkaClient client, string name) =>
-        broker.Image.Tenants.OwnerOf(name) == TenantName.Default || client.IsAdmin;
+    /// <summary>Only cluster admins can manage an ACL that affects other tenants.</summary>
+    public static bool MayManage(IKafkaBroker broker, IKafkaClient client, AccessRule rule) =>
+        broker.Image.Tenants.Count == 0 || TenantUsers.TenantOf(rule, broker.Image.Tenants) == TenantName.Default || client.IsAdmin;
+
+    /// <summary>Only cluster admins can manage a quota that affects other tenants. A default applies to their users and clients too.</summary>
+    public static bool MayManage(IKafkaBroker broker, IKafkaClient client, QuotaEntity entity)
+    {
+        string[] names = [.. new[] { entity.User, entity.Client }.OfType<string>().Where(static name => name.Length > 0)];
+        TenantRegistry tenants = broker.Image.Tenants;
+        return tenants.Count == 0 || client.IsAdmin || (names.Length > 0 && names.All(name => tenants.OwnerOf(name) == TenantName.Default));
+    }
 }
 
 /// <summary>The outcome of an admin request or of one of its entries. The default value is success.</summary>

@@ -1,5 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Security;
 using GoQueue.Metadata.Access;
@@ -118,6 +120,23 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
         return client.Authorize(action, operation, ResourceKind.Group, group) is null
             ? KafkaError.None
             : KafkaError.GroupAuthorizationFailed;
+    }
+
+    /// <summary>
+    /// Authorizes the effect of a change to a whole group. Kafka requires no permission on the group's topics, so only a deny ACL counts.
+    /// </summary>
+    /// <param name="group">The internal name.</param>
+    public async ValueTask<KafkaError> AuthorizeTopicsOfAsync(string group, CancellationToken gone)
+    {
+        if (!client.IsTopicDenied(client.ToInternal("*")))
+        {
+            return KafkaError.None;
+        }
+
+        return !(await GroupTopics.FindAsync(broker.Groups, () => broker.Image, group, gone)).TryGet(out string[]? topics, out Error error)
+                ? error.Code.ToGroupError()
+            : topics.Any(client.IsTopicDenied) ? KafkaError.GroupAuthorizationFailed
+            : KafkaError.None;
     }
 
     /// <summary>Converts an internal group name to the client-facing group ID.</summary>

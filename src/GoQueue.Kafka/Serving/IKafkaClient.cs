@@ -83,6 +83,9 @@ public interface IKafkaClient
     /// <summary>Checks a permission without recording a denial.</summary>
     bool IsAllowed(AclOperation operation, ResourceKind kind, string name);
 
+    /// <summary>Whether a deny ACL hides the topic, or any topic that matches the pattern.</summary>
+    bool IsTopicDenied(string topic);
+
     /// <summary>Adds an applied change to the audit record of the current request.</summary>
     void AuditChange(string change);
 

@@ -71,15 +71,19 @@ internal sealed class KafkaConnection(
 
     private async Task ReceiveAsync(CancellationToken gone)
     {
-        while (await requests.NextAsync() is { } frame)
+        while (await requests.NextAsync() is { } received)
         {
+            Frame frame = received.Request is { } request ? received with { Request = RequestLists.WithoutDuplicates(request) } : received;
             if (frame.Header.Key == (short)ApiKey.ApiVersions && frame.Request is null)
             {
                 await responses.Writer.WriteAsync(new PendingResponse(VersionsFor(frame), Task.CompletedTask), CancellationToken.None);
                 continue;
             }
 
-            string? rejection = frame.RejectionReason ?? CheckAuthenticated(frame) ?? await OverQuotaAsync(frame, gone);
+            string? rejection = frame.RejectionReason
+                ?? RequestLists.CheckLimits(frame.Request!)
+                ?? CheckAuthenticated(frame)
+                ?? await OverQuotaAsync(frame, gone);
             TimeSpan throttled =
                 rejection is null && frame.Request is ProduceRequest produce ? await PaceAsync(produce, gone) : TimeSpan.Zero;
 
@@ -196,7 +200,7 @@ internal sealed class KafkaConnection(
 
         (IPublishShare? share, int bytes) = frame.Request is ProduceRequest produce ? (client.Share, produce.Bytes) : (null, 0);
         share?.Enter(bytes);
-        string result = "ok";
+        string result = "unknown: the request was aborted or failed";
         try
         {
             await (
@@ -204,6 +208,12 @@ internal sealed class KafkaConnection(
                     ? logins.HandleAsync(frame.Request, writer, gone)
                     : listener.HandleAsync(frame.Request!, writer, names, client, transactions, shares, heartbeats, ahead, gone)
             );
+            result = api.IsAudited ? AuditResult.Of(frame.Request!, writer) : result;
+        }
+        catch (ResponseTooLargeException tooLarge)
+        {
+            Refuse($"{api.Name}: {tooLarge.Message}");
+            throw;
         }
         catch (Exception failure) when (failure is not (OperationCanceledException or IOException))
         {

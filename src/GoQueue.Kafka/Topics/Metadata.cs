@@ -42,7 +42,11 @@ internal sealed class MetadataApi(IKafkaBroker broker, IKafkaClient client, Clus
         List<Lookup> lookups = [];
 
         // Each duplicate would add all its partitions to the response again.
-        foreach (MetadataRequest.Topic asked in (request.Topics ?? []).DistinctBy(static asked => (asked.Name, asked.Id)))
+        foreach (
+            MetadataRequest.Topic asked in (request.Topics ?? []).DistinctBy(static asked =>
+                asked.Name is { Length: > 0 } ? (asked.Name, Guid.Empty) : (null, asked.Id)
+            )
+        )
         {
             KafkaError error = names.Find(asked.Name, asked.Id, AccessActions.Describe, out TopicImage? topic);
             if (error == KafkaError.UnknownTopicOrPartition && request.MayCreate && broker.AutoCreatesTopics)

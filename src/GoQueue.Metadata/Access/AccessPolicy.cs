@@ -1,4 +1,6 @@
-using System.Collections.Frozen;
+using System.Runtime.InteropServices;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
@@ -9,22 +11,41 @@ namespace GoQueue.Metadata.Access;
 /// <summary>
 /// An immutable index of the ACLs for authorization checks. A check needs a few lookups, regardless of the number of exact-name ACLs.
 /// Access is denied by default, and a deny ACL overrides any allow ACL. A topic's ACLs also cover its dead-letter topic: an ACL for
-/// <c>orders</c> applies to <c>orders.dlq</c>.
+/// <c>orders</c> applies to <c>orders.dlq</c>. For the dead-letter topics that groups name, see <see cref="DeadLetterSources"/>.
 /// </summary>
 public sealed class AccessPolicy
 {
     public static readonly AccessPolicy BuiltIn = new([], TenantRegistry.Empty);
 
     private readonly TenantRegistry tenants;
-    private readonly FrozenDictionary<AccessSubject, SubjectRules> bySubject;
 
-    public AccessPolicy(IEnumerable<AccessRule> rules, TenantRegistry tenants)
+    /// <summary>A null tenant holds the ACLs that apply within every tenant. User names have no tenant prefix.</summary>
+    private readonly Dictionary<(string? Tenant, AccessSubject Subject), SubjectRules> bySubject = [];
+
+    /// <param name="sharesUserNames">True below format level 3; see <see cref="TenantUsers"/>.</param>
+    public AccessPolicy(IEnumerable<AccessRule> rules, TenantRegistry tenants, bool sharesUserNames = false)
     {
         this.tenants = tenants;
-        AccessRule[] all = [.. AccessRoles.Rules, .. rules];
-        bySubject = all.GroupBy(static rule => rule.Subject)
-            .ToFrozenDictionary(static subject => subject.Key, static subject => new SubjectRules([.. subject]));
+        foreach (AccessRule rule in AccessRoles.Rules.Concat(rules))
+        {
+            string? tenant = sharesUserNames && rule.Name.Length == 0 ? null : TenantUsers.TenantOf(rule, tenants);
+            AccessSubject subject = rule.Subject;
+            if (subject.Kind == SubjectKind.User && tenant != TenantName.Default && tenants.OwnerOf(subject.Name) == tenant)
+            {
+                subject = AccessSubject.User(TenantName.Unqualified(subject.Name));
+            }
+
+            (CollectionsMarshal.GetValueRefOrAddDefault(bySubject, (tenant, subject), out _) ??= new SubjectRules()).Add(rule);
+            HasDenyRules |= rule.IsDenied;
+        }
     }
+
+    public DeadLetterSources Sources { get; init; } = DeadLetterSources.Empty;
+
+    public bool HasDenyRules { get; }
+
+    public static AccessPolicy Of(MetadataImage image) =>
+        new(image.Access.Rules, image.Tenants, sharesUserNames: image.Level < FormatLevel.Three) { Sources = image.DeadLetterSources };
 
     /// <param name="user">The caller's user name.</param>
     /// <param name="roles">The roles from the credential. ACLs may grant more.</param>
@@ -52,8 +73,8 @@ public sealed class AccessPolicy
             return new AccessDecision(false, null) { IsForeign = true };
         }
 
-        SubjectRules? own = bySubject.GetValueOrDefault(AccessSubject.User(user));
-        if (own?.Admin is { } granted)
+        Principal caller = new(tenant, RulesOf(tenant, AccessSubject.User(user)), roles);
+        if (caller.Own.Admin is { } granted)
         {
             return new AccessDecision(true, granted);
         }
@@ -66,12 +87,37 @@ public sealed class AccessPolicy
             }
         }
 
-        if (kind == ResourceKind.Group && EscapedGroupName.IsEscaped(name))
+        // A redrive consumes as a group that has the name of the dead-letter topic, and would reveal it.
+        if (
+            kind == ResourceKind.Group
+            && HasDenyRules
+            && DeadLetterTopic.IsDeadLetterTopic(name)
+            && Match(
+                caller,
+                new Search(
+                    new AccessContext(AclOperation.None, context.Host) { IsKafkaOnly = context.IsKafkaOnly },
+                    AccessActions.Describe,
+                    ResourceKind.Topic,
+                    name
+                )
+            )
+                is { Rule.IsDenied: true } hidden
+        )
         {
-            return MatchEscapedGroup(own, roles, context, action, name);
+            return hidden;
         }
 
-        AccessDecision decision = Match(own, roles, new Search(context, action, kind, name));
+        if (kind == ResourceKind.Group && EscapedGroupName.IsEscaped(name))
+        {
+            return MatchEscapedGroup(caller, context, action, name);
+        }
+
+        AccessDecision decision = Match(caller, new Search(context, action, kind, name));
+        if (decision.IsAllowed && kind == ResourceKind.Topic && DeadLetterTopic.IsDeadLetterTopic(name))
+        {
+            return MatchSources(caller, context, action, name) ?? decision;
+        }
+
         if (decision.Rule is not null || action != AccessActions.Create || kind != ResourceKind.Topic)
         {
             return decision;
@@ -82,20 +128,63 @@ public sealed class AccessPolicy
         return onCluster.IsAllowed ? onCluster : decision;
     }
 
+    /// <summary>
+    /// Returns whether copying messages to the target would let a principal escape a deny ACL on the source. A credential can have any
+    /// role, so the result does not depend on the allow ACLs of the target.
+    /// </summary>
+    public bool EscapesDenyRule(string source, string target)
+    {
+        string tenant = tenants.OwnerOf(source);
+        if (!HasDenyRules || tenants.OwnerOf(target) != tenant)
+        {
+            return false; // the principals of the source cannot access another tenant
+        }
+
+        (HashSet<string> sources, HashSet<string> targets) = (Sources.Upstream(source), Sources.Upstream(target));
+        return !Denies(AccessSubject.Everyone, targets)
+            && bySubject.Keys.Any(key => (key.Tenant ?? tenant) == tenant && Denies(key.Subject, sources) && !Denies(key.Subject, targets));
+
+        bool Denies(AccessSubject subject, HashSet<string> topics) =>
+            topics.Any(topic =>
+            {
+                Search search = new(new AccessContext(AclOperation.None, new AnyHost()), AccessActions.Consume, ResourceKind.Topic, topic);
+                search.Look(RulesOf(tenant, subject));
+                return search.Result.Rule is { IsDenied: true };
+            });
+    }
+
+    /// <summary>
+    /// Returns the denial that a dead-letter topic inherits, or null. Reading it must not be denied on any topic upstream. Publishing to
+    /// it needs the permission on its sources, because a redrive moves the message there.
+    /// </summary>
+    private AccessDecision? MatchSources(in Principal caller, AccessContext context, AccessActions action, string name)
+    {
+        IEnumerable<string> sources = action switch
+        {
+            AccessActions.Consume when HasDenyRules => Sources.Upstream(name),
+            AccessActions.Publish => Sources.Of(name),
+            _ => [],
+        };
+        foreach (string source in sources)
+        {
+            AccessDecision decision = Match(caller, new Search(context, action, ResourceKind.Topic, source));
+            if (action == AccessActions.Publish ? !decision.IsAllowed : decision.Rule is { IsDenied: true })
+            {
+                return decision;
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>An ACL can name a group by its Kafka group id, unless the id looks like the name of another tenant's group.</summary>
-    private AccessDecision MatchEscapedGroup(
-        SubjectRules? own,
-        IReadOnlyList<string> roles,
-        AccessContext context,
-        AccessActions action,
-        string name
-    )
+    private AccessDecision MatchEscapedGroup(Principal caller, AccessContext context, AccessActions action, string name)
     {
         string[] spellings = [name, EscapedGroupName.WithoutSuffix(name), EscapedGroupName.ToId(name)];
         AccessDecision result = new(false, null);
         foreach (string spelling in spellings.Where(spelling => tenants.OwnerOf(spelling) == tenants.OwnerOf(name)))
         {
-            AccessDecision decision = Match(own, roles, new Search(context, action, ResourceKind.Group, spelling));
+            AccessDecision decision = Match(caller, new Search(context, action, ResourceKind.Group, spelling));
             if (decision.Rule is { IsDenied: true })
             {
                 return decision;
@@ -107,18 +196,18 @@ public sealed class AccessPolicy
         return result;
     }
 
-    private AccessDecision Match(SubjectRules? own, IReadOnlyList<string> roles, Search search)
+    private AccessDecision Match(in Principal caller, Search search)
     {
-        search.Look(own);
-        search.Look(bySubject.GetValueOrDefault(AccessSubject.Everyone));
-        for (int i = 0; i < roles.Count; i++)
+        search.Look(caller.Own);
+        search.Look(RulesOf(caller.Tenant, AccessSubject.Everyone));
+        for (int i = 0; i < caller.Roles.Count; i++)
         {
-            search.Look(bySubject.GetValueOrDefault(AccessSubject.Role(roles[i])));
+            search.Look(RulesOf(caller.Tenant, AccessSubject.Role(caller.Roles[i])));
         }
 
-        foreach (string role in own?.Roles ?? [])
+        foreach (string role in caller.Own.Roles)
         {
-            search.Look(bySubject.GetValueOrDefault(AccessSubject.Role(role)));
+            search.Look(RulesOf(caller.Tenant, AccessSubject.Role(role)));
         }
 
         return search.Result;
@@ -126,11 +215,26 @@ public sealed class AccessPolicy
 
     /// <summary>Whether this is an admin of the cluster.</summary>
     public bool IsAdmin(string user, IReadOnlyList<string> roles, string tenant) =>
-        tenant == TenantName.Default && HasAdminRole(user, roles);
+        tenant == TenantName.Default
+        && (roles.Contains(AccessRoles.Admin, StringComparer.Ordinal) || RulesOf(tenant, AccessSubject.User(user)).Admin is not null);
 
-    private bool HasAdminRole(string user, IReadOnlyList<string> roles) =>
-        roles.Contains(AccessRoles.Admin, StringComparer.Ordinal)
-        || bySubject.GetValueOrDefault(AccessSubject.User(user))?.Admin is not null;
+    private TenantRules RulesOf(string tenant, AccessSubject subject) =>
+        new(bySubject.GetValueOrDefault((tenant, subject)), bySubject.GetValueOrDefault((null, subject)));
+
+    private readonly record struct Principal(string Tenant, TenantRules Own, IReadOnlyList<string> Roles);
+
+    /// <summary>The ACLs that apply to one subject in one tenant. Only one of the two parts can grant roles, depending on the level.</summary>
+    private readonly record struct TenantRules(SubjectRules? InTenant, SubjectRules? InEveryTenant)
+    {
+        public AccessRule? Admin => InTenant?.Admin ?? InEveryTenant?.Admin;
+
+        public string[] Roles => InEveryTenant?.Roles ?? InTenant?.Roles ?? [];
+    }
+
+    private sealed class AnyHost : IClientHost
+    {
+        public bool HasAddress(string address) => true;
+    }
 
     private ref struct Search(AccessContext context, AccessActions action, ResourceKind kind, string name)
     {
@@ -145,7 +249,13 @@ public sealed class AccessPolicy
 
         public readonly AccessDecision Result => denying is not null ? new(false, denying) : new(allowing is not null, allowing);
 
-        public void Look(SubjectRules? rules)
+        public void Look(TenantRules rules)
+        {
+            Look(rules.InTenant);
+            Look(rules.InEveryTenant);
+        }
+
+        private void Look(SubjectRules? rules)
         {
             if (rules is null || denying is not null)
             {
@@ -171,7 +281,7 @@ public sealed class AccessPolicy
 
             if (head is not null)
             {
-                Look(Array.FindAll(rules.Exact, Denies));
+                Look(rules.Exact.FindAll(Denies));
             }
         }
 
@@ -185,7 +295,7 @@ public sealed class AccessPolicy
             }
         }
 
-        private void Look(AccessRule[] rules)
+        private void Look(List<AccessRule> rules)
         {
             foreach (AccessRule rule in rules)
             {
@@ -220,31 +330,41 @@ public sealed class AccessPolicy
         }
     }
 
+    /// <summary>Changes only while the policy is built.</summary>
     private sealed class SubjectRules
     {
-        private readonly FrozenDictionary<(ResourceKind, string), AccessRule[]> exact;
+        private static readonly List<AccessRule> None = [];
 
-        public SubjectRules(AccessRule[] rules)
-        {
-            Admin = Array.Find(rules, static rule => rule.GrantedRole == AccessRoles.Admin);
-            Roles = [.. rules.Select(static rule => rule.GrantedRole).OfType<string>()];
-            Prefixes = [.. rules.Where(static rule => rule is { GrantedRole: null, IsPrefix: true })];
-            Exact = [.. rules.Where(static rule => rule is { GrantedRole: null, IsPrefix: false })];
-            exact = Exact
-                .GroupBy(static rule => (rule.Resource, rule.Name))
-                .ToFrozenDictionary(static same => same.Key, static same => same.ToArray());
-        }
+        private readonly Dictionary<(ResourceKind, string), List<AccessRule>> exact = [];
 
         /// <summary>The ACL that grants this user the admin role.</summary>
-        public AccessRule? Admin { get; }
+        public AccessRule? Admin { get; private set; }
 
         /// <summary>The roles that ACLs grant to this user.</summary>
-        public string[] Roles { get; }
+        public string[] Roles { get; private set; } = [];
 
-        public AccessRule[] Prefixes { get; }
+        public List<AccessRule> Prefixes { get; } = [];
 
-        public AccessRule[] Exact { get; }
+        public List<AccessRule> Exact { get; } = [];
 
-        public AccessRule[] Of(ResourceKind kind, string name) => exact.GetValueOrDefault((kind, name)) ?? [];
+        public List<AccessRule> Of(ResourceKind kind, string name) => exact.GetValueOrDefault((kind, name), None);
+
+        public void Add(AccessRule rule)
+        {
+            if (rule.GrantedRole is { } role)
+            {
+                Admin ??= role == AccessRoles.Admin ? rule : null;
+                Roles = [.. Roles, role];
+            }
+            else if (rule.IsPrefix)
+            {
+                Prefixes.Add(rule);
+            }
+            else
+            {
+                Exact.Add(rule);
+                (CollectionsMarshal.GetValueRefOrAddDefault(exact, (rule.Resource, rule.Name), out _) ??= []).Add(rule);
+            }
+        }
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Metadata.Access;
 
@@ -17,19 +18,25 @@ public sealed class AccessRegistry
     public static readonly AccessRegistry Empty = new(
         ImmutableSortedDictionary.Create<string, AccessKey>(StringComparer.Ordinal),
         ImmutableSortedDictionary<long, AccessRule>.Empty,
+        [],
         nextRule: 1
     );
 
     private readonly ImmutableSortedDictionary<string, AccessKey> keys;
     private readonly ImmutableSortedDictionary<long, AccessRule> rules;
 
+    /// <summary>The ACLs without their ids. Only for lookups: the order differs between processes.</summary>
+    private readonly ImmutableHashSet<AccessRule> contents;
+
     private AccessRegistry(
         ImmutableSortedDictionary<string, AccessKey> keys,
         ImmutableSortedDictionary<long, AccessRule> rules,
+        ImmutableHashSet<AccessRule> contents,
         long nextRule
     )
     {
         this.keys = keys;
+        this.contents = contents;
         this.rules = rules;
         NextRule = nextRule;
     }
@@ -47,9 +54,13 @@ public sealed class AccessRegistry
     /// <summary>The id of the next ACL. Ids are never reused.</summary>
     internal long NextRule { get; }
 
-    /// <summary>True if there is an admin whose access does not expire. Takes linear time in keys and ACLs.</summary>
-    internal bool HasPermanentAdmin =>
-        Keys.Any(static key => key.IsAdmin && key.Expires.IsNone) || Rules.Any(static rule => rule.GrantedRole == AccessRoles.Admin);
+    /// <summary>True if there is a cluster admin whose access does not expire. Takes linear time in keys and ACLs.</summary>
+    internal bool HasPermanentAdmin(TenantRegistry tenants) =>
+        Keys.Any(static key => key.IsAdmin && key.Expires.IsNone)
+        || Rules.Any(rule => rule.GrantedRole == AccessRoles.Admin && tenants.OwnerOf(rule.Subject.Name) == TenantName.Default);
+
+    /// <summary>Returns whether the registry has the ACL, under any id.</summary>
+    public bool Contains(AccessRule rule) => contents.Contains(rule with { Id = 0 });
 
     public bool TryGetKey(string id, [MaybeNullWhen(false)] out AccessKey key) => keys.TryGetValue(id, out key);
 
@@ -70,19 +81,21 @@ public sealed class AccessRegistry
             AccessChange.ExpireKey(var id, var at) => !keys.TryGetValue(id, out AccessKey? expiring) ? NoKey(id)
             : expiring.IsExpired(at) ? this
             : With(expiring with { Expires = at }),
-            AccessChange.RemoveKey(var id) => keys.ContainsKey(id) ? new AccessRegistry(keys.Remove(id), rules, NextRule) : NoKey(id),
-            AccessChange.AddRule { Rule: var rule } => Rules.Any(known => known with { Id = 0 } == rule) ? this
+            AccessChange.RemoveKey(var id) => keys.ContainsKey(id)
+                ? new AccessRegistry(keys.Remove(id), rules, contents, NextRule)
+                : NoKey(id),
+            AccessChange.AddRule { Rule: var rule } => Contains(rule) ? this
             : rules.Count == MaxRules
                 ? Failed($"the cluster has reached the limit of {MaxRules} ACLs; one ACL with a prefix can replace many")
-            : new AccessRegistry(keys, rules.Add(NextRule, rule with { Id = NextRule }), NextRule + 1),
+            : new AccessRegistry(keys, rules.Add(NextRule, rule with { Id = NextRule }), contents.Add(rule), NextRule + 1),
             AccessChange.RemoveRule(var id) => rules.ContainsKey(id)
-                ? new AccessRegistry(keys, rules.Remove(id), NextRule)
+                ? new AccessRegistry(keys, rules.Remove(id), contents.Remove(rules[id] with { Id = 0 }), NextRule)
                 : Failed($"ACL {id} does not exist"),
             _ => throw new InvariantViolationException($"change {change.GetType().Name} has no rule"),
         };
 
     /// <summary>Returns the registry in which the next ACL gets at least this id.</summary>
-    internal AccessRegistry SkipRuleIdsBelow(long id) => id > NextRule ? new AccessRegistry(keys, rules, id) : this;
+    internal AccessRegistry SkipRuleIdsBelow(long id) => id > NextRule ? new AccessRegistry(keys, rules, contents, id) : this;
 
     /// <summary>Builds the registry from a snapshot. Returns null if entries are invalid, unsorted or duplicated.</summary>
     internal static AccessRegistry? Of(IReadOnlyList<AccessKey> keys, IReadOnlyList<AccessRule> rules, long nextRule)
@@ -103,11 +116,12 @@ public sealed class AccessRegistry
             : new AccessRegistry(
                 Empty.keys.AddRange(keys.Select(static key => KeyValuePair.Create(key.Id, key))),
                 Empty.rules.AddRange(rules.Select(static rule => KeyValuePair.Create(rule.Id, rule))),
+                [.. rules.Select(static rule => rule with { Id = 0 })],
                 nextRule
             );
     }
 
-    private AccessRegistry With(AccessKey key) => new(keys.SetItem(key.Id, key), rules, NextRule);
+    private AccessRegistry With(AccessKey key) => new(keys.SetItem(key.Id, key), rules, contents, NextRule);
 
     private static Result<AccessRegistry> NoKey(string id) => Failed($"key {id} does not exist");
 

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
@@ -52,6 +53,7 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
             ?? ForEach(entry.Quotas.All, quota => Run(new AlterTenantCommand(new TenantChange.SetQuota(quota.Key, quota.Value))))
             ?? ForEach(entry.Access.Rules, AddRule)
             ?? ForEach(entry.Access.Keys, AddKey)
+            ?? MigrateUsers(entry)
             ?? ForEach(entry.Groups, AddGroup)
             ?? ForEach(entry.Groups.SelectMany(group => entry.Offsets.Of(group.Id)), AddOffset)
             ?? ForEach(entry.Topics, AddTopic)
@@ -68,6 +70,16 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
         image.Access.TryGetKey(key.Id, out _) || image.Access.OfCertificate(key.Certificate) is not null
             ? null
             : Run(new AlterAccessCommand([new AccessChange.AddKey(key)], MayLeaveNoAdmin: true));
+
+    private Error? MigrateUsers(MetadataImage entry)
+    {
+        if (entry is { Level: < FormatLevel.Three, Access.KeyCount: > 0 } && image.Level >= FormatLevel.Three)
+        {
+            image = TenantUsers.CopyToQualifiedNames(image);
+        }
+
+        return null;
+    }
 
     private Error? AddGroup(GroupImage group)
     {

@@ -22,7 +22,7 @@ public static class CommandLevel
         }
 
         if (
-            command is RecordLossCommand or ClearLossCommand
+            command is RecordLossCommand or ClearLossCommand or AddDeadLetterSourceCommand
             || (
                 command is AlterPartitionsCommand altering
                 && altering.Changes.Any(static change => change.Verification != Verification.None)

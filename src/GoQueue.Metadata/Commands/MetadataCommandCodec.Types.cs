@@ -40,6 +40,7 @@ public static partial class MetadataCommandCodec
         UpdateMembers = 111,
         RecordLoss = 120,
         ClearLoss = 121,
+        AddDeadLetterSource = 135,
     }
 
     /// <summary>

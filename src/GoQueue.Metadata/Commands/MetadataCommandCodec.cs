@@ -73,6 +73,11 @@ public static partial class MetadataCommandCodec
                 to.WriteName(restore.Name);
                 to.WriteInt64(restore.At.Value);
                 break;
+            case AddDeadLetterSourceCommand source:
+                WriteHead(to, CommandType.AddDeadLetterSource);
+                to.WriteTopicId(source.DeadLetters);
+                to.WriteName(source.Source);
+                break;
             case ForgetMissedMarkersCommand forget:
                 WriteHead(to, CommandType.ForgetMissedMarkers);
                 to.WriteTopicId(forget.Id);
@@ -311,6 +316,8 @@ public static partial class MetadataCommandCodec
                     from.ReadName(TopicName.MaxStoredLength),
                     new UnixMillis(from.ReadInt64())
                 );
+            case CommandType.AddDeadLetterSource:
+                return new AddDeadLetterSourceCommand(from.ReadTopicId(), from.ReadName(TopicName.MaxStoredLength));
             case CommandType.ForgetMissedMarkers:
                 return new ForgetMissedMarkersCommand(from.ReadTopicId(), from.ReadInt64());
             case CommandType.RegisterBroker:

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using GoQueue.Core;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Metadata.Groups;
 
@@ -10,14 +11,7 @@ public readonly record struct DeliveryRate(int Messages, int PeriodMillis)
     private const int DayMillis = 86_400_000;
     private const int MaxTextLength = 40;
 
-    private static readonly (int Millis, string[] Names)[] Units =
-    [
-        (DayMillis, ["d", "day", "days"]),
-        (3_600_000, ["h", "hr", "hour", "hours"]),
-        (60_000, ["m", "min", "minute", "minutes"]),
-        (1000, ["s", "sec", "second", "seconds"]),
-        (1, ["ms"]),
-    ];
+    private static readonly (int Millis, string Name)[] Units = [(DayMillis, "d"), (3_600_000, "h"), (60_000, "m"), (1000, "s"), (1, "ms")];
 
     public bool IsValid => Messages > 0 && PeriodMillis is > 0 and <= DayMillis;
 
@@ -33,7 +27,9 @@ public readonly record struct DeliveryRate(int Messages, int PeriodMillis)
             || ParsePeriod(period) is not { } millis
         )
         {
-            return Invalid("use a number without separators and a period, such as 100/s, 30/m, 1000/h or 5/10s");
+            return Invalid(
+                "use a number without separators and a period, such as 100/s, 30/m, 1000/h or 5/10s (M is ambiguous: write m for minutes)"
+            );
         }
 
         if (messages <= 0)
@@ -61,17 +57,14 @@ public readonly record struct DeliveryRate(int Messages, int PeriodMillis)
     public override string ToString()
     {
         int period = PeriodMillis;
-        (int millis, string[] names) = Array.Find(Units, unit => period % unit.Millis == 0);
-        return string.Create(CultureInfo.InvariantCulture, $"{Messages}/{(period == millis ? null : (int?)(period / millis))}{names[0]}");
+        (int millis, string unit) = Array.Find(Units, one => period % one.Millis == 0);
+        return string.Create(CultureInfo.InvariantCulture, $"{Messages}/{(period == millis ? null : (int?)(period / millis))}{unit}");
     }
 
-    private static long? ParsePeriod(string text)
-    {
-        int digits = text.TakeWhile(char.IsAsciiDigit).Count();
-        int millis = Array.Find(Units, unit => unit.Names.Contains(text[digits..].Trim(), StringComparer.OrdinalIgnoreCase)).Millis;
-        int count = 1;
-        return millis > 0 && (digits == 0 || int.TryParse(text.AsSpan(0, digits), CultureInfo.InvariantCulture, out count))
-            ? (long)count * millis
+    /// <summary>A period is a duration whose number can be omitted.</summary>
+    private static long? ParsePeriod(string text) =>
+        DurationParser.TryParseWholeMillis(text is [>= '0' and <= '9', ..] ? text : "1" + text, out TimeSpan period)
+        && text is not ['.', ..]
+            ? (long)period.TotalMilliseconds
             : null;
-    }
 }

@@ -82,6 +82,7 @@ internal static class MetadataSnapshotCodec
             body.WriteKafkaGroups(image);
             image.Backup?.Write(body);
             VerificationSection.Write(body, image);
+            image.DeadLetterSources.Write(body);
         }
 
         Span<byte> head = destination.GetSpan(HeaderSize);
@@ -239,6 +240,7 @@ internal static class MetadataSnapshotCodec
         OffsetRegistry offsets = level >= FormatLevel.Two ? from.ReadKafkaGroups(ref groups) : OffsetRegistry.Empty;
         BackupState? backup = level >= FormatLevel.Two ? BackupState.Read(ref from) : null;
         VerificationSection? verification = level >= FormatLevel.Three ? VerificationSection.Read(ref from) : null;
+        DeadLetterSources sources = level >= FormatLevel.Three ? DeadLetterSources.Read(ref from) : DeadLetterSources.Empty;
         if (!from.IsAtEnd)
         {
             return Corrupt("bytes follow its last field");
@@ -260,6 +262,7 @@ internal static class MetadataSnapshotCodec
             Settings = settings,
             Schemas = schemas,
             Access = access,
+            DeadLetterSources = sources,
             Tenants = tenants,
             Quotas = quotas,
             DeletedTopics = deletedTopics,

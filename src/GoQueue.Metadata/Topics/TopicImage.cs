@@ -95,7 +95,7 @@ public sealed class TopicImage
     }
 
     /// <summary>Returns a copy with the given name.</summary>
-    internal TopicImage Renamed(string name, long version) =>
+    internal TopicImage Renamed(string name, long version, Creator? creator = null) =>
         new()
         {
             Id = Id,
@@ -106,7 +106,7 @@ public sealed class TopicImage
             LastChange = version,
             FlushedSince = FlushedSince,
             Created = Created,
-            Creator = Creator,
+            Creator = creator ?? Creator,
             ranges = ranges,
             hosts = hosts,
         };

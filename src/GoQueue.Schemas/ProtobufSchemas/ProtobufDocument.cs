@@ -7,6 +7,7 @@ internal sealed class ProtobufDocument : SchemaDocument
 {
     private const string MainFile = "schema.proto";
     private const int MaxNesting = 64;
+    internal const int MaxDeclarations = 5000;
 
     private readonly FileDescriptorProto file;
 
@@ -31,9 +32,17 @@ internal sealed class ProtobufDocument : SchemaDocument
     }
 
     /// <param name="firstLine">The line on which the text started before it was trimmed.</param>
-    public static Result<SchemaDocument> Parse(SchemaSource source, int firstLine)
+    public static Result<SchemaDocument> Parse(SchemaSource source, int firstLine, bool isStored)
     {
         string text = ReadDescriptor(source.Text) is { } descriptor ? ProtoPrinter.Print(descriptor) : source.Text;
+        if (!isStored && ProtoShape.Of(text).Width is > MaxDeclarations and int width)
+        {
+            return new Error(
+                ErrorCode.SchemaTooLarge,
+                $"a message or the file has {width} declarations; the limit is {MaxDeclarations}. Nest messages, or import other files"
+            );
+        }
+
         FileDescriptorSet files = new() { FileSystem = new BuiltInImports() };
         files.AddImportPath(string.Empty);
         foreach (ReferencedSchema reference in source.Closure())
@@ -138,7 +147,7 @@ internal sealed class ProtobufDocument : SchemaDocument
 
     private static void Add(FileDescriptorSet files, string name, string text)
     {
-        if (Nesting(text) > MaxNesting)
+        if (ProtoShape.Of(text).Depth > MaxNesting)
         {
             throw new FormatException($"{name} nests more than {MaxNesting} levels");
         }
@@ -157,42 +166,5 @@ internal sealed class ProtobufDocument : SchemaDocument
 
         using MemoryStream stream = new(bytes, 0, length);
         return FileDescriptorSet.Serializer.Deserialize<FileDescriptorProto>(stream);
-    }
-
-    /// <summary>Returns the nesting depth. The parser is recursive, and a stack overflow would end the process.</summary>
-    private static int Nesting(string text)
-    {
-        int depth = 0;
-        int deepest = 0;
-        for (int i = 0; i < text.Length; i++)
-        {
-            switch (text[i])
-            {
-                case '{' or '[' or '(' or '<':
-                    deepest = Math.Max(deepest, ++depth);
-                    break;
-                case '}' or ']' or ')' or '>':
-                    depth--;
-                    break;
-                case '/' when text.AsSpan(i).StartsWith("//"):
-                    i = text.IndexOf('\n', i) is >= 0 and var line ? line : text.Length;
-                    break;
-                case '/' when text.AsSpan(i).StartsWith("/*"):
-                    i = text.IndexOf("*/", i, StringComparison.Ordinal) is >= 0 and var end ? end + 1 : text.Length;
-                    break;
-                case '"' or '\'':
-                    char quote = text[i++];
-                    for (; i < text.Length && text[i] != quote; i++)
-                    {
-                        i += text[i] == '\\' ? 1 : 0;
-                    }
-
-                    break;
-                default:
-                    break;
-            }
-        }
-
-        return deepest;
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using GoQueue.Core.Text;
 using GoQueue.Server.Configuration.Credentials;
 
 namespace GoQueue.Server.Configuration;
@@ -52,8 +53,15 @@ internal static class ConfigurationLoader
         }
 
         ServerOptions? options =
-            problems.Count == 0 && tls is not null ? ServerOptions.Bind(values, tls) with { ClusterSecrets = secrets } : null;
-        return new ConfigurationOutcome(line, values, options, problems, warnings);
+            problems.Count == 0 && tls is not null
+                ? ServerOptions.Bind(values, tls) with
+                {
+                    ClusterSecrets = secrets,
+                    SecretFiles = SecretFile.FindAll(values),
+                }
+                : null;
+        warnings.AddRange(options?.SecretFiles.SelectMany(static file => file.Warnings()) ?? []);
+        return new ConfigurationOutcome(line, values, options, problems.ConvertAll(Secrets.Redact), warnings);
     }
 
     private static void Check(GivenValue value, EffectiveConfiguration values, List<string> problems)
@@ -66,7 +74,9 @@ internal static class ConfigurationLoader
         }
         else if (!option.Accepts(value.Text))
         {
-            problems.Add($"{value.Key} = '{value.Text}' ({value.Source}): expected {option.Allowed}");
+            problems.Add(
+                $"{value.Key} = '{(value.Text.Contains('@', StringComparison.Ordinal) ? Secrets.RedactAddress(value.Text) : value.Text)}' ({value.Source}): expected {option.Allowed}"
+            );
         }
         else
         {

@@ -60,6 +60,8 @@ internal sealed record ServerOptions
 
     public required TlsOptions Tls { get; init; }
 
+    public IReadOnlyList<SecretFile> SecretFiles { get; init; } = [];
+
     /// <summary>Null if <c>peer-auth.secret-file</c> is not set.</summary>
     public ClusterSecretFile? ClusterSecrets { get; init; }
 

@@ -32,6 +32,9 @@ internal static class AccessServices
             all.GetRequiredService<TimeProvider>()
         ));
         services.AddSingleton<Authorizer>();
+        services.AddSingleton<GroupAccess>();
+        services.AddSingleton<AccessWarnings>();
+        services.AddHostedService(static all => all.GetRequiredService<AccessWarnings>());
         services.AddSingleton<AccessMiddleware>();
         services.AddSingleton<WritingTenants>();
         services.AddSingleton(static all => new QuotaGate(

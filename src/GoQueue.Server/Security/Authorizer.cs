@@ -24,21 +24,21 @@ internal sealed class Authorizer(
     AuditLog audit
 )
 {
-    private volatile Compiled compiled = new(AccessRegistry.Empty, TenantRegistry.Empty);
+    private volatile Compiled compiled = new(MetadataImage.Empty);
 
     /// <summary>Whether access control is enabled. If false, everything is allowed.</summary>
     public bool IsOn { get; } = options.IsOn;
 
-    /// <summary>The current ACLs. The instance also changes when keys or tenants change.</summary>
+    /// <summary>The current ACLs. The instance also changes when keys, tenants or the sources of dead-letter topics change.</summary>
     public AccessPolicy Policy
     {
         get
         {
             MetadataImage now = metadata.Image;
             Compiled last = compiled;
-            if (!ReferenceEquals(last.Access, now.Access) || !ReferenceEquals(last.Tenants, now.Tenants))
+            if (!last.IsOf(now))
             {
-                compiled = last = new Compiled(now.Access, now.Tenants);
+                compiled = last = new Compiled(now);
             }
 
             return last.Policy;
@@ -63,10 +63,38 @@ internal sealed class Authorizer(
     }
 
     /// <summary>Authorizes a Kafka request; see <see cref="Allows"/>. Returns null if it is allowed. Code: PermissionDenied.</summary>
-    public Error? Authorize(HttpContext http, AccessActions action, ResourceKind kind, string name, AccessContext context)
+    public Error? Authorize(HttpContext http, AccessActions action, ResourceKind kind, string name, AccessContext context) =>
+        Audit(http, action, kind, name, Allows(http.Caller(), action, kind, name, context));
+
+    /// <summary>Returns whether a deny ACL hides the resource, as opposed to the lack of an allow ACL.</summary>
+    public bool IsHiddenByDenyRule(Caller caller, ResourceKind kind, string name) =>
+        Decide(caller, AccessActions.Describe, kind, name).Rule is { IsDenied: true };
+
+    /// <summary>
+    /// Authorizes the effect of copying messages to another topic, as a redrive or a restore does: neither the caller nor the principal
+    /// of a deny ACL may gain access to them. Returns null if it is allowed. Code: PermissionDenied.
+    /// </summary>
+    public Error? AuthorizeCopy(HttpContext http, string source, string target)
     {
-        Audit(http, action, kind, name);
-        return Allows(http.Caller(), action, kind, name, context) ? null : Denied(http.Caller(), action, kind, name);
+        if (!IsOn || source == target)
+        {
+            return null;
+        }
+
+        if (
+            Decide(http.Caller(), AccessActions.Consume, ResourceKind.Topic, target).IsAllowed
+            && Authorize(http, AccessActions.Consume, ResourceKind.Topic, source) is { } denied
+        )
+        {
+            return denied;
+        }
+
+        return Policy.EscapesDenyRule(source, target)
+            ? new Error(
+                ErrorCode.PermissionDenied,
+                $"a deny ACL protects the messages of {source}, but not the topic {target}; an admin must first add the same ACL for {target}"
+            )
+            : null;
     }
 
     /// <summary>Returns whether listings may show the resource to the caller.</summary>
@@ -74,16 +102,19 @@ internal sealed class Authorizer(
         !IsOn || Decide(http.Caller(), AccessActions.Describe, kind, name).IsAllowed;
 
     /// <summary>Authorizes an action. Returns null if it is allowed. Code: PermissionDenied.</summary>
-    public Error? Authorize(HttpContext http, AccessActions action, ResourceKind kind, string name = "")
-    {
-        Audit(http, action, kind, name);
-        return !IsOn || Decide(http.Caller(), action, kind, name).IsAllowed ? null : Denied(http.Caller(), action, kind, name);
-    }
+    public Error? Authorize(HttpContext http, AccessActions action, ResourceKind kind, string name = "") =>
+        Audit(http, action, kind, name, !IsOn || Decide(http.Caller(), action, kind, name).IsAllowed);
 
-    private void Audit(HttpContext http, AccessActions action, ResourceKind kind, string name)
+    /// <summary>Records a decision, and returns the error of a denial.</summary>
+    private Error? Audit(HttpContext http, AccessActions action, ResourceKind kind, string name, bool isAllowed)
     {
         AuditTrail? act = http.Features.Get<AuditTrail>();
         act?.Add(kind, name);
+        if (!isAllowed)
+        {
+            return Denied(http.Caller(), action, kind, name);
+        }
+
         if (
             act is null
             && kind == ResourceKind.Group
@@ -94,7 +125,12 @@ internal sealed class Authorizer(
         {
             audit.RecordAggregated(http.Caller(), "redrive", name, "ok"); // a redrive consumes as a group named after the dead-letter topic
         }
+
+        return null;
     }
+
+    /// <inheritdoc cref="Caller.CreatorIn"/>
+    public Creator CreatorOf(HttpContext http) => http.Caller().CreatorIn(metadata.Image);
 
     /// <inheritdoc cref="CredentialCheck.Check"/>
     public Error? CheckCredential(Caller caller) => credentials.Check(caller);
@@ -229,12 +265,15 @@ internal sealed class Authorizer(
         );
     }
 
-    private sealed class Compiled(AccessRegistry access, TenantRegistry tenants)
+    private sealed class Compiled(MetadataImage image)
     {
-        public AccessRegistry Access => access;
+        private readonly (AccessRegistry, TenantRegistry, DeadLetterSources, byte) inputs = InputsOf(image);
 
-        public TenantRegistry Tenants => tenants;
+        public AccessPolicy Policy { get; } = AccessPolicy.Of(image);
 
-        public AccessPolicy Policy { get; } = new(access.Rules, tenants);
+        public bool IsOf(MetadataImage now) => inputs == InputsOf(now);
+
+        private static (AccessRegistry, TenantRegistry, DeadLetterSources, byte) InputsOf(MetadataImage image) =>
+            (image.Access, image.Tenants, image.DeadLetterSources, image.Level);
     }
 }

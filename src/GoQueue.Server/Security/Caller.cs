@@ -1,5 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using GoQueue.Core.Text;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Security.Authentication;
@@ -43,7 +45,8 @@ internal sealed record Caller : IClientHost
     public string? Author => User.Length > 0 ? User : Address?.ToString();
 
     /// <summary>The principal whose quotas are charged for resources that the caller creates.</summary>
-    public Creator Creator => Creator.Of(User, ClientId.Length > 0 ? Names.ToInternal(ClientId) : string.Empty);
+    public Creator CreatorIn(MetadataImage image) =>
+        Creator.Of(TenantUsers.Qualify(image, Tenant, User), ClientId.Length > 0 ? Names.ToInternal(ClientId) : string.Empty);
 
     /// <summary>
     /// The ID of a cluster-stored API key, which can be revoked or expire early while the caller is connected. Null for other credentials.
@@ -97,10 +100,13 @@ internal sealed record Caller : IClientHost
         string said = http.Request.Headers[ClientIdHeader] is { Count: > 0 } named
             ? named.ToString()
             : http.Request.Headers.UserAgent.ToString();
-        return said.Length is 0 or > MaxClientId || said.AsSpan().IndexOfAnyExceptInRange('!', '~') >= 0 ? string.Empty : said;
+        return said.Length is 0 or > MaxClientId || said.AsSpan().IndexOfAnyExceptInRange('!', '~') >= 0
+            ? string.Empty
+            : Secrets.Redact(said);
     }
 
-    public bool HasAddress(string address) => IPAddress.TryParse(address, out IPAddress? parsed) && parsed.Equals(Address);
+    public bool HasAddress(string address) =>
+        IPAddress.TryParse(address, out IPAddress? parsed) && (parsed.IsIPv4MappedToIPv6 ? parsed.MapToIPv4() : parsed).Equals(Address);
 
     public override string ToString() =>
         User.Length == 0 ? "anonymous"

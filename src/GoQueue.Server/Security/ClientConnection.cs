@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using GoQueue.Core.Text;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Runtime;
@@ -27,7 +28,11 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
     public DateTimeOffset Since => since;
 
     /// <summary>The user agent of the latest request; null before the first request.</summary>
-    public string? Client { get; private set; }
+    public string? Client
+    {
+        get => field is null ? null : Secrets.Redact(field);
+        private set;
+    }
 
     /// <summary>The authenticated user; null without authentication.</summary>
     public string? User { get; private set; }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
 using GoQueue.Metadata.Access;
@@ -9,7 +10,7 @@ namespace GoQueue.Server.Security;
 /// <summary>
 /// Removes resources the caller may not see from a REST or gRPC response, and strips the tenant prefix from the remaining names.
 /// </summary>
-internal static class HiddenNames
+internal static partial class HiddenNames
 {
     public static IMessage Remove(Authorizer authorizer, HttpContext http, IMessage response)
     {
@@ -37,6 +38,11 @@ internal static class HiddenNames
                 break;
             case V1.GroupsDescribeResponse group:
                 HideTopics(group.Settings, Topic);
+                if (group.HasLastRebalance)
+                {
+                    group.LastRebalance = TopicMention().Replace(group.LastRebalance, name => Topic(name.Value) ? name.Value : "(hidden)");
+                }
+
                 Keep(group.Partitions, partition => Topic(partition.Topic));
                 foreach (V1.GroupMember member in group.Members)
                 {
@@ -44,6 +50,10 @@ internal static class HiddenNames
                     Keep(member.Assignment, partition => Topic(partition.Topic));
                 }
 
+                break;
+            case V1.GroupsHeartbeatResponse beat:
+                Keep(beat.Assignment, partition => MayRead(partition.Topic));
+                Keep(beat.Revoke, partition => MayRead(partition.Topic));
                 break;
             case V1.GroupsPriorityStatsResponse statistics:
                 Keep(statistics.Partitions, partition =>
@@ -65,6 +75,19 @@ internal static class HiddenNames
                 break;
             case V1.RedrivesListResponse redrives:
                 Keep(redrives.Redrives, redrive => Topic(redrive.Topic));
+                redrives.Redrives.ToList().ForEach(redrive => HideDetails(authorizer, http, redrive));
+                break;
+            case V1.ListGroupStatsResponse all:
+                all.Groups.ToList().ForEach(one => Keep(one.Topics, Topic));
+                break;
+            case V1.ListConsumersResponse { Stats: { } one }:
+                Keep(one.Topics, Topic);
+                break;
+            case V1.TracesGetResponse traces:
+                HideGroups(authorizer, http, traces.Messages);
+                break;
+            case V1.TracesSearchResponse traces:
+                HideGroups(authorizer, http, traces.Messages);
                 break;
             case V1.TransactionDescription transaction:
                 Keep(transaction.Partitions, partition => Topic(partition.Topic));
@@ -73,10 +96,19 @@ internal static class HiddenNames
                 break;
         }
 
+        if (RedriveIn(response) is { } only)
+        {
+            HideDetails(authorizer, http, only);
+        }
+
         V1.Plan? plan = response as V1.Plan ?? (response as V1.IPlannedResponse)?.Plan;
         if (plan is not null)
         {
             ForeignNames.For(http)?.Hide(plan);
+            if (!ForeignNames.IsClusterCall(http))
+            {
+                Keep(plan.Changes, change => PartitionMention().Match(change.What) is not { Success: true } name || Topic(name.Value));
+            }
         }
         else
         {
@@ -91,8 +123,65 @@ internal static class HiddenNames
         http.Caller().Names.UnqualifyAll(response);
         return response;
 
+        bool MayRead(string name) =>
+            Topic(name) || authorizer.Decide(http.Caller(), AccessActions.Consume, ResourceKind.Topic, name).IsAllowed;
+
         bool Topic(string name) => authorizer.IsVisible(http, ResourceKind.Topic, name);
     }
+
+    private static V1.Redrive? RedriveIn(IMessage response) =>
+        response switch
+        {
+            V1.Redrive redrive => redrive,
+            V1.RedrivesPlanResponse planned => planned.Redrive,
+            V1.RedrivesGetResponse found => found.Redrive,
+            V1.RedrivesStartResponse started => started.Redrive,
+            V1.RedrivesPauseResponse paused => paused.Redrive,
+            V1.RedrivesCancelResponse cancelled => cancelled.Redrive,
+            _ => null,
+        };
+
+    /// <summary>The filters and errors of a redrive quote keys, reasons and topics, so they need the permission to read the messages.</summary>
+    private static void HideDetails(Authorizer authorizer, HttpContext http, V1.Redrive redrive)
+    {
+        int targets = redrive.Targets.Count;
+        Keep(redrive.Targets, target => authorizer.IsVisible(http, ResourceKind.Topic, target.Topic));
+        if (
+            targets == redrive.Targets.Count
+            && authorizer.Decide(http.Caller(), AccessActions.Consume, ResourceKind.Topic, redrive.Topic).IsAllowed
+        )
+        {
+            return;
+        }
+
+        const string Hidden = "(hidden: needs permissions on the messages and on the target topics)";
+        redrive.Choice = redrive.Choice == "all" ? redrive.Choice : Hidden;
+        redrive.Failures.ToList().ForEach(static failure => failure.Error = Hidden);
+        if (redrive.HasError)
+        {
+            redrive.Error = Hidden;
+        }
+    }
+
+    /// <summary>A reader of a topic needs no permission on its groups to see a trace, so only a deny ACL hides a group.</summary>
+    private static void HideGroups(Authorizer authorizer, HttpContext http, IEnumerable<V1.MessageTrace> traces)
+    {
+        foreach (V1.TraceEvent one in traces.SelectMany(static trace => trace.Events))
+        {
+            if (one.HasGroup && authorizer.IsHiddenByDenyRule(http.Caller(), ResourceKind.Group, one.Group))
+            {
+                one.ClearGroup();
+                one.ClearConsumer();
+            }
+        }
+    }
+
+    [GeneratedRegex(@"(?<=\btopic )\S+", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex TopicMention();
+
+    /// <summary>Matches the topic in a change such as <c>writes to orders/3</c>.</summary>
+    [GeneratedRegex(@"(?<=^(?:writes to|committed offset in) )\S+(?=/\d+$)", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex PartitionMention();
 
     private static void HideTopics(V1.GroupSettings? settings, Func<string, bool> isShown)
     {

@@ -5,6 +5,21 @@ namespace GoQueue.Schemas.Tests;
 
 public sealed class WideSchemaTests
 {
+    [Theory]
+    [InlineData("message A { # }", "int32 f@ = @;", true)]
+    [InlineData("message A { oneof o { # } }", "int32 f@ = @;", true)]
+    [InlineData("#", "message M@ {}", true)]
+    [InlineData("enum E { Z = 0; # } message A {}", "V@ = @;", false)]
+    [InlineData("message A { /* # */ }", "int32 f@ = @;", false)]
+    public void A_Protobuf_scope_is_limited_to_the_width_that_parses_quickly(string outer, string item, bool isRejected)
+    {
+        string items = string.Concat(Enumerable.Range(1, 5001).Select(i => item.Replace("@", $"{i}", StringComparison.Ordinal)));
+        string text = "syntax = \"proto3\"; " + outer.Replace("#", items, StringComparison.Ordinal);
+
+        Assert.Equal(isRejected ? ErrorCode.SchemaTooLarge : ErrorCode.None, Parse(SchemaType.Protobuf, text).Error.Code);
+        Assert.True(SchemaParser.ParseStored(new SchemaSource(SchemaType.Protobuf, text, [])).IsOk);
+    }
+
     [Fact]
     public void Unions_of_mutually_recursive_types_are_compared_within_the_work_limit()
     {

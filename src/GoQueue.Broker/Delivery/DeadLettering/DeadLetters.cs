@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
@@ -87,6 +88,11 @@ internal sealed class DeadLetters(
             // A new leader sees rejections in the log before it knows the high watermark. An empty read would wrongly suggest that the
             // messages were deleted.
             return new Error(ErrorCode.OffsetNotAvailable, $"partition {source.Partition} cannot be read up to offset {run.End} yet");
+        }
+
+        if (await DeadLetterOrigins.RecordAsync(metadata, topic, target) is { Code: not ErrorCode.None } unrecorded)
+        {
+            return unrecorded;
         }
 
         messages.Missing = run.Count;

@@ -7,6 +7,12 @@ namespace GoQueue.Broker.Groups;
 /// <param name="Change">Computes the new settings from the stored or empty settings. Called again after a concurrent change.</param>
 public sealed record DeclareGroupRequest(string Group, DeclareMode Mode, Func<GroupSettings, GroupSettings> Change)
 {
+    /// <summary>
+    /// Authorizes the new settings against the group that they would replace, which has version 0 if it is new. Returns null to proceed.
+    /// Called again after a concurrent change.
+    /// </summary>
+    public Func<GroupImage, GroupSettings, ValueTask<Error?>>? Authorize { get; init; }
+
     /// <summary>Must match an existing group. Null accepts any type, and creates a shared group.</summary>
     public GroupType? Type { get; init; }
 

@@ -14,6 +14,9 @@ public sealed record MessageTrace(string TraceId, TraceLocation Place, MessageSt
     /// <summary>The key; null if it is absent, too long or not text.</summary>
     public string? Key { get; init; }
 
+    /// <summary>The key and trace context at each location. A client can write the header that links a message to another one.</summary>
+    internal IReadOnlyList<(string Topic, string? Key, string? TraceParent)> Details { get; init; } = [];
+
     public UnixMillis Started => Events[0].Time;
 
     /// <summary>The time from the first trace event to the last.</summary>

@@ -121,13 +121,14 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
             rules.Add(rule);
         }
 
+        HashSet<AccessRule> added = [.. rules];
         return (
             await ChangeAsync(request, false, cancellationToken, [.. rules.Select(static rule => new AccessChange.AddRule(rule))])
         ).TryGet(out Planned<AccessRegistry> ran, out Error error)
             ? new V1.AddRulesResponse
             {
                 Plan = ran.Plan,
-                Rules = { (ran.Applied?.Rules ?? []).Where(rule => rules.Contains(rule with { Id = 0 })).Select(AccessMapping.ToWire) },
+                Rules = { (ran.Applied?.Rules ?? []).Where(rule => added.Contains(rule with { Id = 0 })).Select(AccessMapping.ToWire) },
             }
             : error;
     }

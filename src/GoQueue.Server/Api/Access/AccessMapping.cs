@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Kafka.Security;
 using GoQueue.Metadata.Access;
 using V1 = GoQueue.Contracts.V1;
 
@@ -99,7 +100,7 @@ internal static class AccessMapping
             Subject = subject,
             IsDenied = wire.Deny,
             KafkaOperation = operation,
-            Host = wire.Host,
+            Host = wire.Host == "*" ? string.Empty : wire.Host,
         };
         if (wire.HasGrantedRole)
         {
@@ -132,7 +133,7 @@ internal static class AccessMapping
             };
         }
 
-        return rule.Validate() is { } wrong ? wrong : rule;
+        return (rule.Validate() ?? AclHost.Validate(rule)) is { } wrong ? wrong : rule;
     }
 
     /// <summary>Codes: InvalidArgument.</summary>

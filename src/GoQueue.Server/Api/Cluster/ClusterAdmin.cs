@@ -6,6 +6,7 @@ using GoQueue.Metadata.Quorum;
 using GoQueue.Server.Api.Plans;
 using GoQueue.Server.Peers.Formation;
 using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
 using GoQueue.Storage.Directories;
 using V1 = GoQueue.Contracts.V1;
 
@@ -23,6 +24,7 @@ internal sealed partial class ClusterAdmin(
     ProblemStartTimes times,
     NodeStatsCollector collector,
     QuorumProgress quorumProgress,
+    AccessWarnings access,
     PeerPortGuard peerPort
 )
 {
@@ -77,6 +79,7 @@ internal sealed partial class ClusterAdmin(
         response.Healthy &= response.Problems.Count == 0;
         response.Problems.AddRange(HealthProblems.Warnings(health));
         response.Problems.AddRange(disks.Problems(DiskLevel.Low));
+        response.Problems.AddRange(access.OfCluster());
         response.Problems.AddRange(peerPort.Warnings()); // not part of Healthy: a rolling upgrade waits for that flag
         return response;
     }

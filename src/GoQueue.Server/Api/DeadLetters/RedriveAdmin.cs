@@ -55,6 +55,11 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
             Max = request.HasMax ? request.Max : null,
             MaxRedrives = request.HasMaxRedrives ? request.MaxRedrives : RedriveChoice.DefaultMaxRedrives,
         };
+        if (AuthorizeCopy(http, request.Topic, choice) is { } exposed)
+        {
+            return exposed;
+        }
+
         Caller caller = http.Caller();
         Result<Redrive> planned = await broker.Api.Redrives.PlanAsync(
             request.Topic,
@@ -71,7 +76,7 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
         HttpContext http,
         CancellationToken cancellationToken
     ) =>
-        (await ChangeAsync(http, request.Id, broker.Api.Redrives.StartAsync, cancellationToken)).TryGet(
+        (await ChangeAsync(http, request.Id, broker.Api.Redrives.StartAsync, cancellationToken, isStart: true)).TryGet(
             out V1.Redrive? redrive,
             out Error error
         )
@@ -118,7 +123,8 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
         HttpContext http,
         long id,
         Func<long, CancellationToken, ValueTask<Result<Redrive>>> change,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        bool isStart = false
     )
     {
         if (!(await FindAsync(http, id, cancellationToken)).TryGet(out Redrive? seen, out Error error))
@@ -131,13 +137,22 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
             ?? access.Authorize(http, AccessActions.Consume, ResourceKind.Group, seen.Topic);
         foreach (RedriveTarget target in seen.Choice.IsDiscard ? [] : seen.Targets)
         {
-            refused ??= access.Authorize(http, AccessActions.Publish, ResourceKind.Topic, target.Topic);
+            // The error of a denial would reveal the target.
+            refused ??= !access.IsVisible(http, ResourceKind.Topic, target.Topic)
+                ? new Error(ErrorCode.PermissionDenied, $"{http.Caller()} may not publish to a target topic of redrive {id}")
+                : access.Authorize(http, AccessActions.Publish, ResourceKind.Topic, target.Topic);
         }
+
+        refused ??= isStart ? AuthorizeCopy(http, seen.Topic, seen.Choice) : null;
 
         return refused is { } denied ? denied
             : (await change(id, cancellationToken)).TryGet(out Redrive? changed, out error) ? ToWire(changed)
             : error;
     }
+
+    /// <summary>Messages that return to their source topic are under the ACLs that they came from.</summary>
+    private Error? AuthorizeCopy(HttpContext http, string deadLetters, RedriveChoice choice) =>
+        choice.To is { } target && choice.Source != TenantName.Unqualified(target) ? access.AuthorizeCopy(http, deadLetters, target) : null;
 
     private async ValueTask<Result<Redrive>> FindAsync(HttpContext http, long id, CancellationToken cancellationToken)
     {

@@ -9,11 +9,8 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary>
-/// The handlers that declare groups. Operators declare groups and so do consumers, at startup. Either the alter or the consume permission
-/// therefore suffices, on the group and on each of its topics.
-/// </summary>
-internal sealed class GroupDeclarationService(BrokerPorts broker, Authorizer access)
+/// <summary>The handlers that declare groups. <see cref="GroupAccess"/> authorizes the settings.</summary>
+internal sealed class GroupDeclarationService(BrokerPorts broker, GroupAccess groups)
 {
     public async ValueTask<Result<V1.GroupsCreateResponse>> CreateAsync(
         V1.GroupsCreateRequest request,
@@ -42,14 +39,7 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, Authorizer acc
     )
     {
         V1.GroupSettings changes = request.Settings ?? new();
-        if (
-            (
-                AuthorizeTopics(http, request.Group, changes)
-                ?? GroupSettingsMapping.CheckUnset(changes, request.Unset)
-                ?? GroupSettingsMapping.CheckRates(changes)
-            ) is
-            { } error
-        )
+        if ((GroupSettingsMapping.CheckUnset(changes, request.Unset) ?? GroupSettingsMapping.CheckRates(changes)) is { } error)
         {
             return error;
         }
@@ -57,7 +47,7 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, Authorizer acc
         DeclareGroupRequest alter = new(request.Group, DeclareMode.Alter, stored =>
             GroupSettingsMapping.Patch(stored, changes, request.Unset)
         );
-        return new V1.GroupsAlterResponse { Definition = await SendAsync(alter, cancellationToken) };
+        return new V1.GroupsAlterResponse { Definition = await SendAsync(alter, http, cancellationToken) };
     }
 
     private Task<V1.GroupDefinition> DefineAsync(
@@ -69,12 +59,7 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, Authorizer acc
     {
         V1.GroupSettings settings = group.Settings ?? new();
         if (
-            (
-                Authorize(http, ResourceKind.Group, group.Group)
-                ?? AuthorizeTopics(http, group.Group, settings)
-                ?? Validate(group)
-                ?? GroupSettingsMapping.CheckRates(settings)
-            ) is
+            (groups.AuthorizeUse(http, ResourceKind.Group, group.Group) ?? Validate(group) ?? GroupSettingsMapping.CheckRates(settings)) is
             { } error
         )
         {
@@ -89,11 +74,17 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, Authorizer acc
             Order = GroupService.OrderOf(group.Order),
             Assignor = group.Assignor == V1.Assignor.Unspecified ? null : GroupMapping.FromWire(group.Assignor),
         };
-        return SendAsync(request, cancellationToken);
+        return SendAsync(request, http, cancellationToken);
     }
 
-    private async Task<V1.GroupDefinition> SendAsync(DeclareGroupRequest request, CancellationToken cancellationToken) =>
-        GroupSettingsMapping.ToWire((await broker.Api.GroupAdmin.DeclareAsync(request, cancellationToken)).OrThrowRpc());
+    private async Task<V1.GroupDefinition> SendAsync(DeclareGroupRequest request, HttpContext http, CancellationToken cancellationToken)
+    {
+        DeclareGroupRequest guarded = request with
+        {
+            Authorize = (group, settings) => groups.AuthorizeDeclarationAsync(http, group, settings, request.Mode, cancellationToken),
+        };
+        return GroupSettingsMapping.ToWire((await broker.Api.GroupAdmin.DeclareAsync(guarded, cancellationToken)).OrThrowRpc());
+    }
 
     private static Error? Validate(V1.GroupDefinition group) =>
         !Enum.IsDefined(group.Type) || !Enum.IsDefined(group.Start) || !Enum.IsDefined(group.Order) || !Enum.IsDefined(group.Assignor)
@@ -101,19 +92,4 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, Authorizer acc
         : group.HasStartTimeMs && group.Start != V1.GroupStart.Unspecified
             ? new Error(ErrorCode.InvalidArgument, "start and startTimeMs are mutually exclusive: specify only one")
         : null;
-
-    /// <summary>The broker creates a dead-letter topic and writes to it, so naming a new one requires the create permission.</summary>
-    private Error? AuthorizeTopics(HttpContext http, string group, V1.GroupSettings settings)
-    {
-        string? current = broker.Image.TryGetGroup(group, out GroupImage? image) ? image.Settings?.DeadLetterTopic : null;
-        bool hasNewTarget = settings.HasDeadLetterTopic && settings.DeadLetterTopic != current;
-        return settings.Topics.Select(topic => Authorize(http, ResourceKind.Topic, topic)).FirstOrDefault(static error => error is not null)
-            ?? (hasNewTarget ? access.Authorize(http, AccessActions.Create, ResourceKind.Topic, settings.DeadLetterTopic) : null);
-    }
-
-    private Error? Authorize(HttpContext http, ResourceKind kind, string name)
-    {
-        bool mayConsume = access.IsOn && access.Decide(http.Caller(), AccessActions.Consume, kind, name).IsAllowed;
-        return access.Authorize(http, mayConsume ? AccessActions.Consume : AccessActions.Alter, kind, name);
-    }
 }

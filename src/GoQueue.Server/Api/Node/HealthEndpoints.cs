@@ -5,6 +5,7 @@ using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Peers.Formation;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
 using GoQueue.Server.Security.Authentication;
 using GoQueue.Storage.Directories;
 
@@ -19,6 +20,7 @@ internal sealed class HealthEndpoints(
     DiskMonitor disks,
     CertificateWatch certificates,
     PeerPortGuard peerPort,
+    AccessWarnings access,
     ServerOptions options
 )
 {
@@ -58,6 +60,7 @@ internal sealed class HealthEndpoints(
         string[] warnings =
         [
             .. peerPort.Warnings(),
+            .. access.OfNode(),
             .. disks.LocalProblems(DiskLevel.Low),
             .. certificates.Warnings().Append(issuer?.Warning).OfType<string>(),
         ];

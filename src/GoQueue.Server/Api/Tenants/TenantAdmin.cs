@@ -47,7 +47,7 @@ internal sealed class TenantAdmin(BrokerPorts broker, PlanRunner plans, TimeProv
         QuotaSubject[] named =
         [
             .. asked.HasTenant ? [new QuotaSubject(QuotaKind.Tenant, asked.Tenant)] : Array.Empty<QuotaSubject>(),
-            .. asked.HasUser ? [new QuotaSubject(QuotaKind.User, asked.User)] : Array.Empty<QuotaSubject>(),
+            .. asked.HasUser ? [new QuotaSubject(QuotaKind.User, UserOf(asked.User))] : Array.Empty<QuotaSubject>(),
             .. asked.HasClient ? [new QuotaSubject(QuotaKind.Client, asked.Client)] : Array.Empty<QuotaSubject>(),
             .. asked.HasEntity ? [new QuotaSubject(QuotaKind.Entity, asked.Entity)] : Array.Empty<QuotaSubject>(),
         ];
@@ -104,6 +104,16 @@ internal sealed class TenantAdmin(BrokerPorts broker, PlanRunner plans, TimeProv
     }
 
     public V1.TenantsListResponse List() => new() { Tenants = { Describe().Values } };
+
+    /// <summary>A name without a prefix can mean the user of another tenant, unless it already has a quota or is ambiguous.</summary>
+    private string UserOf(string name) =>
+        TenantUsers.Resolve(broker.Image, name) is var resolved
+        && (
+            broker.Image.Quotas.Of(new(QuotaKind.User, name)) == Quota.None
+            || broker.Image.Quotas.Of(new(QuotaKind.User, resolved)) != Quota.None
+        )
+            ? resolved
+            : name;
 
     /// <summary>Describes all tenants, the default tenant first.</summary>
     private Dictionary<string, V1.Tenant> Describe()

@@ -34,7 +34,8 @@ internal static class DeletedTopicMapping
     public static Error? AuthorizeNewName(Authorizer access, HttpContext http, V1.RestoreTopicRequest request) =>
         request.NewTopic.Length == 0 || request.NewTopic == request.Topic
             ? null
-            : access.Authorize(http, AccessActions.Create, ResourceKind.Topic, request.NewTopic);
+            : access.Authorize(http, AccessActions.Create, ResourceKind.Topic, request.NewTopic)
+                ?? access.AuthorizeCopy(http, request.Topic, request.NewTopic);
 
     /// <summary>Code: InvalidArgument for a malformed ID.</summary>
     public static Result<RestoreTopic> FromWire(V1.RestoreTopicRequest request)

@@ -113,7 +113,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, StaleMetadataGuard st
             );
         }
 
-        foreach (string name in request.Topics)
+        foreach (string name in request.Topics.Distinct())
         {
             if (!image.TryGetTopic(name, out TopicImage? topic))
             {

@@ -37,7 +37,7 @@ internal sealed class TopicService(
         TopicSettingsPatch settings,
         HttpContext http,
         CancellationToken cancellationToken
-    ) => topics.CreateAsync(new CreateTopic(name, count, settings) { Creator = http.Caller().Creator }, cancellationToken);
+    ) => topics.CreateAsync(new CreateTopic(name, count, settings) { Creator = access.CreatorOf(http) }, cancellationToken);
 
     public Result<V1.GetTopicResponse> GetTopic(V1.GetTopicRequest request) =>
         new V1.GetTopicResponse { Topic = Topic(topics.Describe(request.Name)), Defaults = TopicMapping.ToWire(topics.Defaults) };

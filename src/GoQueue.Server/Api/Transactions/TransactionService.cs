@@ -37,7 +37,11 @@ internal sealed class TransactionService(BrokerPorts broker, TransactionMapping 
         CancellationToken cancellationToken
     ) =>
         broker.Api.Transactions.BeginAsync(
-            new BeginRequest(transactionalId, timeout, GroupMapping.HostOf(http)) { IsOpened = isOpened, Creator = http.Caller().Creator },
+            new BeginRequest(transactionalId, timeout, GroupMapping.HostOf(http))
+            {
+                IsOpened = isOpened,
+                Creator = http.Caller().CreatorIn(broker.Image),
+            },
             cancellationToken
         );
 

@@ -15,18 +15,7 @@ internal sealed record CertificatePaths(string Section, string Certificate, stri
         [.. new[] { Certificate, Key, Password, Authorities }.Select(static path => path is null ? null : StoredFile.Read(path))];
 
     /// <summary>Returns the private key's path if it is world-readable and has no password; otherwise null.</summary>
-    public string? FindWorldReadableKey()
-    {
-        string path = Key ?? Certificate;
-        if (OperatingSystem.IsWindows() || Password is not null || !File.Exists(path))
-        {
-            return null;
-        }
-
-        // Kubernetes mounts secrets as symlinks, whose own mode is irrelevant.
-        string file = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
-        return (File.GetUnixFileMode(file) & UnixFileMode.OtherRead) == 0 ? null : path;
-    }
+    public string? FindWorldReadableKey() => Password is null && FileModes.IsWorldReadable(Key ?? Certificate) ? Key ?? Certificate : null;
 
     /// <summary>Builds credentials from the files that <see cref="Read"/> returned.</summary>
     /// <exception cref="CertificateException">The files are invalid or do not match each other.</exception>

@@ -22,7 +22,14 @@ internal sealed class UnaryCall<TRequest, TResponse> : GrpcCall
     private readonly CallHandler<TRequest, TResponse> handler;
 
     public UnaryCall(CallTable table, CallHandler<TRequest, TResponse> handler)
-        : base(table, ProtobufMethod.Find<TRequest>(), Bind(handler)) => this.handler = handler;
+        : this(table, new EffectGuard<TRequest, TResponse>(handler)) { }
+
+    private UnaryCall(CallTable table, EffectGuard<TRequest, TResponse> guard)
+        : base(table, ProtobufMethod.Find<TRequest>(), Bind(guard.HandleAsync))
+    {
+        handler = guard.HandleAsync;
+        guard.Declared = GrpcMetadata;
+    }
 
     /// <summary>Adds a route that calls the handler and returns the response message as JSON.</summary>
     /// <param name="route">The HTTP method and the path template, such as <c>DELETE /v1/tenants/{tenant}</c>.</param>

@@ -4,7 +4,6 @@ using System.IO.Pipelines;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using GoQueue.Core;
-using GoQueue.Core.Text;
 using GoQueue.Server.Protocols.Grpc.Wire;
 using Grpc.Core;
 
@@ -17,9 +16,6 @@ namespace GoQueue.Server.Protocols.Grpc;
 internal sealed class RequestScanner
 {
     private const int MaxDepth = 100; // the recursion limit of the generated parsers
-
-    // Readers may pass a larger value to mean "after every message". Handlers that store a time reject such values themselves.
-    private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
     private static readonly ConcurrentDictionary<Type, RequestScanner?> ByMethodType = new();
 
@@ -105,8 +101,7 @@ internal sealed class RequestScanner
                 ?? field switch
                 {
                     { FieldType: FieldType.Message } => CheckMessage(bytes, field.MessageType, depth + 1, ref total),
-                    { FieldType: FieldType.Int64 } when IsTime(field) && value <= MaxTime && TimeParser.CheckMillis(value) is { } problem =>
-                        new Error(ErrorCode.InvalidArgument, $"{field.Name} {value} {problem}"),
+                    not null when TimeFields.IsTime(field) => TimeFields.Check(field.Name, value),
                     _ => null,
                 };
             if (error is not null)
@@ -145,11 +140,8 @@ internal sealed class RequestScanner
         return Math.Max(count, 1);
     }
 
-    private static bool IsTime(FieldDescriptor field) =>
-        field.Name is "deliver_at_ms" or "start_at_ms" or "time_ms" or "from_time_ms" or "from_ms" or "to_ms";
-
     private static bool HasTimes(MessageDescriptor type, HashSet<MessageDescriptor> visited) =>
         visited.Add(type)
         && type.Fields.InDeclarationOrder()
-            .Any(field => IsTime(field) || (field.FieldType == FieldType.Message && HasTimes(field.MessageType, visited)));
+            .Any(field => TimeFields.IsTime(field) || (field.FieldType == FieldType.Message && HasTimes(field.MessageType, visited)));
 }

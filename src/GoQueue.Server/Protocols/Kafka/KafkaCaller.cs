@@ -167,7 +167,7 @@ internal sealed class KafkaCaller : IKafkaClient
         return response;
     }
 
-    public Creator Creator => http.Caller().Creator;
+    public Creator Creator => authorizer.CreatorOf(http);
 
     public string ToInternal(string name) => authorizer.ToInternal(http, name);
 
@@ -210,6 +210,8 @@ internal sealed class KafkaCaller : IKafkaClient
     }
 
     public bool IsVisible(ResourceKind kind, string name) => IsAllowed(AclOperation.Describe, kind, name);
+
+    public bool IsTopicDenied(string topic) => authorizer.IsHiddenByDenyRule(http.Caller(), ResourceKind.Topic, topic);
 
     public bool IsAllowed(AclOperation operation, ResourceKind kind, string name) =>
         authorizer.Allows(http.Caller(), operation.ToAction(), kind, name, new(operation));

@@ -116,7 +116,7 @@ internal sealed class RestContext(
         try
         {
             T message = body.Span.IsEmpty ? new T() : MessageJson.Read<T>(body.Span.ToArray());
-            if (Access.AuthorizeBody(context, message) is not { } rejection)
+            if ((Access.AuthorizeBody(context, message) ?? TimeFields.Check(message)) is not { } rejection)
             {
                 return message;
             }

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Threading.Channels;
+using GoQueue.Core.Text;
 using GoQueue.Metadata.Planning;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
 
 namespace GoQueue.Server.Security.Audit;
@@ -23,7 +25,7 @@ internal sealed class AuditLog : IAsyncDisposable
     private readonly Channel<AuditEntry> entries = Channel.CreateBounded<AuditEntry>(
         new BoundedChannelOptions(MaxPending) { SingleReader = true }
     );
-    private readonly Dictionary<(string, string, string), (long Since, long Count)> aggregates = [];
+    private readonly Dictionary<(string, string, string, string, string), (long Since, long Count)> aggregates = [];
     private readonly Lock gate = new();
     private readonly Task writing;
 
@@ -66,7 +68,7 @@ internal sealed class AuditLog : IAsyncDisposable
                 aggregates.Clear();
             }
 
-            (string, string, string) key = (caller.User, act, on);
+            (string, string, string, string, string) key = (caller.Tenant, caller.User, act, on, result);
             if (aggregates.TryGetValue(key, out (long Since, long Count) before))
             {
                 if (time.GetElapsedTime(before.Since, now) < AggregationWindow)
@@ -162,6 +164,11 @@ internal sealed class AuditLog : IAsyncDisposable
             json.WriteStartObject();
             json.WriteString("time"u8, entry.At);
             json.WriteString("user"u8, entry.Caller.User);
+            if (entry.Caller.Tenant != TenantName.Default)
+            {
+                json.WriteString("tenant"u8, entry.Caller.Tenant);
+            }
+
             json.WriteString("credential"u8, entry.Caller.Credential.ToString().ToLowerInvariant());
             json.WriteString("address"u8, entry.Caller.Address?.ToString());
             json.WriteString("client"u8, entry.Caller.ClientId);
@@ -169,7 +176,7 @@ internal sealed class AuditLog : IAsyncDisposable
             json.WriteStartArray("on"u8);
             foreach (string one in entry.On)
             {
-                json.WriteStringValue(one);
+                json.WriteStringValue(Secrets.Redact(one));
             }
 
             json.WriteEndArray();

@@ -1,4 +1,5 @@
 using System.Text;
+using GoQueue.Core.Text;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Planning;
 
@@ -23,7 +24,7 @@ internal sealed class AuditTrail
 
     public IReadOnlyList<string> Resources => resources;
 
-    /// <summary>The JSON body, truncated if long; empty if there is none. Administrative requests never contain secrets.</summary>
+    /// <summary>The JSON body, truncated if long; empty if there is none. Credentials are masked.</summary>
     public string Request { get; private set; } = string.Empty;
 
     /// <summary>The first 100 changes that the operation applied; empty if they were not computed.</summary>
@@ -71,5 +72,9 @@ internal sealed class AuditTrail
         }
     }
 
-    public void SetRequest(string request) => Request = request.Length <= MaxRequest ? request : request[..MaxRequest] + "...";
+    public void SetRequest(string request)
+    {
+        string text = Secrets.Redact(request[..Math.Min(request.Length, 4 * MaxRequest)]); // before a cut can split a credential
+        Request = text.Length <= MaxRequest ? text : text[..MaxRequest] + "...";
+    }
 }

@@ -14,15 +14,15 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Security.Tenants;
 
 /// <summary>
-/// Hides the topic names of other tenants from operators and viewers of the default tenant. Cluster calls cannot omit those partitions,
+/// Hides the topics of other tenants, and denied topics, from operators and viewers. Cluster calls cannot omit those partitions,
 /// because draining a node and waiting for replicas depend on complete lists. They show each such topic under an alias instead, a tilde
 /// followed by the topic id, and accept the alias in requests.
 /// </summary>
-internal sealed partial class ForeignNames(MetadataImage image)
+internal sealed partial class ForeignNames(MetadataImage image, Authorizer access, Caller caller)
 {
     private const char AliasMark = '~';
 
-    /// <summary>Null when nothing is hidden from the caller: there are no tenants, or the caller administers the cluster.</summary>
+    /// <summary>Null when nothing is hidden from the caller: there are no tenants and no deny ACLs, or the caller is an admin.</summary>
     public static ForeignNames? For(HttpContext http)
     {
         if (http.Features.Get<Caller>() is not { User.Length: > 0, Tenant: TenantName.Default } caller)
@@ -31,18 +31,17 @@ internal sealed partial class ForeignNames(MetadataImage image)
         }
 
         MetadataImage image = http.RequestServices.GetRequiredService<IMetadataView>().Image;
-        return
-            image.Tenants.Count == 0
-            || http.RequestServices.GetRequiredService<Authorizer>().Policy.IsAdmin(caller.User, caller.Roles, caller.Tenant)
+        Authorizer access = http.RequestServices.GetRequiredService<Authorizer>();
+        return (image.Tenants.Count == 0 && !access.Policy.HasDenyRules) || access.Policy.IsAdmin(caller.User, caller.Roles, caller.Tenant)
             ? null
-            : new ForeignNames(image);
+            : new ForeignNames(image, access, caller);
     }
 
     /// <summary>Like <c>For</c>, but also returns null if the request is not a cluster call.</summary>
-    public static ForeignNames? ForClusterCall(HttpContext http) =>
-        http.GetEndpoint()?.Metadata.GetOrderedMetadata<NeedsAttribute>().Any(static need => need.Resource == ResourceKind.Cluster) == true
-            ? For(http)
-            : null;
+    public static ForeignNames? ForClusterCall(HttpContext http) => IsClusterCall(http) ? For(http) : null;
+
+    public static bool IsClusterCall(HttpContext http) =>
+        http.GetEndpoint()?.Metadata.GetOrderedMetadata<NeedsAttribute>().Any(static need => need.Resource == ResourceKind.Cluster) == true;
 
     /// <summary>Replaces the aliases in a request by topic names. Null when it names no other tenant. Code: PermissionDenied.</summary>
     public Error? Resolve(object request)
@@ -55,12 +54,16 @@ internal sealed partial class ForeignNames(MetadataImage image)
         }
 
         return isDenied
-            ? new Error(ErrorCode.PermissionDenied, "only admins may name a topic of another tenant; use its alias from the partition list")
+            ? new Error(
+                ErrorCode.PermissionDenied,
+                "only admins may name a denied topic or a topic of another tenant; use its alias from the partition list"
+            )
             : null;
 
         string NameOf(string name)
         {
-            isDenied |= image.Tenants.OwnerOf(name) != TenantName.Default;
+            isDenied |=
+                image.Tenants.OwnerOf(name) != TenantName.Default || (!name.StartsWith(AliasMark) && IsDenied(ResourceKind.Topic, name));
             return !name.StartsWith(AliasMark) || !TopicId.TryParse(name[1..], out TopicId id) ? name
                 : image.TryGetTopic(id, out TopicImage? topic) ? topic.Name
                 : image.DeletedTopics.TryGet(id, out DeletedTopic? deleted) ? deleted.Name
@@ -107,7 +110,29 @@ internal sealed partial class ForeignNames(MetadataImage image)
         }
     }
 
-    public string Hide(string text) =>
+    public string Hide(string text) => access.Policy.HasDenyRules ? HideDenied(HideForeign(text)) : HideForeign(text);
+
+    private bool IsDenied(ResourceKind kind, string name) => access.IsHiddenByDenyRule(caller, kind, name);
+
+    private string HideDenied(string text) =>
+        Word()
+            .Replace(text, word =>
+                image.TryGetTopic(word.Value, out TopicImage? topic) && IsDenied(ResourceKind.Topic, topic.Name)
+                    ? $"{AliasMark}{topic.Id}"
+                    : word.Value
+            );
+
+    private bool MentionsDenied(string line, HashSet<string> deleted) =>
+        access.Policy.HasDenyRules
+        && Word()
+            .Matches(line)
+            .Select(static word => word.Value)
+            .Any(name =>
+                ((image.TryGetTopic(name, out _) || deleted.Contains(name)) && IsDenied(ResourceKind.Topic, name))
+                || (image.TryGetGroup(name, out _) && IsDenied(ResourceKind.Group, name))
+            );
+
+    private string HideForeign(string text) =>
         QualifiedName()
             .Replace(text, match =>
             {
@@ -126,17 +151,23 @@ internal sealed partial class ForeignNames(MetadataImage image)
     /// <summary>Log lines and metrics also contain groups, users and free text, so each line that mentions a tenant is omitted.</summary>
     private void HideLines(V1.GetDiagnosticsResponse diagnostics)
     {
+        HashSet<string> deleted = [.. image.DeletedTopics.All.Select(static topic => topic.Name)];
         string[] log = [.. diagnostics.Log.Where(IsVisible)];
         diagnostics.Log.Clear();
         diagnostics.Log.AddRange(log);
         diagnostics.Metrics = string.Join('\n', diagnostics.Metrics.Split('\n').Where(IsVisible));
 
         bool IsVisible(string line) =>
-            !TenantMention().Matches(line).Any(match => match.Value != TenantName.Default && image.Tenants.Contains(match.Value));
+            !MentionsDenied(line, deleted)
+            && !TenantMention().Matches(line).Any(match => match.Value != TenantName.Default && image.Tenants.Contains(match.Value));
     }
 
     [GeneratedRegex(@"(?<![\w./-])[a-z0-9-]{1,32}/[\w.-]+", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex QualifiedName();
+
+    /// <summary>Matches a possible name, without the full stop of a sentence.</summary>
+    [GeneratedRegex(@"[\w.-]*[\w-]", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex Word();
 
     [GeneratedRegex("""(?<![\w.-])[a-z0-9-]{1,32}(?=/)|(?<=[Tt]enant[ =:"]{1,3})[a-z0-9-]{1,32}""", RegexOptions.None, 10_000)]
     private static partial Regex TenantMention();

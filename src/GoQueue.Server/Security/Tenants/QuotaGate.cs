@@ -163,13 +163,13 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
         return error;
     }
 
-    private static List<QuotaSubject> SubjectsOf(HttpContext http)
+    private List<QuotaSubject> SubjectsOf(HttpContext http)
     {
         Caller caller = http.Caller();
         List<QuotaSubject> subjects = [new(QuotaKind.Tenant, caller.Tenant)];
         if (caller.User.Length > 0)
         {
-            subjects.Add(new QuotaSubject(QuotaKind.User, caller.User));
+            subjects.Add(new QuotaSubject(QuotaKind.User, TenantUsers.Qualify(metadata.Image, caller.Tenant, caller.User)));
         }
 
         if (caller.ClientId.Length > 0)

@@ -1,5 +1,7 @@
 using System.Text;
 using GoQueue.Cli.Messages;
+using GoQueue.Cli.Output;
+using GoQueue.Cli.Tests.Running;
 
 namespace GoQueue.Cli.Tests.Messages;
 
@@ -24,6 +26,32 @@ public sealed class MessageFormatTests
         byte[] odd = [0xFF, 0x00, 0x0A, 0xC3, 0x28];
 
         Assert.Equal(odd, Write("%v", new Sample { Value = odd }));
+    }
+
+    [Theory]
+    [InlineData("%v", "\uFFFD[2J\uFFFD\uFFFDa\nb")]
+    [InlineData("\\x1b[1m%o %v\\n", "\e[1m41 \uFFFD[2J\uFFFD\uFFFDa\uFFFDb\n")]
+    public void On_a_terminal_only_the_format_can_contain_control_characters(string format, string expected)
+    {
+        Assert.True(MessageFormat.TryParse(format, out MessageFormat compiled, out _));
+        using MemoryStream screen = new();
+        using TerminalStream terminal = new(screen);
+
+        new Sample { Value = Encoding.UTF8.GetBytes("\e[2J\u009B\ra\nb") }.Print(
+            (in PrintedMessage message) => compiled.Write(message, terminal)
+        );
+
+        Assert.Equal(expected, Encoding.UTF8.GetString(screen.ToArray()));
+    }
+
+    [Fact]
+    public async Task An_error_contains_neither_control_characters_nor_credentials()
+    {
+        using InProcess cli = new();
+
+        CommandOutcome outcome = await cli.RunAsync("topic", "list", "--server", "user:hunter2@\e[2Jhost");
+
+        Assert.Contains("'***@\uFFFD[2Jhost'", outcome.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -4,6 +4,9 @@ using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
 using GoQueue.Contracts.V1;
+using GoQueue.Kafka.Groups;
+using GoQueue.Kafka.Topics;
+using GoQueue.Server.Tests.Access.Matrix;
 using GoQueue.Server.Tests.Grpc;
 using GoQueue.Server.Tests.Kafka;
 using GoQueue.Testing;
@@ -38,6 +41,7 @@ public sealed class ListLimitTests
         byte[]? single = await AskMetadataAsync(kafka, 1);
         Assert.NotNull(single);
         Assert.Equal(single.Length, (await AskMetadataAsync(kafka, 100_000))?.Length);
+        await CheckResponsesAsync(kafka, http, grpc);
         Assert.Null(await AskMetadataAsync(kafka, Entries));
 
         using HttpResponseMessage ready = await http.GetAsync(new Uri("/ready", UriKind.Relative));
@@ -90,6 +94,49 @@ public sealed class ListLimitTests
             Assert.Contains(expected, response.Message, StringComparison.Ordinal);
             Assert.Equal("INVALID_ARGUMENT", response.ErrorName);
         }
+    }
+
+    /// <summary>Each request is within the limits, and repeats an entry whose result has several kilobytes.</summary>
+    private static async Task CheckResponsesAsync(KafkaWire kafka, HttpClient http, GrpcWireClient grpc)
+    {
+        const int Repeats = 99_000;
+        using StringContent wide = new("""{"name":"wide","partitions":50}""", Encoding.UTF8, "application/json");
+        using HttpResponseMessage created = await http.PostAsync(new Uri("/v1/topics", UriKind.Relative), wide);
+        OffsetCommitRequest commit = new() { Group = "k", Topics = [new() { Name = "t", Partitions = [new() { Note = new('m', 4096) }] }] };
+        Assert.Null((await KafkaCall.Of<OffsetCommitRequest, OffsetCommitResponse>(commit).SendAsync(kafka)).Error);
+        KafkaCall[] calls =
+        [
+            KafkaCall.Of<OffsetFetchRequest, OffsetFetchResponse>(
+                new() { Groups = [new() { Name = "k", Topics = [new() { Name = "t", Partitions = new int[Repeats] }] }] }
+            ),
+            KafkaCall.Of<OffsetFetchRequest, OffsetFetchResponse>(
+                new() { Groups = [.. Enumerable.Repeat(new OffsetFetchRequest.GroupTopics { Name = "k" }, Repeats)] }
+            ),
+            KafkaCall.Of<DescribeConfigsRequest, DescribeConfigsResponse>(
+                new() { Resources = [.. Enumerable.Repeat(new DescribeConfigsRequest.Resource { Kind = 2, Name = "t" }, Repeats)] }
+            ),
+            KafkaCall.Of<DescribeGroupsRequest, DescribeGroupsResponse>(new() { Groups = [.. Enumerable.Repeat("k", Repeats)] }),
+            KafkaCall.Of<MetadataRequest, MetadataResponse>(
+                new()
+                {
+                    Topics =
+                    [
+                        .. Enumerable
+                            .Range(0, Repeats)
+                            .Select(static _ => new MetadataRequest.Topic { Name = "wide", Id = Guid.NewGuid() }),
+                    ],
+                }
+            ),
+        ];
+        foreach (KafkaCall call in calls)
+        {
+            Reply reply = await call.SendAsync(kafka);
+            Assert.True(reply is { Error: null, Text.Length: < 10_000 }, $"{call.Api.Name}: {reply.Error}, {reply.Text.Length} bytes");
+        }
+
+        GetMetadataRequest metadata = new() { Topics = { Enumerable.Repeat("wide", 10_000) } };
+        GrpcAnswer answer = await grpc.CallAsync("/goqueue.v1.GoQueue/GetMetadata", metadata);
+        Assert.Single(GetMetadataResponse.Parser.ParseFrom(answer.Messages[0]).Topics);
     }
 
     private static Task<byte[]?> AskMetadataAsync(KafkaWire kafka, int topics) => kafka.AskAsync(key: 3, version: 1, body =>

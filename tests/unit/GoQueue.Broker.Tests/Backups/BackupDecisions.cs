@@ -81,6 +81,8 @@ internal static class BackupDecisions
         ("StoredOffset", BackupOmissions.Producers, "Transaction"),
         ("SettingRegistry", Restored, "values"),
         ("AccessRegistry", Restored, "keys rules NextRule"),
+        ("AccessRegistry", Derived, "contents"),
+        ("MetadataImage", BackupOmissions.DeadLetterSources, "DeadLetterSources"),
         ("TenantRegistry", Restored, "tenants"),
         ("QuotaRegistry", Restored, "quotas"),
         ("QuotaRegistry", Derived, "hasEntities"),

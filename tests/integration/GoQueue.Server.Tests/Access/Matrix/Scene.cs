@@ -19,6 +19,9 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
     /// <summary>Appears in the messages and schemas of every scene.</summary>
     public const string Secret = "confidential";
 
+    /// <summary>The key of the messages in every scene.</summary>
+    public const string Key = "canary-key";
+
     private const string Schema = $$"""{\"type\":\"object\",\"required\":[\"{{Secret}}\"],\"title\":\"$schemaTitle\"}""";
 
     private static int scenes;
@@ -119,8 +122,14 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
                 "/v1/schedules",
                 $$$"""{"topic":"$topic","name":"daily","every":"1d","message":{"value":"{{{Secret}}}"}}"""
             ),
+            "written" => KeepAsync(
+                name,
+                "partition",
+                "/v1/transactions/publish",
+                """{"transactionalId":"$transactionalId","producerId":$producer,"epoch":$epoch,"topic":"$topic","value":"a"}"""
+            ),
             "deadLetters" => DeadLetterAsync(),
-            "redrive" => KeepAsync(name, "id", "/v1/redrives", """{"topic":"$deadLetters","rate":0.001}"""),
+            "redrive" => KeepAsync(name, "id", "/v1/redrives", $$"""{"topic":"$deadLetters","key":"{{Key}}","rate":0.001}"""),
             "runningRedrive" => StartRedriveAsync(),
             "key" => KeepAsync(name, "key.id", "/v1/admin/keys", """{"user":"spare"}"""),
             "rule" => KeepAsync(
@@ -138,7 +147,7 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
         await PostAsync("/v1/topics", $$"""{"name":"{{Name("topic")}}","partitions":1,"tracing":"100%"}""");
         values["topicId"] = Image.TryGetTopic(Qualified("topic"), out TopicImage? topic) ? topic.Id.ToString() : string.Empty;
         values["traceId"] = $"{Number:x32}";
-        string message = $$$"""{"value":"{{{Secret}}}","headers":{"traceparent":"00-$traceId-00f067aa0ba902b7-01"}}""";
+        string message = $$$"""{"key":"{{{Key}}}","value":"{{{Secret}}}","headers":{"traceparent":"00-$traceId-00f067aa0ba902b7-01"}}""";
         await PostAsync("/v1/topics/$topic/batch", $$"""{"messages":[{{message}},{{message}},{{message}},{{message}}]}""");
     }
 

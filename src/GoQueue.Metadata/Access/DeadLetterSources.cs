@@ -1,0 +1,209 @@
+using System.Buffers;
+using System.Collections.Immutable;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+using GoQueue.Core.Peers;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Metadata.Access;
+
+/// <summary>
+/// The topics whose messages each named dead-letter topic can contain (docs/adr/0079). An entry lasts as long as the dead-letter topic,
+/// because the messages outlive the declaration of their group. Immutable; empty below format level 3.
+/// </summary>
+public sealed class DeadLetterSources
+{
+    /// <summary>A dead-letter topic with more sources has one pattern instead, which matches all topics of its tenant.</summary>
+    public const int MaxPerTopic = 1000;
+
+    private const byte Section = 135;
+
+    public static readonly DeadLetterSources Empty = new(
+        ImmutableSortedDictionary.Create<string, ImmutableSortedSet<string>>(StringComparer.Ordinal)
+    );
+
+    private static readonly ImmutableSortedSet<string> NoSources = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
+    private readonly ImmutableSortedDictionary<string, ImmutableSortedSet<string>> byTopic;
+
+    private DeadLetterSources(ImmutableSortedDictionary<string, ImmutableSortedSet<string>> byTopic) => this.byTopic = byTopic;
+
+    /// <summary>Returns the recorded topic names and patterns. The source that a name such as <c>orders.dlq</c> implies is omitted.</summary>
+    public IReadOnlyList<string> Of(string deadLetters) => byTopic.GetValueOrDefault(deadLetters, NoSources);
+
+    /// <summary>Returns whether the broker moves, or has moved, messages of the source to the dead-letter topic.</summary>
+    public bool Contains(string deadLetters, string source) =>
+        DeadLetterTopic.SourceOf(deadLetters) == source || TopicPattern.Selects(Of(deadLetters), source);
+
+    /// <summary>Returns the topic or pattern, and all topics whose messages can reach it through any number of dead-letter topics.</summary>
+    internal HashSet<string> Upstream(string name)
+    {
+        HashSet<string> found = new(StringComparer.Ordinal) { name };
+        Stack<string> unvisited = new([name]);
+        while (unvisited.TryPop(out string? next))
+        {
+            foreach (string source in DirectSourcesOf(next).Where(found.Add))
+            {
+                unvisited.Push(source);
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>Applies the effects of a successful command on the sources.</summary>
+    internal static MetadataImage Follow(MetadataImage before, MetadataImage after, MetadataCommand command, MetadataOutcome outcome)
+    {
+        if (after.Level < FormatLevel.Three || outcome.IsRefused)
+        {
+            return after;
+        }
+
+        DeadLetterSources sources = after.DeadLetterSources;
+        IEnumerable<GroupImage> groups = outcome switch
+        {
+            _ when before.Level < FormatLevel.Three => after.Groups,
+            MetadataOutcome.GroupChanged changed when command is DeclareGroupCommand => [changed.Group],
+            MetadataOutcome.TopicCreated created => GroupsThatName(after, created.Topic.Name),
+            MetadataOutcome.TopicRestored restored => GroupsThatName(after, restored.Topic.Name),
+            _ => [],
+        };
+        foreach (GroupImage group in groups)
+        {
+            if (group.Settings is { DeadLetterTopic: { } target } settings && after.TryGetTopic(target, out _))
+            {
+                sources = sources.With(target, settings.Topics);
+            }
+        }
+
+        if (
+            !sources.byTopic.IsEmpty
+            && command is DeleteTopicCommand or RestoreTopicCommand or AlterTenantCommand or UnregisterBrokerCommand
+        )
+        {
+            sources = sources.WithoutRemovedTopics(after);
+        }
+
+        return ReferenceEquals(sources, after.DeadLetterSources) ? after : after with { DeadLetterSources = sources };
+    }
+
+    internal static (MetadataImage Image, MetadataOutcome Outcome) Apply(
+        MetadataImage image,
+        AddDeadLetterSourceCommand command,
+        long version
+    )
+    {
+        if (!image.TryGetTopic(command.DeadLetters, out TopicImage? topic))
+        {
+            return (image, new MetadataOutcome.Refused(new Error(ErrorCode.UnknownTopic, $"no topic has the id {command.DeadLetters}")));
+        }
+
+        DeadLetterSources sources = image.DeadLetterSources.With(topic.Name, [command.Source]);
+        return (image with { Version = version, DeadLetterSources = sources }, new MetadataOutcome.TopicAltered(topic));
+    }
+
+    internal void Write(IBufferWriter<byte> to)
+    {
+        if (byTopic.IsEmpty)
+        {
+            return;
+        }
+
+        to.WriteByte(Section);
+        to.WriteInt32(byTopic.Count);
+        foreach ((string topic, ImmutableSortedSet<string> sources) in byTopic)
+        {
+            to.WriteName(topic);
+            to.WriteInt32(sources.Count);
+            foreach (string source in sources)
+            {
+                to.WriteName(source);
+            }
+        }
+    }
+
+    /// <summary>Reads the optional snapshot section. Breaks the reader unless the section is canonical.</summary>
+    internal static DeadLetterSources Read(ref FieldReader from)
+    {
+        FieldReader ahead = from;
+        if (ahead.ReadByte() != Section)
+        {
+            return Empty;
+        }
+
+        from.ReadByte();
+        ImmutableSortedDictionary<string, ImmutableSortedSet<string>>.Builder all = Empty.byTopic.ToBuilder();
+        string previous = string.Empty;
+        for (int left = from.ReadCount(itemSize: 8, int.MaxValue); left > 0 && !from.IsBroken; left--)
+        {
+            string topic = from.ReadName(TopicName.MaxStoredLength);
+            string[] sources = new string[from.ReadCount(itemSize: 2, MaxPerTopic)];
+            for (int i = 0; i < sources.Length; i++)
+            {
+                sources[i] = from.ReadName(TopicName.MaxStoredLength);
+            }
+
+            all[topic] = NoSources.Union(sources);
+            if (sources.Length == 0 || string.CompareOrdinal(previous, topic) >= 0 || !all[topic].SequenceEqual(sources))
+            {
+                from.Break();
+            }
+
+            previous = topic;
+        }
+
+        if (all.Count == 0)
+        {
+            from.Break();
+        }
+
+        return new DeadLetterSources(all.ToImmutable());
+    }
+
+    private static IEnumerable<GroupImage> GroupsThatName(MetadataImage image, string topic) =>
+        DeadLetterTopic.IsDeadLetterTopic(topic) ? image.Groups.Where(group => group.Settings?.DeadLetterTopic == topic) : [];
+
+    private IEnumerable<string> DirectSourcesOf(string name)
+    {
+        if (DeadLetterTopic.SourceOf(name) is not { } implied)
+        {
+            return [];
+        }
+
+        if (!TopicPattern.IsPattern(name))
+        {
+            return Of(name).Append(implied);
+        }
+
+        // The pattern orders.*.dlq also matches orders.dlq.dlq.
+        string head = name[..name.IndexOf('*', StringComparison.Ordinal)];
+        IEnumerable<string> nested = Enumerable
+            .Range(1, Math.Max(0, head.Length - 1))
+            .Select(length => head[..length])
+            .Where(source => TopicPattern.Selects([name], DeadLetterTopic.Of(DeadLetterTopic.Of(source))));
+        return byTopic.Keys.Where(topic => TopicPattern.Selects([name], topic)).Concat(nested);
+    }
+
+    private DeadLetterSources With(string deadLetters, IEnumerable<string> added)
+    {
+        ImmutableSortedSet<string> known = byTopic.GetValueOrDefault(deadLetters, NoSources);
+        ImmutableSortedSet<string> all = known.Union(added.Where(source => source != DeadLetterTopic.SourceOf(deadLetters)));
+        if (all.Count == known.Count)
+        {
+            return this;
+        }
+
+        string any = TenantName.PrefixOf(TenantName.Of(deadLetters) ?? TenantName.Default) + "*";
+        return new(byTopic.SetItem(deadLetters, all.Count <= MaxPerTopic ? all : NoSources.Add(any).Add(DeadLetterTopic.Of(any))));
+    }
+
+    private DeadLetterSources WithoutRemovedTopics(MetadataImage image)
+    {
+        HashSet<string> restorable = [.. image.DeletedTopics.All.Select(static deleted => deleted.Name)];
+        string[] removed = [.. byTopic.Keys.Where(name => !image.TryGetTopic(name, out _) && !restorable.Contains(name))];
+        return removed.Length == 0 ? this : new(byTopic.RemoveRange(removed));
+    }
+}

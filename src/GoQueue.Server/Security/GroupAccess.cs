@@ -1,0 +1,125 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Groups;
+using GoQueue.Server.Runtime;
+
+namespace GoQueue.Server.Security;
+
+/// <summary>
+/// Authorizes the effect of a change to a whole group, which reaches every topic of the group whether or not the request names it.
+/// The call table applies <see cref="AuthorizeChangeAsync"/> to each call that alters or deletes a group and names no topic.
+/// </summary>
+internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
+{
+    /// <summary>Requires the consume or the alter permission on every topic that the group has. Code: PermissionDenied.</summary>
+    public async ValueTask<Error?> AuthorizeChangeAsync(HttpContext http, string group, CancellationToken cancellationToken) =>
+        MayUse(http, access.ToInternal(http, "*")) && MayUse(http, access.ToInternal(http, "*.dlq"))
+            ? null
+            : await AuthorizeTopicsAsync(http, group, topic => MayUse(http, topic), "consume or alter", cancellationToken);
+
+    /// <summary>
+    /// Authorizes a declaration. Consumers declare their group at startup, so the consume permission suffices for the first declaration
+    /// and for repeating it. Replacing the settings of a declared group requires the alter permission.
+    /// </summary>
+    public async ValueTask<Error?> AuthorizeDeclarationAsync(
+        HttpContext http,
+        GroupImage group,
+        GroupSettings settings,
+        DeclareMode mode,
+        CancellationToken cancellationToken
+    )
+    {
+        GroupSettings before = group.Settings ?? GroupSettings.Empty;
+        Error? error = await AuthorizeSettingsAsync(http, group.Name, before, settings, cancellationToken);
+        bool isRepeated = group.Settings is not null && settings with { Properties = before.Properties } == before;
+        if (error is not null || isRepeated || group.Version == 0 || mode == DeclareMode.Alter) // the call table authorizes Alter
+        {
+            return error;
+        }
+
+        // The settings that the broker gives a new Kafka share group expire, and are not a declaration.
+        bool needsAlter =
+            group.Settings is { ExpiresWhenIdle: false }
+            || access.Decide(http.Caller(), AccessActions.Alter, ResourceKind.Group, group.Name).Rule is { IsDenied: true };
+        return needsAlter && access.Authorize(http, AccessActions.Alter, ResourceKind.Group, group.Name) is { } denied
+            ? denied with
+            {
+                Detail = $"{denied.Detail}; the declaration would change the settings of the group",
+            }
+            : await AuthorizeChangeAsync(http, group.Name, cancellationToken);
+    }
+
+    /// <summary>
+    /// The broker creates a dead-letter topic and writes to it, so naming a new one requires the create permission. A caller that can read
+    /// that topic must be able to read the messages at their source.
+    /// </summary>
+    private async ValueTask<Error?> AuthorizeSettingsAsync(
+        HttpContext http,
+        string group,
+        GroupSettings before,
+        GroupSettings after,
+        CancellationToken cancellationToken
+    )
+    {
+        bool isNewTarget = after.DeadLetterTopic != before.DeadLetterTopic;
+        Error? error = after
+            .Topics.Select(topic => AuthorizeUse(http, ResourceKind.Topic, topic))
+            .FirstOrDefault(static one => one is not null);
+        if (error is not null || after.DeadLetterTopic is not { } target)
+        {
+            return error;
+        }
+
+        error = isNewTarget ? access.Authorize(http, AccessActions.Create, ResourceKind.Topic, target) : null;
+        if (error is not null || !MayConsume(http, target) || MayConsume(http, access.ToInternal(http, "*")))
+        {
+            return error;
+        }
+
+        return (isNewTarget ? after.Topics : after.Topics.Except(before.Topics))
+            .Select(topic => access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, topic))
+            .FirstOrDefault(static one => one is not null)
+            ?? (
+                isNewTarget ? await AuthorizeTopicsAsync(http, group, topic => MayConsume(http, topic), "consume", cancellationToken) : null
+            );
+    }
+
+    /// <summary>Operators declare groups and so do consumers, so either the alter or the consume permission suffices.</summary>
+    public Error? AuthorizeUse(HttpContext http, ResourceKind kind, string name)
+    {
+        bool mayConsume = access.IsOn && access.Decide(http.Caller(), AccessActions.Consume, kind, name).IsAllowed;
+        return access.Authorize(http, mayConsume ? AccessActions.Consume : AccessActions.Alter, kind, name);
+    }
+
+    private async ValueTask<Error?> AuthorizeTopicsAsync(
+        HttpContext http,
+        string group,
+        Func<string, bool> isAllowed,
+        string permission,
+        CancellationToken cancellationToken
+    )
+    {
+        Result<string[]> topics = await GroupTopics.FindAsync(broker.Api.Groups, () => broker.Image, group, cancellationToken);
+        if (!topics.IsOk)
+        {
+            return topics.Error;
+        }
+
+        // The denial is counted and audited, but its error would reveal the topic.
+        return
+            topics.Value.FirstOrDefault(topic => !isAllowed(topic)) is { } denied
+            && access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, denied) is not null
+            ? new Error(
+                ErrorCode.PermissionDenied,
+                $"{http.Caller()} may not change group '{group}': that needs the {permission} permission on every topic of the group"
+            )
+            : null;
+    }
+
+    private bool MayUse(HttpContext http, string topic) =>
+        MayConsume(http, topic) || access.Decide(http.Caller(), AccessActions.Alter, ResourceKind.Topic, topic).IsAllowed;
+
+    private bool MayConsume(HttpContext http, string topic) =>
+        access.Decide(http.Caller(), AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed;
+}

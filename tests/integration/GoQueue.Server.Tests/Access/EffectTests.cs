@@ -1,0 +1,278 @@
+using System.Text.Json;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Kafka.Groups;
+using GoQueue.Kafka.Records;
+using GoQueue.Kafka.Security;
+using GoQueue.Kafka.Topics;
+using GoQueue.Server.Tests.Access.Matrix;
+using GoQueue.Testing;
+
+namespace GoQueue.Server.Tests.Access;
+
+/// <summary>Requests whose effect reaches a resource that they do not name, and marks that only the broker may write.</summary>
+public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantCluster>
+{
+    private SecureNode Node => cluster.Node;
+
+    [Fact]
+    public async Task A_consumer_repeats_its_declaration_but_needs_the_alter_permission_to_change_it()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");
+        const string Declared = """{"settings":{"topics":["$topic"],"maxAttempts":3}}""";
+        const string Changed = """{"settings":{"topics":["$topic"],"filter":"false"}}""";
+
+        Assert.Null(await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "PUT", "/v1/groups/$newGroup", Declared));
+        Assert.Null(await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "PUT", "/v1/groups/$newGroup", Declared));
+        Assert.Equal(Reply.Denied, await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "PUT", "/v1/groups/$newGroup", Changed));
+        Assert.Null(await ErrorAsync(cluster.Keys[Roles.Operator], scene, "PUT", "/v1/groups/$newGroup", Changed));
+    }
+
+    [Theory]
+    [InlineData("PUT")]
+    [InlineData("PATCH")]
+    public async Task The_settings_of_an_undeclared_group_need_rights_on_the_topics_that_it_has_read(string method)
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("group");
+        string key = await DeniedKeyAsync(scene, scene["topic"], "operator", "consumer");
+
+        Reply reply = await SendAsync(key, scene, method, "/v1/groups/$group", """{"settings":{"filter":"false"}}""");
+
+        Assert.Equal(Reply.Denied, reply.Error);
+        Assert.DoesNotContain(scene["topic"], reply.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_operator_cannot_route_dead_letters_or_restore_a_topic_to_a_name_that_it_may_read()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("group", "deletedTopic");
+        string key = await Node.CreateKeyAsync("curious", "operator");
+        await Node.AddRuleAsync("""{"user":"curious","actions":["consume"],"resource":"topic","name":"curious-*"}""");
+
+        Assert.Equal(
+            Reply.Denied,
+            await ErrorAsync(key, scene, "PATCH", "/v1/groups/$group", """{"settings":{"deadLetterTopic":"curious-a.dlq"}}""")
+        );
+        Assert.Equal(
+            Reply.Denied,
+            await ErrorAsync(key, scene, "POST", "/v1/deleted-topics/$deletedTopic/restore", """{"newTopic":"curious-b"}""")
+        );
+        Assert.Null(await ErrorAsync(key, scene, "PATCH", "/v1/groups/$group", """{"settings":{"deadLetterTopic":"other.dlq"}}"""));
+    }
+
+    [Fact]
+    public async Task A_deny_ACL_follows_messages_into_a_named_dead_letter_topic_and_outlives_the_group()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("receipt", "newTopic");
+        await RunAsync(scene, "PATCH", "/v1/groups/$group", """{"settings":{"deadLetterTopic":"$newTopic.dlq"}}""");
+        await RunAsync(scene, "POST", "/v1/groups/$group/reject", """{"receipts":["$receipt"]}""");
+        const string Read = "/v1/topics/$newTopic.dlq/partitions/0/messages";
+        await Eventually.TrueAsync(
+            async () => (await SendAsync(Node.AdminKey, scene, "GET", Read)).Text.Contains(Scene.Secret, StringComparison.Ordinal),
+            "the message is dead-lettered"
+        );
+        await RunAsync(scene, "DELETE", "/v1/groups/$group");
+
+        Assert.Equal(Reply.Denied, await ErrorAsync(await DeniedKeyAsync(scene, scene["topic"], "consumer"), scene, "GET", Read));
+        Assert.Null(await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "GET", Read));
+        JsonElement plan = await RunAsync(scene, "POST", "/v1/redrives", """{"topic":"$newTopic.dlq"}""");
+        Assert.Equal(scene["topic"], plan.GetProperty("targets")[0].GetProperty("topic").GetString());
+    }
+
+    [Fact]
+    public async Task A_redrive_or_restore_to_another_topic_needs_the_same_deny_ACLs_there()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "deletedTopic", "newTopic");
+        await DeniedKeyAsync(scene, scene["topic"]);
+        await DeniedKeyAsync(scene, scene["deletedTopic"]);
+        (string Path, string Body)[] copies =
+        [
+            ("/v1/deleted-topics/$deletedTopic/restore", """{"newTopic":"$newTopic"}"""),
+            ("/v1/redrives", """{"topic":"$deadLetters","targetTopic":"$newTopic"}"""),
+        ];
+
+        foreach ((string path, string body) in copies)
+        {
+            Assert.Equal(Reply.Denied, await ErrorAsync(Node.AdminKey, scene, "POST", path, body));
+        }
+
+        await DeniedKeyAsync(scene, scene["newTopic"]);
+        foreach ((string path, string body) in copies)
+        {
+            Assert.Null(await ErrorAsync(Node.AdminKey, scene, "POST", path, body));
+        }
+    }
+
+    [Fact]
+    public async Task A_redrive_follows_a_copied_source_header_only_to_a_real_or_named_source()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "newTopic");
+        await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
+        await RunAsync(
+            scene,
+            "POST",
+            "/v1/topics/$deadLetters/publish",
+            """{"value":"a","headers":{"goqueue-dlq-source":"$newTopic/0/0"}}"""
+        );
+        await RunAsync(scene, "POST", "/v1/topics/$deadLetters/publish", """{"value":"a","headers":{"goqueue-dlq-source":"$topic/0/0"}}""");
+
+        JsonElement all = await RunAsync(scene, "POST", "/v1/redrives", """{"topic":"$deadLetters"}""");
+        JsonElement named = await RunAsync(scene, "POST", "/v1/redrives", """{"topic":"$deadLetters","source":"$newTopic"}""");
+
+        Assert.Equal((scene["topic"], 5), TargetOf(all));
+        Assert.Equal((scene["newTopic"], 1), TargetOf(named));
+
+        static (string?, int) TargetOf(JsonElement plan) =>
+            (
+                Assert.Single(plan.GetProperty("targets").EnumerateArray()).GetProperty("topic").GetString(),
+                plan.GetProperty("letters").GetInt32()
+            );
+    }
+
+    [Fact]
+    public async Task A_forged_link_does_not_reveal_the_key_of_a_denied_message_in_a_trace()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic");
+        string key = await DeniedKeyAsync(scene, scene["topic"], "consumer");
+        await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1,"tracing":"100%"}""");
+        await RunAsync(scene, "POST", "/v1/topics/$newTopic/publish", """{"value":"a","headers":{"goqueue-dlq-source":"$topic/0/0"}}""");
+
+        string trace = string.Empty;
+        await Eventually.TrueAsync(
+            async () =>
+                (trace = (await SendAsync(key, scene, "GET", "/v1/traces/search?topic=$newTopic")).Text).Contains(
+                    "events",
+                    StringComparison.Ordinal
+                ),
+            "the trace is written"
+        );
+
+        Assert.DoesNotContain(Scene.Key, trace, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_client_cannot_publish_a_batch_with_the_mark_of_a_targeted_redrive()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic");
+        byte[] batch = KafkaCalls.Batch();
+        TargetedBatch.Mark(batch);
+        Request[] requests =
+        [
+            new GrpcRequest(
+                "/goqueue.v1.GoQueue/PublishStream",
+                $$"""{"topic":"{{scene["topic"]}}","batch":"{{Convert.ToBase64String(batch)}}"}"""
+            ),
+            KafkaCall.Of<ProduceRequest, ProduceResponse>(
+                new() { Acks = -1, Topics = [new() { Name = scene["topic"], Partitions = [new() { Records = new(batch) }] }] }
+            ),
+        ];
+
+        foreach (Request request in requests)
+        {
+            Assert.Contains("attribute bit 0", (await request.SendAsync(Node, Node.AdminKey)).Text, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task The_audit_log_has_the_true_result_of_Kafka_requests_and_no_credentials()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic");
+        string key = await DeniedKeyAsync(scene, scene["topic"], "operator");
+        await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
+
+        await DeleteAsync(scene["topic"]);
+        await DeleteAsync(scene["topic"], scene["newTopic"]);
+        await KafkaCall.Of<DeleteGroupsRequest, DeleteGroupsResponse>(new() { Groups = ["missing"] }).SendAsync(Node, key);
+        await SendAsync(Node.AdminKey, scene, "POST", "/v1/backups", """{"url":"s3://id:hunter2/x@bucket/prefix"}""");
+
+        await Eventually.TrueAsync(
+            () => Node.AuditLines().Any(static line => line.Contains("/v1/backups", StringComparison.Ordinal)),
+            "the log is written"
+        );
+        IEnumerable<string?> results =
+            from line in Node.AuditLines()
+            let entry = JsonSerializer.Deserialize<JsonElement>(line)
+            where entry.GetProperty("user").GetString() == $"user-{scene.Number}" && line.Contains("Kafka ", StringComparison.Ordinal)
+            select entry.GetProperty("result").GetString();
+        Assert.Equal(
+            ["refused: TopicAuthorizationFailed", "partly refused: TopicAuthorizationFailed", "refused: GroupIdNotFound"],
+            results
+        );
+        Assert.DoesNotContain(Node.AuditLines(), static line => line.Contains("hunter2", StringComparison.Ordinal));
+
+        Task DeleteAsync(params string[] topics) =>
+            KafkaCall
+                .Of<DeleteTopicsRequest, DeleteTopicsResponse>(
+                    new() { Topics = [.. topics.Select(static name => new DeleteTopicsRequest.Topic { Name = name })] }
+                )
+                .SendAsync(Node, key);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", true)]
+    [InlineData("::1", true)]
+    [InlineData("*", true)]
+    [InlineData("localhost", false)]
+    [InlineData("127.0.0.*", false)]
+    [InlineData("10.0.0.0/8", false)]
+    [InlineData("010.0.0.1", false)]
+    [InlineData("0.0.0.0", false)]
+    public async Task An_ACL_host_must_be_able_to_match(string host, bool isAccepted)
+    {
+        CreateAclsRequest.Acl acl = new()
+        {
+            Kind = 2,
+            Name = "unused",
+            Match = 3,
+            Principal = "User:unused",
+            Host = host,
+            Operation = 3,
+            Permission = 2,
+        };
+        string rule = $$"""{"rules":[{"user":"unused","kafkaOperation":"Read","resource":"topic","name":"unused","host":"{{host}}"}]}""";
+
+        Reply kafka = await KafkaCall.Of<CreateAclsRequest, CreateAclsResponse>(new() { Acls = [acl] }).SendAsync(Node, Node.AdminKey);
+        Reply rest = await new RestRequest("POST", "/v1/admin/acls", rule).SendAsync(Node, Node.AdminKey);
+
+        Assert.Equal(isAccepted ? (null, null) : ("InvalidRequest", "INVALID_ARGUMENT"), (kafka.Error, rest.Error));
+    }
+
+    [Theory]
+    [InlineData("""{"group":"$newGroup","startTimeMs":1769860800}""", "Unix seconds")]
+    [InlineData("""{"group":"$newGroup","settings":{"keyRate":"1000/M"}}""", "M is ambiguous")]
+    [InlineData("""{"group":"$newGroup","settings":{"deadLetterTopic":"TOPIC-$number-X.dlq"}}""", "differs only in case")]
+    public async Task A_declaration_rejects_a_value_that_is_ambiguous_or_cannot_work(string definition, string cause)
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");
+        string json = Request.Expand(definition, name => name == "number" ? $"{scene.Number}" : scene[name]);
+        Request[] requests =
+        [
+            new RestRequest("POST", "/v1/groups", json),
+            new GrpcRequest("/goqueue.v1.Groups/Create", $$"""{"definition":{{json}}}"""),
+        ];
+
+        foreach (Request request in requests)
+        {
+            Assert.Contains(cause, (await request.SendAsync(Node, Node.AdminKey)).Text, StringComparison.Ordinal);
+        }
+    }
+
+    private async Task<string> DeniedKeyAsync(Scene scene, string topic, params string[] roles)
+    {
+        string user = $"user-{scene.Number}";
+        await Node.AddRuleAsync($$"""{"user":"{{user}}","deny":true,"actions":["all"],"resource":"topic","name":"{{topic}}"}""");
+        return await Node.CreateKeyAsync(user, roles);
+    }
+
+    private static RestRequest Build(Scene scene, string method, string path, string? body) =>
+        new(method, Request.Expand(path, name => scene[name]), body is null ? null : Request.Expand(body, name => scene[name]));
+
+    private Task<JsonElement> RunAsync(Scene scene, string method, string path, string? body = null) =>
+        Build(scene, method, path, body).RunAsync(Node, Node.AdminKey);
+
+    private Task<Reply> SendAsync(string key, Scene scene, string method, string path, string? body = null) =>
+        Build(scene, method, path, body).SendAsync(Node, key);
+
+    private async Task<string?> ErrorAsync(string key, Scene scene, string method, string path, string? body = null) =>
+        (await SendAsync(key, scene, method, path, body)).Error;
+}

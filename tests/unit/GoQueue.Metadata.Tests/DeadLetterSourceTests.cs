@@ -1,0 +1,106 @@
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
+using static GoQueue.Metadata.Tests.Sample;
+
+namespace GoQueue.Metadata.Tests;
+
+/// <summary>The ACLs of a topic follow its messages through dead-letter topics.</summary>
+public sealed class DeadLetterSourceTests
+{
+    private static readonly AddDeadLetterSourceCommand Salaries = new(Id(1), "salaries");
+
+    private static readonly DeclareGroupCommand Declaration = new(
+        new CreateGroupCommand(Group(1), "payroll", GroupType.Shared, Assignor.Sticky, GroupStart.Earliest, Created),
+        0,
+        new GroupSettings { Topics = ["sal*"], DeadLetterTopic = "shared.dlq" }
+    );
+
+    [Theory]
+    [InlineData("shared.dlq", false)]
+    [InlineData("shared.dlq.dlq", false)]
+    [InlineData("salaries.dlq.dlq", false)]
+    [InlineData("sh*.dlq", false)]
+    [InlineData("salaries.*.dlq", false)]
+    [InlineData("other.dlq", true)]
+    [InlineData("shared", true)]
+    public void A_deny_ACL_covers_every_topic_downstream(string topic, bool isAllowed)
+    {
+        AccessRule deny = Rule(AccessActions.Consume, "salaries") with { IsDenied = true };
+        AccessPolicy policy = AccessPolicy.Of(StateAfter(Create(1, "shared.dlq"), Salaries, Add(deny)).Image);
+
+        Assert.Equal(isAllowed, policy.Decide("ada", ["consumer"], "default", AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed);
+        Assert.Equal(isAllowed, policy.EscapesDenyRule("salaries", topic));
+    }
+
+    [Fact]
+    public void Publishing_to_a_named_dead_letter_topic_needs_the_permission_on_its_sources()
+    {
+        MetadataState state = StateAfter(Create(1, "shared.dlq"), Add(Rule(AccessActions.Publish, "shared")));
+        Assert.True(MayPublish());
+
+        state.Apply(Salaries, 10);
+        Assert.False(MayPublish());
+
+        state.Apply(Add(Rule(AccessActions.Publish, "salaries")), 11);
+        Assert.True(MayPublish());
+
+        bool MayPublish() =>
+            AccessPolicy.Of(state.Image).Decide("ada", [], "default", AccessActions.Publish, ResourceKind.Topic, "shared.dlq").IsAllowed;
+    }
+
+    [Fact]
+    public void Declared_topics_are_sources_from_level_three_and_in_any_order_of_creation()
+    {
+        MetadataState old = LevelOneStateAfter(Create(1, "shared.dlq"), Declaration);
+        Assert.Empty(old.Image.DeadLetterSources.Of("shared.dlq"));
+        old.Apply(new RaiseLevelCommand(FormatLevel.Three), 10);
+
+        Assert.All(
+            [old, StateAfter(Declaration, Create(1, "shared.dlq")), StateAfter(Create(1, "shared.dlq"), Declaration)],
+            static state => Assert.True(state.Image.DeadLetterSources.Contains("shared.dlq", "salaries"))
+        );
+        Assert.Equal(FormatLevel.Three, CommandLevel.Of(Salaries));
+    }
+
+    [Fact]
+    public void Sources_survive_a_snapshot_and_end_with_the_permanent_deletion_of_the_topic()
+    {
+        Assert.Equal(Salaries, MetadataCommandCodec.Decode(Encoded(Salaries)).Value);
+        MetadataState written = StateAfter(
+            Create(1, "shared.dlq"),
+            Salaries,
+            new DeleteTopicCommand(Id(1)) { At = Created, KeptUntil = new UnixMillis(Created.Value + 1) }
+        );
+
+        MetadataState read = MetadataState.ReadSnapshot(written.Snapshot()).Value;
+
+        Assert.Equal(written.Snapshot(), read.Snapshot());
+        Assert.Equal(["salaries"], read.Image.DeadLetterSources.Of("shared.dlq"));
+        read.Apply(new DeleteTopicCommand(Id(1)), 10);
+        Assert.Empty(read.Image.DeadLetterSources.Of("shared.dlq"));
+    }
+
+    [Fact]
+    public void Too_many_sources_become_a_pattern()
+    {
+        IEnumerable<MetadataCommand> added = Enumerable
+            .Range(0, DeadLetterSources.MaxPerTopic + 1)
+            .Select(static i => Salaries with { Source = $"t{i}" });
+
+        Assert.Equal(["*", "*.dlq"], StateAfter([Create(1, "shared.dlq"), .. added]).Image.DeadLetterSources.Of("shared.dlq"));
+    }
+
+    private static AlterAccessCommand Add(AccessRule rule) => new([new AccessChange.AddRule(rule)], MayLeaveNoAdmin: true);
+
+    private static AccessRule Rule(AccessActions actions, string topic) =>
+        new()
+        {
+            Subject = AccessSubject.User("ada"),
+            Actions = actions,
+            Resource = ResourceKind.Topic,
+            Name = topic,
+        };
+}
