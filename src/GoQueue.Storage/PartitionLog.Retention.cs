@@ -28,10 +28,6 @@ public sealed partial class PartitionLog
     /// <summary>The offset up to which this replica has recorded that it may delete segments. Writer only.</summary>
     public Offset StoredStart => logStart.Promised;
 
-    /// <summary>Records the start of a log that is about to be created there, so that the earlier records do not count as missing.</summary>
-    public static void KeepStart(ILogDirectory directory, LogIdentity identity, Offset start) =>
-        new LogStartFile(start, start).Store(new LogFolder(directory, identity));
-
     /// <summary>Persists the promised start and the log start offset if either has increased. Writer only.</summary>
     /// <exception cref="DiskFullException">The disk is full. The previous values remain.</exception>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>

@@ -227,19 +227,15 @@ internal sealed partial class PartitionTable(
         Offset first = snapshot.LogStart;
         TryRemove(id, out _);
         await loop.CloseAsync();
-        await RemoveFilesAsync(id.ToString(), id);
-        try
-        {
-            await environment.Committers.RunAsync(() =>
-            {
-                TakeIncoming(id);
+        await inventory.StoreAsync(this); // without this replica, whose earlier start would count as missing after a crash
+        await RemoveFilesAsync(id.ToString(), id); try { await environment.Committers.RunAsync(() => { TakeIncoming(id);
                 ILogDirectory own = DirectoryOf(id);
                 if (snapshot.Before.Epoch != LeaderEpoch.None)
                 {
                     PartitionLog.KeepEpochBefore(own, LogIdentity.Of(id), snapshot.Before);
                 }
 
-                PartitionLog.KeepStart(own, LogIdentity.Of(id), first);
+                
                 PartitionLog.KeepIncomingState(own, LogIdentity.Of(id), snapshot.At, snapshot.State);
                 return true;
             });

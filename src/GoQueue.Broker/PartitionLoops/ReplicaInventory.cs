@@ -25,7 +25,9 @@ internal sealed class ReplicaInventory
     private readonly IMetadataLog metadata;
     private readonly NodeId self;
     private readonly ConcurrentDictionary<TopicPartition, InventoryEntry> unopened;
-    private SortedDictionary<TopicPartition, InventoryEntry> stored;
+    private readonly Lock gate = new();
+private SortedDictionary<TopicPartition, InventoryEntry> stored;
+private Task storing = Task.CompletedTask;
 
     /// <summary>Reads the inventory. Call it before any partition directory is created.</summary>
     public ReplicaInventory(NodeId self, ILogDirectory data, ILogDirectory partitions, BrokerEnvironment environment, IMetadataLog metadata)
@@ -79,9 +81,18 @@ internal sealed class ReplicaInventory
         }
     }
 
-    /// <summary>Writes the file if it is out of date. Calls must not overlap.</summary>
-    public async Task StoreAsync(PartitionTable table)
+    /// <summary>Writes the file if it is out of date. Thread-safe.</summary>
+    public Task StoreAsync(PartitionTable table)
     {
+        lock (gate)
+        {
+            return storing = StoreAfterAsync(storing, table);
+        }
+    }
+
+    private async Task StoreAfterAsync(Task earlier, PartitionTable table)
+    {
+        await earlier;
         MetadataImage image = metadata.Image;
         if (image.Level < FormatLevel.Three)
         {
