@@ -228,14 +228,18 @@ internal sealed partial class PartitionTable(
         TryRemove(id, out _);
         await loop.CloseAsync();
         await inventory.StoreAsync(this); // without this replica, whose earlier start would count as missing after a crash
-        await RemoveFilesAsync(id.ToString(), id); try { await environment.Committers.RunAsync(() => { TakeIncoming(id);
+        await RemoveFilesAsync(id.ToString(), id);
+        try
+        {
+            await environment.Committers.RunAsync(() =>
+            {
+                TakeIncoming(id);
                 ILogDirectory own = DirectoryOf(id);
                 if (snapshot.Before.Epoch != LeaderEpoch.None)
                 {
                     PartitionLog.KeepEpochBefore(own, LogIdentity.Of(id), snapshot.Before);
                 }
 
-                
                 PartitionLog.KeepIncomingState(own, LogIdentity.Of(id), snapshot.At, snapshot.State);
                 return true;
             });

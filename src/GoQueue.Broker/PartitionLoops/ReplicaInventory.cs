@@ -26,8 +26,8 @@ internal sealed class ReplicaInventory
     private readonly NodeId self;
     private readonly ConcurrentDictionary<TopicPartition, InventoryEntry> unopened;
     private readonly Lock gate = new();
-private SortedDictionary<TopicPartition, InventoryEntry> stored;
-private Task storing = Task.CompletedTask;
+    private SortedDictionary<TopicPartition, InventoryEntry> stored;
+    private Task storing = Task.CompletedTask;
 
     /// <summary>Reads the inventory. Call it before any partition directory is created.</summary>
     public ReplicaInventory(NodeId self, ILogDirectory data, ILogDirectory partitions, BrokerEnvironment environment, IMetadataLog metadata)

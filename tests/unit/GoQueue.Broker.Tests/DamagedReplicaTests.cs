@@ -22,7 +22,7 @@ public sealed class DamagedReplicaTests
     [Fact]
     public async Task A_follower_that_finds_damage_at_its_start_begins_anew_and_is_in_sync_again()
     {
-        await using TestCluster cluster = await StartAsync();
+        await using TestCluster cluster = await StartAsync(TestBroker.WithoutJournal);
         ClusterNode node = cluster["n3"];
         await node.CrashAsync();
         await cluster.FenceAsync("n3");
@@ -219,7 +219,7 @@ public sealed class DamagedReplicaTests
     public async Task The_only_replica_whose_file_is_cut_refuses_the_lost_range_and_goes_on()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(count: 1, configure: options =>
-            options with
+            TestBroker.WithoutJournal(options) with
             {
                 TailCacheBytesPerPartition = 0,
             }

@@ -38,7 +38,7 @@ public sealed class FailureTests
     [Fact]
     public async Task Batches_that_come_in_while_the_disk_fails_are_refused()
     {
-        await using TestBroker broker = TestBroker.Open();
+        await using TestBroker broker = TestBroker.Open(configure: TestBroker.WithoutJournal);
         TopicPartition partition = await broker.CreateAsync("orders");
         Assert.True((await broker.PublishAsync(partition, Batches.Of("a"))).IsOk);
         int thread = Environment.CurrentManagedThreadId; // turns run on the thread that asks
@@ -126,7 +126,7 @@ public sealed class FailureTests
     [Fact]
     public async Task A_failed_flush_stops_the_partition_says_so_and_recovers_through_a_restart()
     {
-        TestBroker before = TestBroker.Open();
+        TestBroker before = TestBroker.Open(configure: TestBroker.WithoutJournal);
         TopicPartition partition = await before.CreateAsync("orders");
         Assert.True((await before.PublishAsync(partition, Batches.Of("a"))).IsOk);
         before.Disk.FailFlush = before.Disk.Flushes + 1;
@@ -164,7 +164,7 @@ public sealed class FailureTests
     [Fact]
     public async Task A_failed_flush_of_one_partition_leaves_the_others_serving()
     {
-        await using TestBroker broker = TestBroker.Open();
+        await using TestBroker broker = TestBroker.Open(configure: TestBroker.WithoutJournal);
         TopicPartition broken = await broker.CreateAsync("orders");
         TopicPartition sound = await broker.CreateAsync("payments");
         await broker.PublishAsync(broken, Batches.Of("a"));
@@ -197,8 +197,15 @@ public sealed class FailureTests
             int acknowledged = 0;
             for (int i = 0; i < Count && acknowledged == i; i++)
             {
-                PublishReceipt receipt = await before.PublishAsync(partition, Batches.From(Producer, 0, i, $"m{i}"));
-                acknowledged += receipt.IsOk ? 1 : 0;
+                try
+                {
+                    PublishReceipt receipt = await before.PublishAsync(partition, Batches.From(Producer, 0, i, $"m{i}"));
+                    acknowledged += receipt.IsOk ? 1 : 0;
+                }
+                catch (VirtualCrashException)
+                {
+                    // The journal's turn runs on this thread, and the process has died in it.
+                }
             }
 
             disk.Crash(mode);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Replication;
@@ -46,7 +47,7 @@ public sealed class StuckReplicaTests
     [Fact]
     public async Task R9_a_leader_whose_flush_failed_proposes_nothing_and_says_so_until_it_is_heard()
     {
-        await using TestCluster cluster = await StartAsync(); // the window is an hour: nobody leaves the set by being slow in earnest
+        await using TestCluster cluster = await StartAsync(journal: JournalMode.Off); // the window is an hour: nobody leaves the set by being slow in earnest
         await cluster.CreateAsync(TopicSettings.Default with { RetentionMillis = -1 });
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of("a"))).IsOk);
         ClusterNode leader = cluster.Leader;
@@ -307,10 +308,11 @@ public sealed class StuckReplicaTests
             ])
         );
 
-    private static Task<TestCluster> StartAsync(int count = 3, int? ship = 2) =>
+    private static Task<TestCluster> StartAsync(int count = 3, int? ship = 2, JournalMode journal = JournalMode.On) =>
         TestCluster.StartAsync(count, configure: options =>
             options with
             {
+                JournalMode = journal,
                 TailCacheBytesPerPartition = 0,
                 MaintenanceInterval = TimeSpan.FromMilliseconds(50),
                 Replication = options.Replication with

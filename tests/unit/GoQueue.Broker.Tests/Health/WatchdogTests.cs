@@ -1,4 +1,5 @@
 using GoQueue.Broker.Tests.Controller;
+using GoQueue.Metadata.Quorum;
 using GoQueue.Metadata.Topics;
 using static GoQueue.Broker.Tests.Controller.TestMembers;
 
@@ -11,7 +12,7 @@ public sealed class WatchdogTests
     [InlineData(2)]
     public void A_node_with_a_hung_disk_withdraws_and_rejoins(int hung)
     {
-        using TestMembers members = Of(3);
+        using TestMembers members = ThreeVoters();
         members[hung].Prober.Hold();
 
         members.Until(() => members[hung].Member.IsWithdrawn, 6000, "the node withdraws");
@@ -27,7 +28,7 @@ public sealed class WatchdogTests
     [Fact]
     public void A_leader_with_a_hung_disk_is_replaced()
     {
-        using TestMembers members = Of(3);
+        using TestMembers members = ThreeVoters();
         TopicImage topic = members.Create(Nodes(2, 3, 1));
         members[2].Prober.Hold();
 
@@ -39,7 +40,7 @@ public sealed class WatchdogTests
     [Fact]
     public void No_node_withdraws_while_all_disks_hang_but_all_report_it()
     {
-        using TestMembers members = Of(3);
+        using TestMembers members = ThreeVoters();
         int[] all = [1, 2, 3];
         Array.ForEach(all, node => members[node].Prober.Hold());
 
@@ -52,5 +53,14 @@ public sealed class WatchdogTests
             15_000,
             "every node is unavailable"
         );
+    }
+
+    private static TestMembers ThreeVoters()
+    {
+        TestMembers members = Of(3);
+        members.Metadata.Members.AddRange(
+            members.Image.Brokers.Select(static broker => new QuorumMember(broker.Node, broker.Incarnation, "host", 7000))
+        );
+        return members;
     }
 }
