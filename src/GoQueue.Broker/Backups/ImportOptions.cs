@@ -6,7 +6,9 @@ using GoQueue.Core.Fields;
 namespace GoQueue.Broker.Backups;
 
 /// <summary>Determines, together with the uploaded frames, the content of a restored log.</summary>
-/// <param name="Groups">Maps the group names in the backup to ids in this cluster. The cursors of other groups are dropped.</param>
+/// <param name="Groups">
+/// Maps the groups of the backup to ids in this cluster: by name for an archive, by id for a cut. The cursors of other groups are dropped.
+/// </param>
 internal sealed record ImportOptions(int SegmentBytes, bool KeepsSchedules, IReadOnlyDictionary<string, GroupId> Groups)
 {
     private const int SmallestGroup = 2 + 16;

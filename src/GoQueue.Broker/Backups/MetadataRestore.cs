@@ -41,7 +41,7 @@ internal sealed class MetadataRestore(BrokerEnvironment environment, IMetadataLo
                 return error;
             }
 
-            adapted.Add(BackupEntries.Encode(entry));
+            adapted.Add(BackupEntries.Encode(entry, metadata.Image.Level));
         }
 
         ImportCommand command = new(adapted);

@@ -190,7 +190,13 @@ internal sealed class PartitionImport(
             Require(RecordBatchValidator.ValidateStored(rest[..(int)header.TotalSize]) is null, "a batch is corrupt");
             Require(header.BaseOffset >= next && header.BaseOffset - next < int.MaxValue, "the batches are out of order");
             AdvanceEpoch(header.LeaderEpoch);
-            if (options.Cut is { } cut)
+            if (options.Cut is { IsDetached: true } detached)
+            {
+                ArrayBufferWriter<byte> withinCut = new((int)header.TotalSize);
+                CutRecords.Copy(rest[..(int)header.TotalSize], head!.StateAt, detached.Mark, withinCut);
+                detachment.Copy(withinCut.WrittenSpan, copied);
+            }
+            else if (options.Cut is { } cut)
             {
                 CutRecords.Copy(rest[..(int)header.TotalSize], head!.StateAt, cut.Mark, copied);
             }
@@ -233,7 +239,16 @@ internal sealed class PartitionImport(
                 AdvanceEpoch(cut.Epoch);
                 AppendRecords(target, CutRecords.Finish(fold.State, end, cut.IsCommitted, cut.ExpiresProducers, source.Time));
             }
-            else
+
+            if (options.Cut is { IsDetached: true })
+            {
+                // The markers decide which transactional acknowledgements the cursors have.
+                fold.Adopted(end);
+                end = target.EndOffset;
+                TakeCursors(fold.State);
+            }
+
+            if (options.Cut is not { IsDetached: false })
             {
                 AppendRecords(
                     target,
@@ -258,6 +273,16 @@ internal sealed class PartitionImport(
         }
 
         IsComplete = true;
+    }
+
+    private void TakeCursors(PartitionState restored)
+    {
+        foreach ((GroupId saved, GroupCursor cursor) in restored.Cursors.All)
+        {
+            ArrayBufferWriter<byte> bytes = new();
+            SavedCursor.Write(cursor, bytes);
+            AddCursor(saved.ToString(), bytes.WrittenSpan);
+        }
     }
 
     private void AppendRecords(PartitionLog target, IReadOnlyList<SharedBuffer> records)

@@ -3,6 +3,7 @@ using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Backups;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
@@ -82,10 +83,10 @@ public sealed class RestoreRequests
         MetadataImage image = metadata.Image;
         TopicId id = saved.IdIn(image, backupId);
         bool isRestored = image.TryGetTopic(id, out _);
-        return isRestored || validateOnly ? new RestorePlan(id, isRestored)
+        return !isRestored && CheckName(image, saved) is { } exposed ? exposed
+            : isRestored || validateOnly ? new RestorePlan(id, isRestored)
             : image.TryGetTopic(saved.Name, out _) ? new Error(ErrorCode.TopicAlreadyExists, $"topic {saved.Name} already exists")
-            : TenantName.Of(saved.Name) is { } tenant && !image.Tenants.Contains(tenant)
-                ? new Error(ErrorCode.UnknownTenant, $"tenant {tenant} does not exist; create it with `goqueue tenant create {tenant}`")
+            : CheckTenant(image, saved.Name) is { } unknown ? unknown
             : Place(saved, id, image);
     }
 
@@ -135,19 +136,46 @@ public sealed class RestoreRequests
             : await nodes.CallAsync(inSync, new StagingCall(StagingStep.Write, partition, position, data), cancellationToken);
 
     /// <summary>Creates the topic. Errors: PreconditionFailed (an upload is incomplete), TopicAlreadyExists, InvalidArgument.</summary>
+    /// <param name="acls">The ACL entries of the backup.</param>
     public async ValueTask<Error?> CommitAsync(
         TopicId id,
         ReadOnlyMemory<byte> entry,
         string prefix,
         IReadOnlyList<RestoreReplicas> placement,
+        IEnumerable<ReadOnlyMemory<byte>> acls,
         CancellationToken cancellationToken
     )
     {
-        if (!SavedTopic.Read(entry.Span, prefix).TryGet(out SavedTopic? saved, out Error error))
+        List<AccessRule> rules = [];
+        foreach (ReadOnlyMemory<byte> acl in acls)
         {
-            return error;
+            if (!BackupEntries.Decode(acl.Span).TryGet(out MetadataImage? decoded, out Error unreadable))
+            {
+                return unreadable;
+            }
+
+            rules.AddRange(decoded.Access.Rules);
         }
 
+        return SavedTopic.Read(entry.Span, prefix).TryGet(out SavedTopic? saved, out Error error)
+            ? CheckName(metadata.Image, saved) ?? await CommitAsync(id, saved, placement, rules, cancellationToken)
+            : error;
+    }
+
+    internal static Error? CheckTenant(MetadataImage image, string topic) =>
+        TenantName.Of(topic) is { } tenant && !image.Tenants.Contains(tenant)
+            ? new Error(ErrorCode.UnknownTenant, $"tenant {tenant} does not exist; create it with `goqueue tenant create {tenant}`")
+            : null;
+
+    /// <summary>Adds the ACLs that deny access to the source topic, and then creates the topic.</summary>
+    internal async ValueTask<Error?> CommitAsync(
+        TopicId id,
+        SavedTopic saved,
+        IReadOnlyList<RestoreReplicas> placement,
+        IEnumerable<AccessRule> savedAcls,
+        CancellationToken cancellationToken
+    )
+    {
         if (placement.Count != saved.Topic.Partitions.Count)
         {
             return new Error(
@@ -156,7 +184,15 @@ public sealed class RestoreRequests
             );
         }
 
-        if ((await InstallAsync(id, placement, cancellationToken)).TryGet(out long highest, out error))
+        foreach (AccessRule denial in RestoredAccess.MissingDenials(metadata.Image, savedAcls, saved.Topic.Name, saved.Name))
+        {
+            if (await ProposeAsync(BackupEntries.Of(denial), cancellationToken) is { Code: not ErrorCode.None } rejection)
+            {
+                return rejection;
+            }
+        }
+
+        if ((await InstallAsync(id, placement, cancellationToken)).TryGet(out long highest, out Error error))
         {
             // Kafka clients ignore a leader whose epoch is below one that they have seen. See also TopicRequests.Place.
             highest = Math.Max(highest, saved.Topic.Partitions.Max(static partition => partition.LeaderEpoch.Value));
@@ -254,8 +290,14 @@ public sealed class RestoreRequests
         return epochs.MaxBy(static epoch => epoch.IsOk ? epoch.Value : long.MaxValue);
     }
 
+    /// <summary>The ACLs and tenants of this cluster say nothing about a topic that it never had, so such a topic can get any name.</summary>
+    private static Error? CheckName(MetadataImage image, SavedTopic saved) =>
+        image.TryGetTopic(saved.Topic.Name, out _) || image.TryGetTopic(saved.Topic.Id, out _) || image.IsDeleted(saved.Topic.Id)
+            ? RestoredAccess.CheckName(image, saved.Topic.Name, saved.Name)
+            : null;
+
     private async Task<Error> ProposeAsync(MetadataImage entry, CancellationToken cancellationToken) =>
-        (await metadata.DecideAsync(new ImportCommand([BackupEntries.Encode(entry)]), cancellationToken)).Error;
+        (await metadata.DecideAsync(new ImportCommand([BackupEntries.Encode(entry, metadata.Image.Level)]), cancellationToken)).Error;
 
     private Task<Result<long>> DiscardAsync(TopicId id, CancellationToken cancellationToken) =>
         nodes.CallAsync(

@@ -83,7 +83,7 @@ internal sealed class BrokerServices
             Tiering = new TieringRequests(options, environment, partitions),
             Backups = new BackupRequests(environment, metadata, Leader.Routes),
             Restores = restores,
-            BackupJobs = new BackupJobs(new BackupServices(options, environment, metadata, Leader.Routes, restores)),
+            BackupJobs = new BackupJobs(new BackupServices(options, environment, metadata, Leader.Routes, restores, partitions)),
             Schemas = new SchemaRequests(environment, metadata, Leader.Documents),
             Acts = CreatePlanner(topicQuotas),
             CatchUps = new CatchUpRequests(options.Node, partitions, metadata, environment.Peers),

@@ -6,56 +6,94 @@ using GoQueue.Core.Tiering;
 namespace GoQueue.Broker.Tiering;
 
 /// <summary>
-/// Reads the footers of the ranges that replicas on this node want to evict. A node with a wrong URL or an unshared directory therefore
-/// keeps its segments, and so does a replica that finds an object missing.
+/// Downloads and verifies the ranges that replicas on this node want to evict, immediately before the eviction. A missing or corrupt object
+/// is uploaded again from the local log. A node with a wrong URL, an unshared directory or another cluster's store keeps its segments.
 /// </summary>
 internal sealed class EvictionChecks(TieredStorage storage, BrokerOptions options, BrokerEnvironment environment, PartitionTable partitions)
 {
     private const int ConcurrentPartitions = 16;
 
-    /// <summary>Keeps one partition's backlog from delaying the others.</summary>
-    private const int RangesPerRound = 256;
+    /// <summary>A check evicts after this many bytes, which keeps its evidence fresh and one backlog from delaying the others.</summary>
+    private const long BytesPerEviction = 256 << 20;
+
+    /// <summary>A node with a full disk does not wait for its maintenance pass, but runs one after this many ticks.</summary>
+    private const int TicksWhenFull = 3;
 
     private TimeSpan nextWarningAt = TimeSpan.MinValue;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using PeriodicTimer timer = new(UploadLoop.TickOf(options), environment.Time);
-        while (await timer.WaitForNextTickAsync(cancellationToken))
+        for (long tick = 0; await timer.WaitForNextTickAsync(cancellationToken); tick++)
         {
-            foreach (PartitionLoop[] some in partitions.InOrder().Where(static loop => loop.Tier.WantsCheck).Chunk(ConcurrentPartitions))
+            if (environment.Disk.IsFull && tick % TicksWhenFull == 0)
             {
-                await TaskWaiting.AllAsync(some.Select(loop => CheckAsync(loop, cancellationToken)));
+                await ForEachAsync(static loop => loop.Topic.Tiered, static async loop => await loop.MaintainAsync());
             }
+
+            await ForEachAsync(static loop => loop.Tier.WantsCheck, loop => CheckAsync(loop, cancellationToken));
+        }
+    }
+
+    private async Task ForEachAsync(Func<PartitionLoop, bool> selects, Func<PartitionLoop, Task> step)
+    {
+        foreach (PartitionLoop[] some in partitions.InOrder().Where(selects).Chunk(ConcurrentPartitions))
+        {
+            await TaskWaiting.AllAsync(some.Select(step));
         }
     }
 
     private async Task CheckAsync(PartitionLoop loop, CancellationToken cancellationToken)
     {
         PartitionTier tier = loop.Tier;
-        Offset before = tier.CheckedEnd;
-        tier.MarkReadable(new OffsetRange(Offset.Zero, loop.LogStart)); // deleted offsets need no object
-        for (int i = 0; i < RangesPerRound && tier.WantsCheck; i++)
+        Offset firstLocal = loop.FirstKept;
+        Error error = default;
+        try
         {
-            if (
-                !(await new RangeReader(storage.Cache, loop.Partition, tier.Manifest).FindAsync(tier.CheckedEnd)).TryGet(
-                    out TieredRange? range,
-                    out Error error
-                ) || !(await storage.Ranges.ReadFooterAsync(loop.Partition, range, cancellationToken)).TryGet(out _, out error)
-            )
+            error = (await storage.Ownership(cancellationToken)).Error; // the owner of the store can delete any object
+            tier.MarkReadable(new OffsetRange(Offset.Zero, loop.LogStart)); // deleted offsets need no object
+            do
             {
-                tier.PostponeCheck();
-                Warn(loop.Partition, error);
-                break;
-            }
+                for (long bytes = 0; bytes < BytesPerEviction && error.Code == ErrorCode.None && tier.WantsCheck; )
+                {
+                    if ((await VerifyAsync(loop, tier.CheckedEnd, cancellationToken)).TryGet(out TieredRange? range, out error))
+                    {
+                        tier.MarkReadable(new OffsetRange(range.First, range.End));
+                        bytes += range.DataBytes;
+                    }
+                }
 
-            tier.MarkReadable(new OffsetRange(range.First, range.End));
+                await loop.MaintainAsync();
+            } while (error.Code == ErrorCode.None && tier.WantsCheck && loop.FirstKept == firstLocal);
         }
-
-        if (tier.CheckedEnd > before)
+        finally
         {
-            await loop.MaintainAsync();
+            tier.EndCheck(postpones: error.Code != ErrorCode.None || loop.FirstKept == firstLocal);
         }
+
+        if (error.Code != ErrorCode.None)
+        {
+            Warn(loop.Partition, error);
+        }
+    }
+
+    /// <summary>Returns the range that contains the offset, if its object is intact or has been repaired.</summary>
+    private async Task<Result<TieredRange>> VerifyAsync(PartitionLoop loop, Offset offset, CancellationToken cancellationToken)
+    {
+        Result<TieredRange> found = await new RangeReader(storage.Cache, loop.Partition, loop.Tier.Manifest).FindAsync(offset);
+        Error error = found.IsOk ? await storage.Ranges.VerifyAsync(loop.Partition, found.Value, cancellationToken) : found.Error;
+        if (error.Code == ErrorCode.None)
+        {
+            return found;
+        }
+
+        if (!RangeStore.IsDamage(error))
+        {
+            return error;
+        }
+
+        Result<TieredRange> repaired = await new RangeRepair(storage, environment, loop).RunAsync(offset, cancellationToken);
+        return repaired.IsOk ? repaired : error with { Detail = $"{error.Detail}, and {repaired.Error.Detail}" };
     }
 
     private void Warn(TopicPartition partition, Error error)

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Tiering;
@@ -19,6 +20,9 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
     /// <summary>How long eviction waits for a follower that restarts its log.</summary>
     private const long MaxHoldMillis = 60_000;
 
+    /// <summary>On a full disk, an active segment of this size is sealed. A smaller one would not pay for the files of its successor.</summary>
+    private const int MinSealedBytes = 16 << 10;
+
     private readonly List<(Offset At, Offset TieredEnd)> snapshots = []; // the first snapshot with each tiered end
     private long savedEnd;
     private long checkedEnd;
@@ -39,7 +43,7 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
     /// <summary>Created when this replica first leads a tiered partition.</summary>
     public TierLeadership? Leadership { get; set; }
 
-    /// <summary>This node has read the footers of the ranges between the first local offset and this offset.</summary>
+    /// <summary>The running check has verified the ranges between the first local offset and this offset.</summary>
     public Offset CheckedEnd => Offset.Max(log.StartOffset, new Offset(Volatile.Read(ref checkedEnd)));
 
     /// <summary>Whether an eviction waits for <see cref="EvictionChecks"/>.</summary>
@@ -54,8 +58,16 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
         }
     }
 
-    /// <summary>Leaves the next check to the next maintenance pass. Thread-safe.</summary>
-    public void PostponeCheck() => Volatile.Write(ref evictableEnd, 0);
+    /// <summary>Discards the results of a check, so that a later eviction needs a new one. Thread-safe.</summary>
+    /// <param name="postpones">Leaves the next check to the next maintenance pass.</param>
+    public void EndCheck(bool postpones)
+    {
+        Volatile.Write(ref checkedEnd, 0);
+        if (postpones)
+        {
+            Volatile.Write(ref evictableEnd, 0);
+        }
+    }
 
     /// <summary>
     /// Call before the log start offset is read. If a tiered log has lost its manifest, the log start offset must not rise to the first
@@ -78,8 +90,7 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
     {
         snapshots.Clear();
         Volatile.Write(ref savedEnd, 0);
-        Volatile.Write(ref checkedEnd, 0);
-        PostponeCheck();
+        EndCheck(postpones: true);
         Saved(at, manifest);
     }
 
@@ -132,6 +143,11 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
         log.TieredStart = Offset.Zero; // the first segment no longer implies a start offset, so every promise must be stored
         log.PersistStart(status.PromisedStart, status.LogStart);
         log.SealAged(now);
+        if (options.Disk.IsFull && log.EstimateBytes(log.ActiveSegmentStart, log.EndOffset) >= MinSealedBytes)
+        {
+            log.SealExpired(0, -1, log.EndOffset, new UnixMillis(long.MaxValue / 2)); // only sealed segments can be evicted
+        }
+
         if (Manifest.End > SavedEnd)
         {
             AdvanceSavedEnd(status.HighWatermark);
@@ -144,12 +160,13 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
         Offset end = options.Disk.IsFull
             ? limit
             : log.FindExpired(topic.LocalRetentionMillis, topic.LocalRetentionBytes, HoldForFollower(limit, status, now), now);
-        Volatile.Write(ref evictableEnd, end.Value);
-        end = options.Replica.Has(DeliberateBugs.EvictBeforeCommit) ? end : Offset.Min(end, CheckedEnd);
-        if (log.HasSegmentsBelow(end))
+        Offset allowed = options.Replica.Has(DeliberateBugs.EvictBeforeCommit) ? end : DeletionPolicy.EvictableEnd(end, SavedEnd, CheckedEnd);
+        if (log.HasSegmentsBelow(allowed))
         {
-            log.DeleteBelow(end);
+            log.DeleteBelow(allowed);
         }
+
+        Volatile.Write(ref evictableEnd, log.HasSegmentsBelow(end) ? end.Value : 0);
     }
 
     /// <summary>Requests a rebuild if an unclean election removed the upload records of evicted segments.</summary>

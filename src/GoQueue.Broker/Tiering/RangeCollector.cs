@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Tiering;
@@ -8,7 +9,8 @@ namespace GoQueue.Broker.Tiering;
 
 /// <summary>
 /// Finds the expired ranges of the partitions that this node leads, and deletes expired objects, orphans and the objects of removed topics.
-/// It deletes only what it can prove to be unused, so the objects of unknown topics remain. All its progress is derived from listings.
+/// It deletes only what neither the cluster nor a listed backup needs, so the objects of unknown topics remain. All its
+/// progress is derived from listings.
 /// </summary>
 internal sealed class RangeCollector(
     TieredStorage storage,
@@ -104,7 +106,13 @@ internal sealed class RangeCollector(
                 return ownership.IsOk ? null : ownership.Error;
             }
 
-            Round round = new(loop.Partition, manifest, generation, leadership.Epoch, start);
+            if (!(await ownership.Value.ReadNeedsAsync(cancellationToken)).TryGet(out BackupNeeds? needs, out Error unknown))
+            {
+                leadership.LastCollection = current;
+                return unknown;
+            }
+
+            Round round = new(loop.Partition, manifest, generation, leadership.Epoch, start, needs);
             Error? error = await DeleteUnusedAsync(round, new OffsetRange(Offset.Zero, start), cancellationToken)
                 ?? await DeleteUnusedAsync(round, new OffsetRange(Offset.Max(start, leadership.CollectedUpTo), end), cancellationToken);
             if (error is not null)
@@ -166,6 +174,11 @@ internal sealed class RangeCollector(
     /// </summary>
     private async ValueTask<Result<bool>> IsUnusedAsync(Round round, RangeName name)
     {
+        if (!DeletionPolicy.MayDeleteRange(round.Partition, name, round.Generation, round.Needs))
+        {
+            return false;
+        }
+
         bool isOwn = name.Generation == round.Generation && name.Epoch <= round.Epoch;
         if (name.End <= round.Start || !isOwn)
         {
@@ -205,7 +218,7 @@ internal sealed class RangeCollector(
                 isTopic
                 && image.IsRemoved(topic)
                 && !image.TopicsDeletedSince(Math.Min(image.Version, ownership.Value.BackupVersion)).Contains(topic);
-            if (isUnused && await DeleteTopicAsync(topic, ownership.Value.Generation, cancellationToken) is { } error)
+            if (isUnused && await DeleteTopicAsync(topic, ownership.Value, cancellationToken) is { } error)
             {
                 return error;
             }
@@ -217,8 +230,18 @@ internal sealed class RangeCollector(
         return ownership.IsOk ? null : ownership.Error;
     }
 
-    private async Task<Error?> DeleteTopicAsync(TopicId topic, int generation, CancellationToken cancellationToken)
+    private async Task<Error?> DeleteTopicAsync(TopicId topic, TierOwnership ownership, CancellationToken cancellationToken)
     {
+        if (!(await ownership.ReadNeedsAsync(cancellationToken)).TryGet(out BackupNeeds? needs, out Error unknown))
+        {
+            return unknown;
+        }
+
+        if (needs.Includes(topic))
+        {
+            return null;
+        }
+
         string prefix = RangeName.PrefixOf(topic);
         for (string after = prefix; ; )
         {
@@ -238,10 +261,12 @@ internal sealed class RangeCollector(
                 return null;
             }
 
-            if (
-                await storage.Ranges.DeleteAsync(keys.Where(key => RangeName.FromKey(key)?.Generation <= generation), cancellationToken) is
-                { } failed
-            )
+            // No backup needs any partition of the topic.
+            IEnumerable<string> unused = keys.Where(key =>
+                RangeName.FromKey(key) is { } name
+                && DeletionPolicy.MayDeleteRange(new TopicPartition(topic, default), name, ownership.Generation, needs)
+            );
+            if (await storage.Ranges.DeleteAsync(unused, cancellationToken) is { } failed)
             {
                 return failed;
             }
@@ -250,5 +275,5 @@ internal sealed class RangeCollector(
         }
     }
 
-    private sealed record Round(TopicPartition Partition, TierManifest Manifest, int Generation, LeaderEpoch Epoch, Offset Start);
+    private sealed record Round(TopicPartition Partition, TierManifest Manifest, int Generation, LeaderEpoch Epoch, Offset Start, BackupNeeds Needs);
 }

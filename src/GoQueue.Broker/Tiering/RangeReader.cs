@@ -12,6 +12,8 @@ internal sealed class RangeReader(RangeCache cache, TopicPartition partition, Ti
     /// <summary>The read-ahead doubles with each sequential chunk up to this number, to hide the latency of the store.</summary>
     private const int MaxReadAhead = 32;
 
+    private const int MaxRangesWithoutMessages = 16;
+
     /// <summary>Reads at least one batch and at most one chunk, starting with the batch that contains the offset.</summary>
     public async Task<Result<TieredRead>> ReadAsync(Offset from, Offset upTo, int maxBytes)
     {
@@ -53,6 +55,38 @@ internal sealed class RangeReader(RangeCache cache, TopicPartition partition, Ti
         }
 
         return Offset.None;
+    }
+
+    /// <summary>Interpolates between the highest timestamps of the chunk with the offset and of the preceding chunk.</summary>
+    public async Task<Result<UnixMillis>> EstimateTimeAsync(Offset offset)
+    {
+        for (int ranges = 0; ranges < MaxRangesWithoutMessages && offset < manifest.End; ranges++)
+        {
+            if (
+                !(await FindAsync(offset)).TryGet(out TieredRange? range, out Error error)
+                || !(await cache.FooterAsync(partition, range)).TryGet(out RangeFooter? footer, out error)
+            )
+            {
+                return error;
+            }
+
+            (Offset first, UnixMillis earlier) = (range.First, footer.Previous.Last?.MaxTimestamp ?? UnixMillis.None);
+            foreach (RangeChunk chunk in footer.Chunks)
+            {
+                if (chunk.End > offset && !chunk.MaxTimestamp.IsNone)
+                {
+                    long span = earlier.IsNone ? 0 : Math.Max(0, chunk.MaxTimestamp.Value - earlier.Value);
+                    double later = (double)(chunk.End - Offset.Max(offset, first) - 1) / (chunk.End - first);
+                    return new UnixMillis(chunk.MaxTimestamp.Value - (long)(span * later));
+                }
+
+                (first, earlier) = (chunk.End, chunk.MaxTimestamp);
+            }
+
+            offset = range.End;
+        }
+
+        return UnixMillis.None;
     }
 
     /// <summary>Returns the range that contains the offset.</summary>

@@ -23,6 +23,43 @@ internal sealed class RangeStore(IObjectStore store)
 
     public static Error Unavailable(string detail) => new(ErrorCode.ObjectStoreUnavailable, detail);
 
+    /// <summary>Returns whether an error of this class means a missing or corrupt object, as opposed to a failed request.</summary>
+    public static bool IsDamage(Error error) => error.Detail.StartsWith($"object {RangeName.Root}", StringComparison.Ordinal);
+
+    /// <summary>Returns the footer of a whole object, or null if it is corrupt.</summary>
+    public static RangeFooter? FooterIn(TopicPartition partition, TieredRange range, ReadOnlySpan<byte> bytes) =>
+        bytes.Length == range.DataBytes + range.FooterBytes
+        && Crc32C.Compute(bytes[range.DataBytes..]) == range.Checksum
+        && RangeFooter.Read(bytes[range.DataBytes..]) is { } footer
+        && footer.Describes(partition, range)
+            ? footer
+            : null;
+
+    public static bool IsIntact(TopicPartition partition, TieredRange range, byte[] bytes) =>
+        FooterIn(partition, range, bytes) is { } footer
+        && footer.Chunks.All(chunk => Crc32C.Compute(bytes.AsSpan(chunk.Position, chunk.Length)) == chunk.Checksum);
+
+    /// <summary>Downloads a range one chunk at a time, and verifies all its checksums.</summary>
+    public async Task<Error> VerifyAsync(TopicPartition partition, TieredRange range, CancellationToken cancellationToken)
+    {
+        if (!(await ReadFooterAsync(partition, range, cancellationToken)).TryGet(out RangeFooter? footer, out Error error))
+        {
+            return error;
+        }
+
+        foreach (RangeChunk chunk in footer.Chunks)
+        {
+            if (!(await ReadChunkAsync(partition, range, chunk, cancellationToken)).TryGet(out SharedBuffer? bytes, out error))
+            {
+                return error;
+            }
+
+            bytes.Release();
+        }
+
+        return default;
+    }
+
     /// <summary>Stores a range and reads its footer back, which shows that the object has its full length and is readable.</summary>
     public async Task<Error> PutAsync(TopicPartition partition, RangeObject built, CancellationToken cancellationToken) =>
         await store.PutAsync(

@@ -112,9 +112,8 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
             return receipt.Error;
         }
 
-        loop.Tier.MarkReadable(new OffsetRange(manifest.Last!.First, manifest.End));
         leadership.Trailing.Uploaded();
-        leadership.Oldest = manifest.Last.First <= manifest.Start ? manifest.Last : leadership.Oldest;
+        leadership.Oldest = manifest.Last!.First <= manifest.Start ? manifest.Last : leadership.Oldest;
         return true;
     }
 

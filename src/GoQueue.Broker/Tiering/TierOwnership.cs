@@ -1,3 +1,6 @@
+using GoQueue.Broker.Backups;
+using GoQueue.Core;
+
 namespace GoQueue.Broker.Tiering;
 
 /// <summary>This cluster's rights to the objects in the store.</summary>
@@ -10,4 +13,10 @@ internal readonly record struct TierOwnership(int Generation, bool MayDelete)
 
     /// <summary>The metadata version of that backup. Topics that were removed later keep their objects.</summary>
     public long BackupVersion { get; init; } = long.MaxValue;
+
+    /// <summary>Reads what the backups need that were listed together with this ownership; null if the node takes no backups.</summary>
+    public Func<CancellationToken, Task<Result<BackupNeeds>>>? Needs { get; init; }
+
+    public async Task<Result<BackupNeeds>> ReadNeedsAsync(CancellationToken cancellationToken) =>
+        Needs is null ? BackupNeeds.None : await Needs(cancellationToken);
 }

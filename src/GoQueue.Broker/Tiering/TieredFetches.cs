@@ -19,6 +19,10 @@ internal sealed class TieredFetches(TopicPartition partition, PartitionTier tier
             ? storage.OffsetForTimeAsync(partition, tier.Manifest, instant, within)
             : new(TieredStorage.NotConfigured);
 
+    /// <summary>Estimates the timestamp of the first message at or after an evicted offset. Downloads no messages.</summary>
+    public ValueTask<UnixMillis> EstimateTimeAsync(Offset offset) =>
+        environment.Tiering?.EstimateTimeAsync(partition, tier.Manifest, offset) ?? new(UnixMillis.None);
+
     /// <summary>Returns the batch of an evicted message. An expired message is still found during the deletion delay; then null.</summary>
     public async ValueTask<Result<byte[]?>> ReadBatchAsync(Offset message, Offset logStart)
     {

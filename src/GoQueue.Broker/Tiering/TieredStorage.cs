@@ -4,7 +4,6 @@ using GoQueue.Core.ObjectStores;
 using GoQueue.Core.Scheduling;
 using GoQueue.Core.Tiering;
 using GoQueue.Replication;
-using GoQueue.Storage.Tiering;
 
 namespace GoQueue.Broker.Tiering;
 
@@ -18,11 +17,13 @@ internal sealed class TieredStorage
     private readonly CancellationTokenSource stopping = new();
     private readonly TieringOptions options;
     private readonly TimeProvider time;
+    private readonly BrokerEnvironment environment;
     private readonly RangeUploader uploader;
 
     public TieredStorage(IObjectStore store, BrokerOptions broker, BrokerEnvironment environment)
     {
         options = broker.Tiering;
+        this.environment = environment;
         time = environment.Time;
         Store = store;
         Ranges = new RangeStore(store);
@@ -129,7 +130,8 @@ internal sealed class TieredStorage
     }
 
     /// <summary>
-    /// Downloads and checks the first retained range that ends after an offset, bypassing the cache. Returns null after the last range.
+    /// Downloads and checks the first retained range that ends after an offset, bypassing the cache, and repairs it if the local log
+    /// still has its batches. Returns null after the last range.
     /// </summary>
     public async Task<Result<VerifiedRange?>> VerifyAsync(PartitionLoop loop, Offset from, CancellationToken cancellationToken)
     {
@@ -145,23 +147,26 @@ internal sealed class TieredStorage
             return error;
         }
 
-        if (!(await Ranges.ReadFooterAsync(loop.Partition, range, cancellationToken)).TryGet(out RangeFooter? footer, out error))
+        error = await Ranges.VerifyAsync(loop.Partition, range, cancellationToken);
+        if (error.Code == ErrorCode.None)
         {
-            return new VerifiedRange(range, error.Detail);
+            return new VerifiedRange(range, null);
         }
 
-        foreach (RangeChunk chunk in footer.Chunks)
-        {
-            if (!(await Ranges.ReadChunkAsync(loop.Partition, range, chunk, cancellationToken)).TryGet(out SharedBuffer? bytes, out error))
-            {
-                return new VerifiedRange(range, error.Detail);
-            }
-
-            bytes.Release();
-        }
-
-        return new VerifiedRange(range, null);
+        bool isRepaired =
+            RangeStore.IsDamage(error) && (await new RangeRepair(this, environment, loop).RunAsync(range.First, cancellationToken)).IsOk;
+        return new VerifiedRange(range, isRepaired ? $"{error.Detail}; the leader has uploaded it again" : error.Detail);
     }
+
+    /// <summary>
+    /// Estimates the timestamp at an offset from the footer of its range, without downloading messages. Returns None if no message
+    /// follows in the store, or if the store is unavailable.
+    /// </summary>
+    public async ValueTask<UnixMillis> EstimateTimeAsync(TopicPartition partition, TierManifest manifest, Offset offset) =>
+        await WithDeadlineAsync(new RangeReader(Cache, partition, manifest).EstimateTimeAsync(offset), options.ReadTimeout)
+            is { IsOk: true } found
+            ? found.Value
+            : UnixMillis.None;
 
     public PartitionTierStatus StatusOf(PartitionLoop loop)
     {

@@ -24,4 +24,7 @@ internal static partial class TieringLog
         "Partition {Partition} keeps its local segments, because this node cannot read them from the object store: {Reason}"
     )]
     public static partial void EvictionBlocked(ILogger logger, TopicPartition partition, string reason);
+
+    [LoggerMessage(2305, LogLevel.Warning, "Object {Key} was missing or corrupt, and has been uploaded again from the local log")]
+    public static partial void RangeRepaired(ILogger logger, string key);
 }

@@ -12,6 +12,9 @@ internal sealed class UploadLoop(TieredStorage storage, BrokerOptions options, B
 {
     private const int MaxWorkers = 8;
 
+    /// <summary>A replica on a full disk has sealed its active segment after this many ticks.</summary>
+    private const int FullDiskTicks = 4;
+
     private static readonly TimeSpan LongestTick = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
 
@@ -51,6 +54,8 @@ internal sealed class UploadLoop(TieredStorage storage, BrokerOptions options, B
 
     private void EnqueueDue()
     {
+        bool isAnyDiskFull = environment.Disk.IsFull || environment.FullPeers().Count > 0;
+        TimeSpan trailingDelay = isAnyDiskFull ? FullDiskTicks * tick : options.MaintenanceInterval * 2;
         foreach (PartitionLoop loop in partitions.InOrder())
         {
             if (!loop.Topic.Tiered || storage.LeadershipOf(loop) is not { } leadership)
@@ -59,8 +64,8 @@ internal sealed class UploadLoop(TieredStorage storage, BrokerOptions options, B
             }
 
             Offset uploaded = Offset.Max(loop.Tier.Manifest.End, loop.LogStart);
-            bool hasSealedRecords = uploaded < Offset.Min(leadership.IdleUpTo, loop.Tier.Log.ActiveSegmentStart);
-            if (hasSealedRecords && leadership.Trailing.TryRequest(loop.FirstKept, Now, options.MaintenanceInterval * 2))
+            bool hasSealedRecords = uploaded < leadership.IdleUpTo && (uploaded < loop.Tier.Log.ActiveSegmentStart || isAnyDiskFull);
+            if (hasSealedRecords && leadership.Trailing.TryRequest(loop.FirstKept, Now, trailingDelay))
             {
                 leadership.IdleUpTo = Offset.Zero;
             }
@@ -72,7 +77,7 @@ internal sealed class UploadLoop(TieredStorage storage, BrokerOptions options, B
                 (leadership.CaughtUpAt, leadership.Failure) = (Now, null);
             }
 
-            bool isOverdue = Now - leadership.CaughtUpAt >= options.Tiering.Interval || environment.Disk.IsFull;
+            bool isOverdue = Now - leadership.CaughtUpAt >= options.Tiering.Interval || isAnyDiskFull;
             Offset upTo = isOverdue ? stable : Offset.Min(stable, loop.Tier.Log.ActiveSegmentStart);
             lock (gate)
             {

@@ -1,83 +1,80 @@
 using System.CommandLine;
-using System.Globalization;
 using GoQueue.Cli.Cluster;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Output;
+using GoQueue.Client;
 using GoQueue.Contracts.V1;
 
 namespace GoQueue.Cli.Backups;
 
-/// <summary><c>goqueue backup</c> and <c>goqueue cluster restore</c>: consistent backups in an object store.</summary>
+/// <summary><c>goqueue backup</c>: consistent backups in an object store.</summary>
 internal static class BackupCommands
 {
     public static void AddTo(CommandTree tree)
     {
         Command group = tree.AddGroup(
             null,
-            new Command("backup", "Back up the cluster to an object store."),
-            new CommandText(
-                "The nodes write the backup, and `goqueue cluster restore` restores it. To back up to a directory on this machine, use "
-                    + "`goqueue snapshot`."
-            )
+            new Command("backup", "Create, verify and restore backups."),
+            new CommandText("A cluster with tiering.url backs itself up every minute. The commands use those backups unless they get a URL.")
         );
         AddCreate(tree, group);
         AddList(tree, group);
+        tree.Add(
+            group,
+            new Command("status", "Show the state of the object store and the age of the backups."),
+            new CommandText("Exits with code 5 if the cluster is not protected."),
+            static session => session.WithClientAsync(client => ShowStatusAsync(session, client))
+        );
+        AddVerify(tree, group);
+        new BackupRestoreCommand().AddTo(tree, group);
+        AddDelete(tree, group);
+        BackupDownloadCommand.AddTo(tree, group);
     }
 
-    public static void AddRestore(CommandTree tree, Command cluster)
+    public static void AddRestore(CommandTree tree, Command cluster) => new BackupRestoreCommand().AddAliasTo(tree, cluster);
+
+    /// <summary>An unset shell variable must not select the default, such as the continuous backup or the whole cluster.</summary>
+    public static Option<string?> NonEmpty(string name, string description, string placeholder)
     {
-        Option<string?> from = OptionOf.Text("--from", "The nodes' tiering.url, or the URL of a one-off backup.", "URL");
-        from.Required = true;
-        Option<string?> backup = OptionOf.Text("--backup", "A backup from `goqueue backup list`. Default: the newest.", "ID");
-        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Check the backup and the cluster, and change nothing.");
-        tree.Add(
-            cluster,
-            new Command("restore", "Rebuild a lost cluster from a backup in an object store.") { from, backup, dryRun },
-            new CommandText(
-                "The cluster must have no topics. A restore from tiering.url leaves the tiered data in the store and takes the location "
-                    + "over, which stops the uploads and backups of the original cluster. Run the command again to resume a restore.",
-                ("goqueue cluster restore --from s3://queues/prod --dry-run", "see what would be restored"),
-                ("goqueue cluster restore --from s3://queues/prod", "restore the newest continuous backup")
-            ),
-            session =>
-                session.WithClientAsync(async client =>
-                {
-                    BackupsRestoreRequest request = new()
-                    {
-                        Url = session.Get(from),
-                        BackupId = session.Get(backup) ?? string.Empty,
-                        DryRun = session.Get(dryRun),
-                    };
-                    Write(session, await client.Backups.RestoreAsync(request, job => ShowProgress(session, job), session.Cancel));
-                    session.Notices.Info(
-                        request.DryRun
-                            ? "nothing was changed; run the command without --dry-run to restore"
-                            : "the cluster is restored; restart its clients"
-                    );
-                    return ExitCode.Ok;
-                })
-        );
+        Option<string?> option = OptionOf.Text(name, description, placeholder);
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: var text }] && string.IsNullOrWhiteSpace(text))
+            {
+                result.AddError($"{name} is empty");
+            }
+        });
+        return option;
     }
 
     private static void AddCreate(CommandTree tree, Command group)
     {
         Argument<string?> url = Location();
+        Option<bool> pin = OptionOf.Flag("--pin", "Keep the backup until it is deleted. Backups at a URL are always kept.");
+        Option<bool> partial = OptionOf.Flag("--allow-partial", "Keep the previous state of unavailable partitions, and exit with code 4.");
+        Option<bool> takeOver = OptionOf.Flag("--take-over", "First claim the location, which stops any other cluster from writing to it.");
         tree.Add(
             group,
-            new Command("create", "Write a consistent backup while the cluster is in use.") { url },
+            new Command("create", "Write a consistent backup while the cluster is in use.") { url, pin, partial, takeOver },
             new CommandText(
-                "With a URL, the backup contains all topics. The URL must be below one of the nodes' backup.locations, or below the path "
-                    + "backups in their tiering.url. Another backup to the same URL uploads only the changes.",
-                ("goqueue backup create s3://queues/prod/backups/monday", "back up all topics"),
-                ("goqueue backup create", "update the continuous backup now")
+                "With a URL, the backup is a separate copy of all topics. The URL must be below one of the nodes' backup.locations, or below "
+                    + "the path backups in their tiering.url. Another backup to the same URL uploads only the changes.",
+                ("goqueue backup create --pin", "take a backup now, and keep it"),
+                ("goqueue backup create s3://offsite/prod", "write a separate copy to another bucket")
             ),
             session =>
                 session.WithClientAsync(async client =>
                 {
-                    BackupsCreateRequest request = new() { Url = session.Find(url) ?? string.Empty };
-                    Write(session, await client.Backups.CreateAsync(request, job => ShowProgress(session, job), session.Cancel));
-                    return ExitCode.Ok;
+                    BackupsCreateRequest request = new()
+                    {
+                        Url = session.Find(url) ?? string.Empty,
+                        Pin = session.Get(pin),
+                        AllowPartial = session.Get(partial),
+                        TakeOver = session.Get(takeOver),
+                    };
+                    BackupJob job = await client.Backups.CreateAsync(request, BackupOutput.Progress(session), session.Cancel);
+                    return BackupOutput.Write(session, job, ExitCode.PartlyDone);
                 })
         );
     }
@@ -95,7 +92,9 @@ internal static class BackupCommands
                 session.Results.Write(
                     new ResultList<StoredBackup>([.. listing.Backups])
                         .Column("BACKUP", static backup => backup.Id)
-                        .Column("TIME", static backup => TimeOf(backup.TimeMs))
+                        .Column("TIME", static backup => BackupOutput.TimeOf(backup.TimeMs))
+                        .Column("STATE", static backup => backup.Damaged ? "damaged" : backup.Incomplete ? "incomplete" : "complete")
+                        .Column("PINNED", static backup => backup.Pinned ? "yes" : "no")
                         .ToResult(ClusterResult.Document(listing))
                 );
                 if (listing.Failure.Length > 0)
@@ -106,6 +105,83 @@ internal static class BackupCommands
                 return ExitCode.Ok;
             })
         );
+    }
+
+    private static void AddVerify(CommandTree tree, Command group)
+    {
+        Argument<string?> url = Location();
+        Option<string?> backup = NonEmpty("--backup", "A backup from `goqueue backup list`. Default: all backups.", "ID");
+        tree.Add(
+            group,
+            new Command("verify", "Download the objects of backups and check their checksums.") { url, backup },
+            new CommandText(
+                "The controller reads the objects. The command names each damaged topic and exits with code 5. The next backup replaces "
+                    + "damaged objects with the data on the nodes."
+            ),
+            session =>
+                session.WithClientAsync(async client =>
+                {
+                    BackupsVerifyRequest request = new() { Url = session.Find(url) ?? string.Empty, BackupId = session.Get(backup) ?? string.Empty };
+                    BackupJob job = await client.Backups.VerifyAsync(request, BackupOutput.Progress(session), session.Cancel);
+                    ExitCode code = BackupOutput.Write(session, job, ExitCode.Unhealthy);
+                    session.Notices.Info(code == ExitCode.Ok ? "all objects are intact" : "the backups above cannot be restored in full");
+                    return code;
+                })
+        );
+    }
+
+    private static void AddDelete(CommandTree tree, Command group)
+    {
+        Argument<string?> url = Location();
+        Option<string?> backup = NonEmpty("--backup", "The backup to delete, or all backups of a generation, such as '0-*'.", "ID");
+        Option<string?> topic = NonEmpty("--topic", "Erase the messages of this permanently deleted topic from all backups.", "TOPIC");
+        tree.Add(
+            group,
+            new Command("delete", "Delete a backup, or erase a topic from all backups.") { url, backup, topic },
+            new CommandText(
+                "This cannot be undone. The newest continuous backup cannot be deleted.",
+                ("goqueue backup delete --backup 0-42", "delete a pinned backup"),
+                ("goqueue backup delete --topic customers", "erase a deleted topic")
+            ),
+            session =>
+            {
+                session.Exclusive(backup, topic);
+                BackupsDeleteRequest request = new()
+                {
+                    Url = session.Find(url) ?? string.Empty,
+                    BackupId = session.Get(backup) ?? string.Empty,
+                    Topic = session.Get(topic) ?? string.Empty,
+                };
+                return request is { BackupId: "", Topic: "" }
+                    ? throw CommandFailure.Usage("nothing is selected", "specify --backup or --topic")
+                    : session.WithClientAsync(client => DeleteAsync(session, client, request));
+            }
+        );
+    }
+
+    private static async Task<ExitCode> DeleteAsync(Session session, GoQueueClient client, BackupsDeleteRequest request)
+    {
+        BackupJob job = await client.Backups.DeleteAsync(request, BackupOutput.Progress(session), session.Cancel);
+        ResultTable facts = new ResultTable("PROPERTY", "VALUE").Add("url", job.Url);
+        facts = request.Topic.Length > 0 ? facts.Add("erased topic", request.Topic) : facts.Add("deleted backup", job.BackupId);
+        session.Results.Write(new CommandResult(ClusterResult.Document(job), facts));
+        BackupOutput.Say(session, "warning", job.Warnings);
+        return ExitCode.Ok;
+    }
+
+    private static async Task<ExitCode> ShowStatusAsync(Session session, GoQueueClient client)
+    {
+        BackupsGetStatusResponse status = await client.Backups.GetStatusAsync(session.Cancel);
+        ResultTable facts = new ResultTable("PROPERTY", "VALUE")
+            .Add("object store", status.Url.Length > 0 ? status.Url : "-")
+            .Add("last complete backup", BackupOutput.TimeOf(status.LastCompleteMs))
+            .Add("last verified backup", BackupOutput.TimeOf(status.LastVerifiedMs))
+            .Add("omitted topics", status.OmittedTopics.Count > 0 ? string.Join(", ", status.OmittedTopics) : "-");
+        session.Results.Write(new CommandResult(ClusterResult.Document(status), facts));
+        BackupOutput.Say(session, "problem", status.IntervalMs == 0 ? ["continuous backups are off; set tiering.url and backup.interval"] : []);
+        BackupOutput.Say(session, "problem", status.Problems);
+        BackupOutput.Say(session, "warning", status.Warnings);
+        return status is { IntervalMs: > 0, Problems.Count: 0 } ? ExitCode.Ok : ExitCode.Unhealthy;
     }
 
     private static Argument<string?> Location()
@@ -125,32 +201,4 @@ internal static class BackupCommands
         });
         return url;
     }
-
-    private static void ShowProgress(Session session, BackupJob job) =>
-        session.Notices.Info(
-            job.Partitions == 0
-                ? "waiting for the object store and the nodes"
-                : $"{job.PartitionsDone} of {job.Partitions} partitions copied"
-        );
-
-    private static void Write(Session session, BackupJob job)
-    {
-        ResultTable facts = new ResultTable("PROPERTY", "VALUE")
-            .Add("url", job.Url)
-            .Add("backup", job.BackupId)
-            .Add("time", TimeOf(job.TimeMs))
-            .Add("source cluster", job.ClusterId)
-            .Add("topics", $"{job.Topics}")
-            .Add("partitions", $"{job.Partitions}")
-            .Add("groups", $"{job.Groups}")
-            .Add("bytes outside tiered ranges", $"{job.LocalBytes}");
-        session.Results.Write(new CommandResult(ClusterResult.Document(job), facts));
-        foreach (string warning in job.Warnings)
-        {
-            session.Notices.Info($"warning: {warning}");
-        }
-    }
-
-    private static string TimeOf(long millis) =>
-        DateTimeOffset.FromUnixTimeMilliseconds(millis).ToString("u", CultureInfo.InvariantCulture);
 }

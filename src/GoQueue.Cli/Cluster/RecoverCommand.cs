@@ -20,7 +20,7 @@ internal static class RecoverCommand
             new CommandText(
                 "Stop all nodes first, and run the command on one data directory only, as the user that runs the node. The node becomes "
                     + "the only member of a cluster with a new ID, which the other nodes can join only with empty data directories. "
-                    + "Messages that the node does not have are lost. This cannot be undone.",
+                    + "Messages that neither the node nor the newest backup has are lost. This cannot be undone.",
                 ("goqueue cluster recover /var/lib/goqueue --dry-run", "see which partitions may have lost messages"),
                 ("goqueue cluster recover /var/lib/goqueue", "recover; then start the node")
             ),
@@ -55,6 +55,14 @@ internal static class RecoverCommand
         if (byLoss.Contains("none-known"))
         {
             session.Notices.Info("if the cluster kept running without this node, the partitions marked none-known also lack messages");
+        }
+
+        if ((bool?)report["usesObjectStore"] == true)
+        {
+            session.Notices.Info(
+                "start the node with its tiering options: it then replaces each partition that is longer in the newest backup, and takes "
+                    + "over the object store unless the old cluster is still using it"
+            );
         }
 
         session.Notices.Info(

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using GoQueue.Cli.Backups;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 using GoQueue.Client;
@@ -73,7 +74,7 @@ internal sealed class BackupCommand
 
         bool isWhole = selected.Count == 0;
         IReadOnlyList<TopicDescription> found = isWhole ? await client.Admin.ListTopicsAsync(session.Cancel) : selected;
-        Directory.CreateDirectory(directory.Root);
+        PrivateFiles.CreateDirectory(directory.Root);
         TimeSpan timeout = session.Get(wait) ?? DefaultTransactionWait;
         NativeBackup native = new(client, session, directory, timeout);
         SnapshotManifest manifest =

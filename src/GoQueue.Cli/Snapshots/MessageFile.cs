@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using GoQueue.Cli.Backups;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Produce;
@@ -20,7 +21,7 @@ internal sealed class MessageFile : IDisposable
 
     public MessageFile(string path)
     {
-        file = File.Create(path);
+        file = PrivateFiles.OpenWrite(path, FileMode.Create);
         lines = new StreamWriter(
             new GZipStream(file, CompressionLevel.Fastest, leaveOpen: true),
             new UTF8Encoding(encoderShouldEmitUTF8Identifier: false),

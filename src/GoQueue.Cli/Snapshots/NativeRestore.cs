@@ -137,6 +137,7 @@ internal sealed class NativeRestore(GoQueueClient client, Session session, strin
                     Entry = ByteString.CopyFrom(native.Entry),
                     Prefix = prefix,
                     Partitions = { plan.Partitions },
+                    Acls = { manifest.Entries.Where(static one => one.Kind == BackupEntryKind.Acl).Select(static one => ByteString.CopyFrom(one.Data)) },
                 }
             );
         }

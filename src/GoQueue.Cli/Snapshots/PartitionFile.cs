@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
 using Google.Protobuf;
+using GoQueue.Cli.Backups;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
 
@@ -102,7 +103,7 @@ internal sealed class PartitionFile(GoQueueBackups backups, string topicDirector
     /// <summary>Replaces everything after the group state, and returns the new length of the file.</summary>
     private async Task<long> DownloadAsync(BackupsExportPartitionRequest request, CancellationToken cancel)
     {
-        await using FileStream file = File.OpenWrite(path);
+        await using FileStream file = PrivateFiles.OpenWrite(path, FileMode.OpenOrCreate);
         file.SetLength(groupBytes);
         file.Position = groupBytes;
         Counts = default;

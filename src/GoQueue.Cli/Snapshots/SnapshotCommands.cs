@@ -15,7 +15,8 @@ internal static class SnapshotCommands
             new Command("snapshot", "Back up topics to a directory, and restore them."),
             new CommandText(
                 "A snapshot contains topics with their messages, delayed messages, schedules and consumer groups. A full snapshot also "
-                    + "contains schemas, tenants, quotas, ACLs and cluster-wide settings."
+                    + "contains schemas, tenants, quotas, ACLs and cluster-wide settings. If the nodes have an object store or a shared "
+                    + "directory, prefer `goqueue backup`."
             )
         );
         new BackupCommand().AddTo(tree, group);

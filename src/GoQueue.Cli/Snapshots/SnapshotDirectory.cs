@@ -1,3 +1,4 @@
+using GoQueue.Cli.Backups;
 using GoQueue.Cli.Failures;
 
 namespace GoQueue.Cli.Snapshots;
@@ -23,7 +24,7 @@ internal sealed class SnapshotDirectory : IDisposable
     /// <summary>Creates a topic's directory if it does not exist.</summary>
     public void Add(string topic)
     {
-        Directory.CreateDirectory(SnapshotTopic.DirectoryOf(Root, topic));
+        PrivateFiles.CreateDirectory(SnapshotTopic.DirectoryOf(Root, topic));
         topics.Add(topic);
     }
 

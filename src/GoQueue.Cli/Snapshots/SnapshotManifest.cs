@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using GoQueue.Cli.Backups;
 using GoQueue.Cli.Failures;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
@@ -77,13 +78,7 @@ internal sealed record SnapshotManifest
     public async Task WriteAsync(string folder, CancellationToken cancel)
     {
         string path = Path.Combine(folder, FileName);
-        FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows() && Entries.Any(static entry => entry.Kind == BackupEntryKind.Credential))
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        await using (FileStream file = new(path + ".new", options))
+        await using (FileStream file = PrivateFiles.OpenWrite(path + ".new", FileMode.Create))
         {
             await JsonSerializer.SerializeAsync(file, this, Json, cancel);
             file.Flush(flushToDisk: true);

@@ -52,13 +52,13 @@ public sealed class GoQueueBackups
         );
     }
 
-    /// <summary>Lists the complete backups in a location, newest first.</summary>
+    /// <summary>Lists the backups in a location, newest first.</summary>
     /// <param name="request">The location. Without a URL, the continuous backups are listed.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<BackupsListResponse> ListAsync(BackupsListRequest request, CancellationToken cancellationToken = default) =>
         caller.CallAsync(Service + "List", request, BackupsListResponse.Parser, isRepeatable: true, cancellationToken);
 
-    /// <summary>Restores a backup into a cluster without topics, and waits for the end. After a failure, another call resumes.</summary>
+    /// <summary>Restores a cluster or one topic from a backup, and waits for the end. After a failure, another call resumes.</summary>
     /// <param name="request">The location and the backup.</param>
     /// <param name="progress">Called about every 5 seconds while the job runs.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the job.</param>
@@ -87,6 +87,77 @@ public sealed class GoQueueBackups
             cancellationToken
         );
     }
+
+    /// <summary>Reads every object of the backups. The result lists the missing and corrupt objects as damage.</summary>
+    /// <param name="request">The location and, optionally, one backup.</param>
+    /// <param name="progress">Called about every 5 seconds while the job runs.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the job.</param>
+    public Task<BackupJob> VerifyAsync(
+        BackupsVerifyRequest request,
+        Action<BackupJob>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return FollowAsync(
+            request.JobId,
+            async id =>
+                (
+                    await caller
+                        .CallAsync(
+                            Service + "Verify",
+                            new BackupsVerifyRequest(request) { JobId = id },
+                            BackupsVerifyResponse.Parser,
+                            isRepeatable: true,
+                            cancellationToken
+                        )
+                        .ConfigureAwait(false)
+                ).Job,
+            progress,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Deletes a backup, or erases a permanently deleted topic from all backups in a location.</summary>
+    /// <param name="request">The location, and the backup or the topic.</param>
+    /// <param name="progress">Called about every 5 seconds while the job runs.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the job.</param>
+    public Task<BackupJob> DeleteAsync(
+        BackupsDeleteRequest request,
+        Action<BackupJob>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return FollowAsync(
+            request.JobId,
+            async id =>
+                (
+                    await caller
+                        .CallAsync(
+                            Service + "Delete",
+                            new BackupsDeleteRequest(request) { JobId = id },
+                            BackupsDeleteResponse.Parser,
+                            isRepeatable: true,
+                            cancellationToken
+                        )
+                        .ConfigureAwait(false)
+                ).Job,
+            progress,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Returns the state of the object store and of the continuous backup.</summary>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public Task<BackupsGetStatusResponse> GetStatusAsync(CancellationToken cancellationToken = default) =>
+        caller.CallAsync(Service + "GetStatus", new BackupsGetStatusRequest(), BackupsGetStatusResponse.Parser, isRepeatable: true, cancellationToken);
+
+    /// <summary>Returns one page of the keys of a backup's objects, or a chunk of one object.</summary>
+    /// <param name="request">The backup or the key, and the position.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public Task<BackupsDownloadResponse> DownloadAsync(BackupsDownloadRequest request, CancellationToken cancellationToken = default) =>
+        caller.CallAsync(Service + "Download", request, BackupsDownloadResponse.Parser, isRepeatable: true, cancellationToken);
 
     /// <summary>Returns one page of the metadata entries of a kind.</summary>
     /// <param name="request">The kind, and the name after which the page starts.</param>

@@ -31,6 +31,7 @@ public enum PeerMessageKind : ushort
     CatchUp = 202,
     RestoreStaging = 210,
     BackupJob = 211,
+    BackupStatus = 212,
 
     // Client requests forwarded to the responsible node: 300-399.
     ForwardedPublish = 300,

@@ -37,6 +37,10 @@ public static class BackupEntries
         return bytes.WrittenMemory;
     }
 
+    /// <summary>Encodes an entry so that every node of a cluster with this format level can read it.</summary>
+    public static ReadOnlyMemory<byte> Encode(MetadataImage entry, byte level) =>
+        Encode(entry with { Level = Math.Min(entry.Level, level) });
+
     /// <summary>Errors: InvalidArgument.</summary>
     public static Result<MetadataImage> Decode(ReadOnlySpan<byte> bytes) =>
         MetadataSnapshotCodec.Read(bytes).TryGet(out MetadataImage? entry, out Error error)
@@ -72,6 +76,16 @@ public static class BackupEntries
             Offsets = offsets.Aggregate(OffsetRegistry.Empty with { Sequence = 1 }, (all, offset) =>
                 all.Put(offset with { Group = group.Id, Sequence = 1 })
             ),
+        };
+
+    /// <summary>The ACL gets the next free id.</summary>
+    public static MetadataImage Of(AccessRule rule) => Blank with { Access = AccessRegistry.Of([], [rule with { Id = 1 }], 2)! };
+
+    /// <summary>Adds a retention pause to the entry of a topic. Needs format level 3.</summary>
+    public static MetadataImage WithPause(MetadataImage entry, RetentionPause pause) =>
+        entry with
+        {
+            DeletedTopics = DeletedTopics.None with { Pauses = DeletedTopics.None.Pauses.Add(entry.Topics[0].Id, pause) },
         };
 
     public static MetadataImage Of(BackupState state) => Blank with { Backup = state };

@@ -1,13 +1,15 @@
 using System.Buffers;
 using GoQueue.Core.Fields;
+using GoQueue.Core.Peers;
 
 namespace GoQueue.Metadata.Backups;
 
 /// <summary>The cluster's identity in object stores, and the progress of its restore.</summary>
-/// <param name="Owner">Random and permanent. The cluster id cannot serve, because a replacement cluster often has the same id.</param>
+/// <param name="Owner">Random. The cluster id cannot serve, because a replacement cluster often has the same id.</param>
 public sealed record BackupState(Guid Owner)
 {
     private const byte Section = 120;
+    private const byte ClaimSection = 130;
     private const int MaxKeyLength = 512;
 
     /// <summary>The object key of the cut that this cluster is or was restored from; empty if there is none.</summary>
@@ -18,13 +20,25 @@ public sealed record BackupState(Guid Owner)
     /// <summary>Whether this cluster issued producer ids before its restore. The restored logs may contain the same ids.</summary>
     public bool HadProducers { get; init; }
 
-    /// <summary>Returns the state after an import. The first owner wins.</summary>
+    /// <summary>Whether the cluster has written to its tiering store, so that an empty store indicates a wrong URL. Needs level 3.</summary>
+    public bool HasClaimed { get; init; }
+
+    /// <summary>Whether continuous backups contain all topics unless they are configured otherwise. Needs level 3.</summary>
+    public bool CoversAllTopics { get; init; }
+
+    /// <summary>The owner whose store this cluster inherits if that owner has stopped; empty once that is decided. Needs level 3.</summary>
+    public Guid Predecessor { get; init; }
+
+    /// <summary>Returns the state after an import. The first owner wins, and only an entry with that owner updates the claim.</summary>
     internal static BackupState? Merge(MetadataImage image, BackupState? imported) =>
         imported is not { RestoredCut.Length: > 0 }
-            ? image.Backup ?? imported
+            ? image.Backup is { } own && own.Owner == imported?.Owner
+                ? own with { HasClaimed = own.HasClaimed || imported.HasClaimed, Predecessor = Guid.Empty }
+                : image.Backup ?? imported
             : imported with
             {
                 Owner = image.Backup?.Owner ?? imported.Owner,
+                HasClaimed = image.Backup is { HasClaimed: true },
                 HadProducers =
                     image.Backup is { } known && known.RestoredCut == imported.RestoredCut
                         ? known.HadProducers
@@ -56,5 +70,29 @@ public sealed record BackupState(Guid Owner)
             IsRestoring = from.ReadBoolean(),
             HadProducers = from.ReadBoolean(),
         };
+    }
+
+    internal void WriteClaim(IBufferWriter<byte> to, byte level)
+    {
+        if (level >= FormatLevel.Three && (HasClaimed || CoversAllTopics || Predecessor != Guid.Empty))
+        {
+            to.WriteByte(ClaimSection);
+            to.WriteBoolean(HasClaimed);
+            to.WriteBoolean(CoversAllTopics);
+            to.WriteGuid(Predecessor);
+        }
+    }
+
+    /// <summary>Reads the optional snapshot section of level 3.</summary>
+    internal BackupState ReadClaim(ref FieldReader from, byte level)
+    {
+        FieldReader ahead = from;
+        if (level < FormatLevel.Three || ahead.ReadByte() != ClaimSection)
+        {
+            return this;
+        }
+
+        from.ReadByte();
+        return this with { HasClaimed = from.ReadBoolean(), CoversAllTopics = from.ReadBoolean(), Predecessor = from.ReadGuid() };
     }
 }

@@ -57,6 +57,7 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
             ?? ForEach(entry.Groups, AddGroup)
             ?? ForEach(entry.Groups.SelectMany(group => entry.Offsets.Of(group.Id)), AddOffset)
             ?? ForEach(entry.Topics, AddTopic)
+            ?? ForEach(entry.DeletedTopics.Pauses, pause => AddPause(pause.Key, pause.Value))
             ?? ForEach(entry.Registry.DeletedIds, deleted => Cancel(deleted.Id));
     }
 
@@ -123,6 +124,16 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
         );
         image = image with { Quotas = quotas };
         return error;
+    }
+
+    private Error? AddPause(TopicId topic, RetentionPause pause)
+    {
+        if (image.Level >= FormatLevel.Three && image.TryGetTopic(topic, out _))
+        {
+            image = image with { DeletedTopics = image.DeletedTopics with { Pauses = image.DeletedTopics.Pauses.SetItem(topic, pause) } };
+        }
+
+        return null;
     }
 
     private Error? Cancel(TopicId topic)

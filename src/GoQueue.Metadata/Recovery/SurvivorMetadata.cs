@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Policy;
@@ -57,6 +58,24 @@ public sealed class SurvivorMetadata(MetadataImage image, BrokerImage survivor, 
             ),
             EventHistory = image.EventHistory.With([.. Topics.SelectMany(topic => EventsOf(topic, version))]),
         };
+
+    /// <summary>
+    /// Gives a recovered cluster its own identity in the object store, so that it cannot mistake the objects of the old cluster for its
+    /// own orphans. The survivor is the only node, so the format level can rise.
+    /// </summary>
+    public static MetadataImage WithNewOwner(MetadataImage recovered, Guid owner) =>
+        recovered.Backup is { } old
+            ? recovered with
+            {
+                Level = Math.Max(recovered.Level, FormatLevel.Three),
+                Backup = old with
+                {
+                    Owner = owner,
+                    Predecessor = old.Predecessor == Guid.Empty ? old.Owner : old.Predecessor,
+                    RestoredCut = old.IsRestoring ? old.RestoredCut : string.Empty,
+                },
+            }
+            : recovered;
 
     /// <summary>Keeps the replication factor, so that the topic counts as under-replicated until the cluster has grown again.</summary>
     private TopicImage OnSurvivor(TopicImage topic, long version, IReadOnlyDictionary<TopicPartition, SurvivingLog> logs)

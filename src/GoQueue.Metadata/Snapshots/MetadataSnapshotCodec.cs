@@ -82,6 +82,7 @@ internal static class MetadataSnapshotCodec
             body.WriteKafkaGroups(image);
             image.Backup?.Write(body);
             VerificationSection.Write(body, image);
+            image.Backup?.WriteClaim(body, image.Level);
             image.DeadLetterSources.Write(body);
         }
 
@@ -240,6 +241,7 @@ internal static class MetadataSnapshotCodec
         OffsetRegistry offsets = level >= FormatLevel.Two ? from.ReadKafkaGroups(ref groups) : OffsetRegistry.Empty;
         BackupState? backup = level >= FormatLevel.Two ? BackupState.Read(ref from) : null;
         VerificationSection? verification = level >= FormatLevel.Three ? VerificationSection.Read(ref from) : null;
+        backup = backup?.ReadClaim(ref from, level);
         DeadLetterSources sources = level >= FormatLevel.Three ? DeadLetterSources.Read(ref from) : DeadLetterSources.Empty;
         if (!from.IsAtEnd)
         {

@@ -138,10 +138,33 @@ internal sealed class S3ObjectStore : IObjectStore, IDisposable
 
     private async Task<Result<byte[]>> DownloadAsync(string key, int maxBytes, CancellationToken deadline)
     {
-        using GetObjectResponse response = await client.GetObjectAsync(bucket, root + key, deadline);
-        if (response.ContentLength > maxBytes)
+        // Without a range, the SDK compares the ETag with the MD5 of the body, although an ETag can be any text.
+        GetObjectRequest request = new() { BucketName = bucket, Key = root + key, ByteRange = new ByteRange(0, maxBytes) };
+        try
         {
-            return StoreErrors.TooLarge(Url, key, response.ContentLength, maxBytes);
+            using GetObjectResponse response = await client.GetObjectAsync(request, deadline);
+            return await ReadWholeAsync(response, key, maxBytes, deadline);
+        }
+        catch (AmazonS3Exception failure) when (failure.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
+        {
+            return Array.Empty<byte>();
+        }
+    }
+
+    private async Task<Result<byte[]>> ReadWholeAsync(GetObjectResponse response, string key, int maxBytes, CancellationToken deadline)
+    {
+        long size =
+            ContentRangeHeaderValue.TryParse(response.ContentRange, out ContentRangeHeaderValue? range) && range.Length is { } length
+                ? length
+                : response.ContentLength;
+        if (size > maxBytes)
+        {
+            return StoreErrors.TooLarge(Url, key, size, maxBytes);
+        }
+
+        if (size != response.ContentLength)
+        {
+            return NotS3("a ranged GET with a different range");
         }
 
         byte[] content = new byte[Math.Max(0, response.ContentLength)];

@@ -38,6 +38,15 @@ public sealed class TierPart : IStatePart
         return StateRecord.Write(StateRecordTypes.RangeUploaded, now, value.WrittenSpan);
     }
 
+    /// <summary>Returns the content of an upload record, which has only the added range; null for any other state record.</summary>
+    public static TierManifest? ReadRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        FieldReader from = new(value);
+        return ControlRecordKey.TryRead(key, out ControlRecordKey type) && type.Type == StateRecordTypes.RangeUploaded
+            ? TierManifest.Read(ref from)
+            : null;
+    }
+
     bool IStatePart.Takes(short recordType) => recordType == StateRecordTypes.RangeUploaded;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)

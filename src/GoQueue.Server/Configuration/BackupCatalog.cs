@@ -16,9 +16,34 @@ internal static class BackupCatalog
 
     public static readonly Option<string> Topics = OptionKinds.Keyword(
         "backup.topics",
-        "tiered",
-        ["tiered", "all"],
-        "The topics whose messages continuous backups contain. A restore leaves the other topics empty."
+        "auto",
+        ["auto", "tiered", "all"],
+        "The topics whose messages continuous backups contain. A restore leaves the other topics empty. With auto, they contain all "
+            + "topics, unless the cluster took its first backup below format level 3."
+    );
+
+    public static readonly Option<string> Retention = OptionKinds.Text(
+        "backup.retention",
+        BackupRetention.DefaultText,
+        $"STEP:PERIOD pairs separated by commas, which keep at most {BackupRetention.MaxBackups} backups",
+        static text => BackupRetention.Parse(text) is not null,
+        "Which continuous backups are kept. Each pair keeps one backup per step for a period."
+    );
+
+    public static readonly Option<TimeSpan> VerifyInterval = OptionKinds.Duration(
+        "backup.verify-interval",
+        "6h",
+        "0s",
+        "365d",
+        "The time between background checks, which download every object of the continuous backups. 0 disables them."
+    );
+
+    public static readonly Option<long> VerifyRate = OptionKinds.Bytes(
+        "backup.verify-rate",
+        "8MiB",
+        "64KiB",
+        "64GiB",
+        "Bytes per second that the background check may download."
     );
 
     public static readonly Option<string> Locations = OptionKinds.Text(
@@ -30,10 +55,17 @@ internal static class BackupCatalog
             + "S3 locations use the tiering endpoint and credentials."
     );
 
-    public static IReadOnlyList<Option> All { get; } = [Interval, Topics, Locations];
+    public static IReadOnlyList<Option> All { get; } = [Interval, Topics, Retention, VerifyInterval, VerifyRate, Locations];
 
     public static BackupOptions Bind(EffectiveConfiguration values) =>
-        new() { Interval = values.Get(Interval), IncludesAllTopics = values.Get(Topics) == "all" };
+        new()
+        {
+            Interval = values.Get(Interval),
+            IncludesAllTopics = values.Get(Topics) == "auto" ? null : values.Get(Topics) == "all",
+            Retention = BackupRetention.Parse(values.Get(Retention)) ?? BackupRetention.Default,
+            VerifyInterval = values.Get(VerifyInterval),
+            VerifyBytesPerSecond = values.Get(VerifyRate),
+        };
 
     public static string[] UrlsOf(EffectiveConfiguration values) =>
         ClusterTexts.TextOrNone(values.Get(Locations))?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)

@@ -1,9 +1,12 @@
+using GoQueue.Broker;
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
 using GoQueue.Core.ObjectStores;
+using GoQueue.Metadata;
 using GoQueue.ObjectStores;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Runtime;
+using GoQueue.Storage.Directories;
 
 namespace GoQueue.Server.Hosting;
 
@@ -32,5 +35,20 @@ internal static class BackupComposition
         {
             Locations = locations,
         };
+    }
+
+    /// <summary>Completes a disaster recovery with the newest backup in the tiering store, if one is pending.</summary>
+    public static async Task RecoverAsync(
+        ServerOptions options,
+        BrokerEnvironment environment,
+        MetadataImage image,
+        ILogDirectory data,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await new StoreRecovery(options.Broker, environment, image, data).RunAsync(cancellationToken) is { } error)
+        {
+            throw new StartupException(ExitCodes.BadConfiguration, error.Detail);
+        }
     }
 }

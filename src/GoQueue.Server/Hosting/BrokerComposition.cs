@@ -108,6 +108,7 @@ internal static class BrokerComposition
             // Keep the same broker options object, because runtime changes update it.
             options.Broker.Tracing = options.Broker.Tracing with { Exporters = outputs.All };
             state.StartupStep = NodeState.Recovering;
+            await BackupComposition.RecoverAsync(options, environment, cluster.Metadata.Image, claim.Directory, cancellationToken);
             BrokerNode node = await BrokerNode.OpenAsync(options.Broker, environment, claim.Directory, cluster.Metadata);
             state.StartupStep = NodeState.WaitingForQuorum;
             closing.Push(node.DisposeAsync);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Journaling;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Consensus;
@@ -99,7 +100,8 @@ internal sealed class ClusterRecovery
             FormationProposal proposal = new(voter.Node, voter.Incarnation, record.OwnAttempts + 1, Guid.NewGuid());
             JournalRecovery.Run(data, partitions, now);
             MetadataImage image = metadata.Recover(clusterId, member.LastIndex + SurvivorMetadata.VersionGap, ReadLogs());
-            member.Replace(image, genesis, () =>
+            StoreRecovery.Request(data);
+            member.Replace(SurvivorMetadata.WithNewOwner(image, Guid.NewGuid()), genesis, () =>
                 formation.Save(new FormationRecord(FormationStage.Formed, proposal, genesis, proposal.Attempt))
             );
         }
@@ -121,6 +123,7 @@ internal sealed class ClusterRecovery
             ["node"] = survivor.Node.Value,
             ["previousClusterId"] = member.Image.ClusterId,
             ["clusterId"] = clusterId,
+            ["usesObjectStore"] = member.Image.Backup is not null,
             ["lastMetadataIndex"] = member.LastIndex,
             ["removedNodes"] = ToJson(member.Image.Brokers.Select(static broker => broker.Node).Where(node => node != survivor.Node)),
             ["partitions"] = new JsonArray([

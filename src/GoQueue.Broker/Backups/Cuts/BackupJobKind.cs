@@ -10,4 +10,10 @@ public enum BackupJobKind
 
     /// <summary>Runs the checks of a restore and changes nothing.</summary>
     DryRun = 3,
+
+    /// <summary>Reads every object of the selected backups. Needs format level 3.</summary>
+    Verify = 4,
+
+    /// <summary>Deletes backups, or erases a topic from them. Needs format level 3.</summary>
+    Delete = 5,
 }

@@ -6,7 +6,7 @@ using GoQueue.Core.Scheduling;
 namespace GoQueue.Broker.Backups.Cuts;
 
 /// <summary>
-/// Runs backups to and restores from object stores on the controller, one at a time. Jobs are idempotent and exist only in memory, so the
+/// Creates, verifies, restores and deletes backups on the controller, one at a time. Jobs are idempotent and exist only in memory, so the
 /// client's next request continues a job after a failover. Thread-safe.
 /// </summary>
 public sealed class BackupJobs
@@ -18,6 +18,7 @@ public sealed class BackupJobs
 
     private readonly BackupServices services;
     private readonly ContinuousBackup continuous;
+    private readonly StoreWatch watch;
     private readonly List<Job> jobs = []; // also its own lock
     private CancellationToken stopping;
 
@@ -25,6 +26,9 @@ public sealed class BackupJobs
     {
         this.services = services;
         continuous = new ContinuousBackup(services);
+        watch = new StoreWatch(services, continuous);
+        Monitor = new BackupMonitor(services, continuous, watch);
+        Downloads = new BackupDownloads(services);
         if (services.Environment is { Tiering: { } tiering, Backup: not null })
         {
             tiering.Ownership = services.Claims.OwnershipAsync;
@@ -33,14 +37,18 @@ public sealed class BackupJobs
         services.Environment.Peers?.OnCall(PeerMessageKind.BackupJob, ServeAsync);
     }
 
+    public BackupMonitor Monitor { get; }
+
+    public BackupDownloads Downloads { get; }
+
     /// <summary>Starts or joins a job, and waits up to 5 seconds for its end. Cancelling the call does not stop the job.</summary>
     public async ValueTask<Result<BackupReport>> RunAsync(BackupJobRequest request, CancellationToken cancellationToken)
     {
-        if (request.Url.Length + request.Backup.Length > BackupLocations.MaxUrlLength)
+        if (request.Url.Length + request.Backup.Length + request.Topic.Length + request.NewName.Length > BackupLocations.MaxUrlLength)
         {
             return new Error(
                 ErrorCode.InvalidArgument,
-                $"the URL and the backup id may have at most {BackupLocations.MaxUrlLength} characters"
+                $"the URL, the backup id and the topic names may have at most {BackupLocations.MaxUrlLength} characters"
             );
         }
 
@@ -54,6 +62,11 @@ public sealed class BackupJobs
         )
         {
             return rejection;
+        }
+
+        if (request.NeedsLevelThree && !services.HasLevelThree)
+        {
+            return services.UpgradeRequired();
         }
 
         if (services.Environment is not { Peers: { } peers, Quorum.Status: { IsLeader: false, Leader: { } controller } })
@@ -86,9 +99,23 @@ public sealed class BackupJobs
                 !status.IsOk ? status.Error.Detail
                 : status.Value.Warnings is [string reason] ? reason
                 : null;
+            HashSet<string> damaged = new(
+                store.IsTieringStore ? (await Monitor.GetStatusAsync(cancellationToken)).DamagedBackups : [],
+                StringComparer.Ordinal
+            );
             return new BackupListing(
                 store.Url,
-                [.. cuts.Reverse().Select(static cut => (cut.Id, cut.Time)).DistinctBy(static cut => cut.Id, StringComparer.Ordinal)],
+                [
+                    .. cuts.Reverse()
+                        .DistinctBy(static cut => cut.Id, StringComparer.Ordinal)
+                        .Select(cut => new ListedBackup(
+                            cut.Id,
+                            cut.Time,
+                            cut.IsPinned || !store.IsTieringStore,
+                            cut.IsIncomplete,
+                            damaged.Contains(cut.Id)
+                        )),
+                ],
                 failure
             );
         });
@@ -100,9 +127,19 @@ public sealed class BackupJobs
             background.Start("running backup jobs", SuperviseAsync);
         }
 
-        if (continuous.Interval > TimeSpan.Zero)
+        if (services.Environment is { Backup: not null, ObjectStore: not null })
+        {
+            background.Start("watching the object store", watch.RunAsync);
+        }
+
+        if (services.Interval > TimeSpan.Zero)
         {
             background.Start("continuous backup", continuous.RunAsync);
+        }
+
+        if (services.Interval > TimeSpan.Zero && services.Environment.Backup?.VerifyInterval > TimeSpan.Zero)
+        {
+            background.Start("verifying backups", continuous.VerifyAsync);
         }
     }
 
@@ -141,7 +178,7 @@ public sealed class BackupJobs
 
         if (request.Kind == BackupJobKind.Status)
         {
-            return new BackupReport { Warnings = continuous.Failure is { } failure ? [failure] : [] };
+            return new BackupReport { Warnings = continuous.Health.Failure is { } failure ? [failure] : [] };
         }
 
         if (!FindOrStart(request).TryGet(out Job? job, out Error error))
@@ -180,7 +217,7 @@ public sealed class BackupJobs
             {
                 return running.Request with { Job = request.Job } == request
                     ? running
-                    : new Error(ErrorCode.PreconditionFailed, "another backup or restore is running; retry when it has finished");
+                    : new Error(ErrorCode.PreconditionFailed, "another backup job is running; retry when it has finished");
             }
 
             jobs.RemoveRange(0, Math.Max(0, jobs.Count - MaxJobs));
@@ -196,7 +233,7 @@ public sealed class BackupJobs
     {
         try
         {
-            BackupReport report = await ExecuteAsync(job.Request, job.Progress);
+            BackupReport report = await new BackupJob(services, continuous, job.Request, job.Progress, stopping).RunAsync();
             BackupLog.JobFinished(services.Environment.Logger, job.Request.Kind, report.Backup, report.Url);
             job.Result.SetResult(report);
         }
@@ -214,35 +251,6 @@ public sealed class BackupJobs
             );
             job.Result.SetResult((failure as BackupException)?.Error ?? new Error(ErrorCode.Internal, failure.Message));
         }
-    }
-
-    private async Task<BackupReport> ExecuteAsync(BackupJobRequest request, BackupProgress progress)
-    {
-        BackupStore store = services.Locations.Resolve(request.Url).OrThrow();
-        if (request.Kind != BackupJobKind.Create)
-        {
-            return await new ClusterRestore(services, store, progress, stopping).RunAsync(
-                request.Backup.Trim(),
-                request.Kind == BackupJobKind.DryRun
-            );
-        }
-
-        if (request.Url.Length == 0)
-        {
-            return await continuous.BackUpAsync(progress, stopping);
-        }
-
-        if (store.IsTieringStore)
-        {
-            throw new BackupException(
-                ErrorCode.InvalidArgument,
-                $"{store.Url} holds the continuous backup; omit the URL to update it now, or use "
-                    + $"{store.Url}/{BackupLocations.OneOffPath}/NAME for a one-off backup of all topics"
-            );
-        }
-
-        (CutName name, CutManifest manifest) = await new CutWriter(services, store, progress, stopping).WriteAsync(checksReusedParts: true);
-        return BackupReport.Of(store, name, manifest);
     }
 
     private sealed record Job(BackupJobRequest Request)

@@ -59,6 +59,9 @@ internal sealed class BackupLocations(BrokerEnvironment environment)
         );
     }
 
+    /// <summary>Returns whether a key is in one of the directories that backups use.</summary>
+    public static bool IsReserved(string key) => Array.Exists(Reserved, root => key.StartsWith(root, StringComparison.Ordinal));
+
     private Result<BackupStore> Open(IObjectStore root, string path)
     {
         bool isReserved = Array.Exists(Reserved, name => $"/{path}/".Contains($"/{name}", StringComparison.OrdinalIgnoreCase));

@@ -19,4 +19,16 @@ internal static partial class BackupLog
 
     [LoggerMessage(2344, LogLevel.Warning, "A backup job of kind {Kind} failed: {Reason}")]
     public static partial void JobFailed(ILogger logger, Exception? exception, BackupJobKind kind, string reason);
+
+    [LoggerMessage(2345, LogLevel.Error, "A backup is damaged: {Problem}")]
+    public static partial void BackupDamaged(ILogger logger, string problem);
+
+    [LoggerMessage(2346, LogLevel.Warning, "Verifying the backups failed and will be retried: {Reason}")]
+    public static partial void VerificationFailed(ILogger logger, string reason);
+
+    [LoggerMessage(2347, LogLevel.Error, "This node cannot use the object store: {Reason}")]
+    public static partial void StoreUnusable(ILogger logger, string reason);
+
+    [LoggerMessage(2348, LogLevel.Warning, "Recovery from the object store: {Detail}")]
+    public static partial void Recovered(ILogger logger, string detail);
 }

@@ -8,8 +8,19 @@ public sealed record BackupOptions
     /// <summary>The time between continuous backups, capped at the tiering interval. Zero disables them.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Whether continuous backups also copy the messages of topics that are not tiered.</summary>
-    public bool IncludesAllTopics { get; init; }
+    /// <summary>Whether continuous backups also copy topics that are not tiered. With null, they do unless the cluster predates level 3.</summary>
+    public bool? IncludesAllTopics { get; init; }
+
+    public BackupRetention Retention { get; init; } = BackupRetention.Default;
+
+    /// <summary>Whether a continuous backup that follows a failed one leaves out the partitions that are unavailable.</summary>
+    public bool SkipsUnavailable { get; init; } = true;
+
+    /// <summary>The time between background verifications of all continuous backups. Zero disables them.</summary>
+    public TimeSpan VerifyInterval { get; init; } = TimeSpan.FromHours(6);
+
+    /// <summary>The download rate of the background verification.</summary>
+    public long VerifyBytesPerSecond { get; init; } = 8 << 20;
 
     /// <summary>The number of partitions that are copied concurrently, if the memory budget allows it.</summary>
     public int MaxConcurrency { get; init; } = 32;

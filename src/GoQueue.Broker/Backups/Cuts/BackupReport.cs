@@ -37,7 +37,15 @@ public sealed record BackupReport
 
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
-    internal static BackupReport Of(BackupStore store, CutName name, CutManifest manifest) =>
+    /// <summary>What is missing, corrupt or outdated. Only jobs that need format level 3 report damage instead of failing.</summary>
+    public IReadOnlyList<string> Damage { get; init; } = [];
+
+    internal static BackupReport Of(StoredCut cut) => Of(cut.Store, cut.Name, cut.Manifest);
+
+    internal static IEnumerable<string> Shorten(string[] items) =>
+        items.Length <= MaxNames ? items : items.Take(MaxNames).Append($"and {items.Length - MaxNames} more");
+
+    private static BackupReport Of(BackupStore store, CutName name, CutManifest manifest) =>
         new()
         {
             IsFinished = true,
@@ -53,13 +61,10 @@ public sealed record BackupReport
             Warnings = manifest.EmptyTopics.Select(static topic => topic.Name).ToArray() is [_, ..] empty
                 ?
                 [
-                    $"the backup has no messages of these topics, which are not tiered, so a restore leaves them empty: {string.Join(", ", Shorten(empty))}",
+                    $"the backup has no messages of these topics, so a restore leaves them empty: {string.Join(", ", empty)}",
                 ]
                 : [],
         };
-
-    internal static IEnumerable<string> Shorten(string[] items) =>
-        items.Length <= MaxNames ? items : items.Take(MaxNames).Append($"and {items.Length - MaxNames} more");
 
     internal SharedBuffer Encode()
     {
@@ -71,6 +76,11 @@ public sealed record BackupReport
         Array.ForEach([Topics, Groups, Partitions, PartitionsDone], to.WriteInt32);
         to.WriteInt64(LocalBytes);
         to.WriteList(Warnings, to.WriteUtf8);
+        if (Damage.Count > 0)
+        {
+            to.WriteList(Damage, to.WriteUtf8);
+        }
+
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
@@ -91,6 +101,7 @@ public sealed record BackupReport
             PartitionsDone = from.ReadInt32(),
             LocalBytes = from.ReadNumber(),
             Warnings = from.ReadList(CutFields.ReadUtf8),
+            Damage = from.IsAtEnd ? [] : from.ReadList(CutFields.ReadUtf8),
         };
         return from.IsAtEnd ? report : new Error(ErrorCode.MalformedRequest, "the controller's backup report is malformed");
     }

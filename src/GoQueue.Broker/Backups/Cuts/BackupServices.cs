@@ -1,5 +1,13 @@
+using GoQueue.Broker.Controller;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tiering;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Backups;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Topics;
 using GoQueue.Replication;
 
 namespace GoQueue.Broker.Backups.Cuts;
@@ -10,13 +18,35 @@ internal sealed record BackupServices(
     BrokerEnvironment Environment,
     IMetadataLog Metadata,
     IPartitionRequests Routes,
-    RestoreRequests Restores
+    RestoreRequests Restores,
+    PartitionTable Partitions
 )
 {
     /// <summary>Each concurrent copy can hold a range of 16 MiB. Together they use at most a quarter of the memory budget.</summary>
     private const int BudgetPerCopy = 64 << 20;
 
-    public StoreClaims Claims { get; } = new(Environment, Metadata);
+    private const int FooterCacheBytes = 8 << 20;
+
+    public StoreClaims Claims { get; } =
+        new(
+            Environment,
+            Metadata,
+            () => Partitions.InOrder().Any(static loop => loop.Tier.Manifest.Last is not null),
+            () => HeartbeatPeriodOf(Options, Environment)
+        );
+
+    /// <summary>The time between continuous backups; zero if there are none.</summary>
+    public TimeSpan Interval =>
+        Environment is { ObjectStore: not null, Backup: { } backup }
+            ? TimeSpan.FromTicks(Math.Min(backup.Interval.Ticks, Options.Tiering.Interval.Ticks))
+            : TimeSpan.Zero;
+
+    public TimeSpan HeartbeatPeriod => HeartbeatPeriodOf(Options, Environment);
+
+    /// <summary>A new cluster may be waiting for its restore, so it neither claims the store nor reports a conflict.</summary>
+    public bool IsInUse => Metadata.Image is { TopicCount: > 0 } or { Backup: not null };
+
+    public bool HasLevelThree => Metadata.Image.Level >= FormatLevel.Three;
 
     public BackupLocations Locations { get; } = new(Environment);
 
@@ -40,4 +70,50 @@ internal sealed record BackupServices(
             Time,
             cancellationToken
         );
+
+    /// <summary>Returns whether continuous backups contain the messages of a topic.</summary>
+    public bool Covers(TopicImage topic) =>
+        topic.Settings.Tiered || (Environment.Backup?.IncludesAllTopics ?? Metadata.Image.Backup?.CoversAllTopics ?? HasLevelThree);
+
+    public Error UpgradeRequired() =>
+        new(ErrorCode.PreconditionFailed, CommandLevel.UpgradeRequired(Metadata.Image, node => Environment.Peers?.LevelOf(node)).Detail);
+
+    public RangeCache OpenFooters(BackupStore store, CancellationToken cancellationToken) =>
+        new(new RangeStore(store.Objects), FooterCacheBytes, Environment.Memory, Time, cancellationToken);
+
+    /// <summary>Proposes the entries in as few commands as possible, so that they normally appear atomically.</summary>
+    public async Task ImportAsync(IEnumerable<MetadataImage> entries, CancellationToken cancellationToken)
+    {
+        Queue<ReadOnlyMemory<byte>> waiting = new(entries.Select(entry => BackupEntries.Encode(entry, Metadata.Image.Level)));
+        while (waiting.Count > 0)
+        {
+            List<ReadOnlyMemory<byte>> batch = [waiting.Dequeue()];
+            int bytes = batch[0].Length;
+            while (
+                batch.Count < ImportCommand.MaxEntries
+                && waiting.TryPeek(out ReadOnlyMemory<byte> next)
+                && bytes + next.Length <= ImportCommand.MaxBytes
+            )
+            {
+                bytes += next.Length;
+                batch.Add(waiting.Dequeue());
+            }
+
+            CheckController();
+            (await Metadata.DecideAsync(new ImportCommand(batch), cancellationToken)).OrThrow();
+        }
+    }
+
+    public void CheckController()
+    {
+        if (!IsController)
+        {
+            throw new BackupException(ErrorCode.MetadataUnavailable, "the controller has changed; run the command again");
+        }
+    }
+
+    private static TimeSpan HeartbeatPeriodOf(BrokerOptions options, BrokerEnvironment environment) =>
+        new[] { Heartbeat.LongestPeriod, options.Tiering.Interval, environment.Backup?.Interval ?? TimeSpan.Zero }
+            .Where(static period => period > TimeSpan.Zero)
+            .Min();
 }

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.ObjectStores;
+using GoQueue.Core.Tiering;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
@@ -50,33 +51,86 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
             .Read(await GetAsync(cut.Key, CutManifest.MaxBytes, bytes => Crc32C.Compute(bytes) == cut.Checksum, cancellationToken))
             .OrThrow();
 
-    public Task<byte[]> ReadAsync(Generation generation, BackupPart part, CancellationToken cancellationToken) =>
-        GetAsync(part.KeyIn(generation), part.Size, bytes => BackupPart.Of(part.Cut, bytes) == part, cancellationToken);
+    public Task<byte[]> ReadAsync((string Key, int Position) at, BackupPart part, CancellationToken cancellationToken) =>
+        CheckAsync(
+            at.Key,
+            async () =>
+            {
+                if (at.Key.EndsWith(".pack", StringComparison.Ordinal))
+                {
+                    byte[] bytes = new byte[part.Size];
+                    Result<int> read = await store.ReadAsync(at.Key, at.Position, bytes, cancellationToken);
+                    return read.IsOk ? bytes : read.Error;
+                }
+
+                return await store.GetAsync(at.Key, part.Size, cancellationToken);
+            },
+            bytes => BackupPart.Of(part.Cut, bytes) == part,
+            cancellationToken
+        );
+
+    /// <summary>Downloads a tiered range and verifies all its checksums.</summary>
+    public Task<byte[]> ReadAsync(TopicPartition partition, TieredRange range, CancellationToken cancellationToken) =>
+        GetAsync(
+            range.KeyOf(partition),
+            range.DataBytes + range.FooterBytes,
+            bytes => RangeStore.IsIntact(partition, range, bytes),
+            cancellationToken
+        );
+
+    /// <summary>
+    /// Returns the bytes of an object, or null and the problem if it is missing or corrupt. A store can return wrong bytes once, so a bad object is read
+    /// twice. Throws only if the store is unavailable.
+    /// </summary>
+    public async Task<(byte[]? Bytes, string Problem)> InspectAsync(
+        string key,
+        int maxBytes,
+        Func<byte[], bool> isIntact,
+        CancellationToken cancellationToken
+    )
+    {
+        Result<byte[]> read = default;
+        for (int attempt = 0; attempt < 2; attempt++)
+        {
+            read = await BackupSteps.RetryAsync(
+                async () =>
+                {
+                    Result<byte[]> result = await store.GetAsync(key, maxBytes, cancellationToken);
+                    return result.Error.Code is ErrorCode.None or ErrorCode.ObjectNotFound or ErrorCode.CorruptLog
+                        ? result
+                        : throw new BackupException(result.Error);
+                },
+                time,
+                cancellationToken
+            );
+            if (read.IsOk && isIntact(read.Value))
+            {
+                return (read.Value, string.Empty);
+            }
+        }
+
+        return (null, $"object {key} {(read.Error.Code == ErrorCode.ObjectNotFound ? "is missing" : "has a wrong checksum")}");
+    }
 
     /// <summary>Returns a test of whether a part is in the store with its full size.</summary>
     /// <param name="cut">If set, only the parts that this cut uploaded are listed, and all others pass.</param>
-    public async Task<Func<BackupPart, bool>> ListPartsAsync(Generation generation, long? cut, CancellationToken cancellationToken)
+    public async Task<Func<BackupPart, bool>> ListPartsAsync(
+        Generation generation,
+        CutManifest manifest,
+        long? cut,
+        CancellationToken cancellationToken
+    )
     {
         string prefix = cut is { } number ? BackupPart.PrefixOf(generation, number) : BackupPart.PrefixOf(generation);
-        HashSet<(string, long)> stored = [.. (await ListAsync(prefix, cancellationToken)).Select(static one => (one.Key, one.Size))];
-        return part => part.Cut < cut || stored.Contains((part.KeyIn(generation), part.Size));
+        Dictionary<string, long> sizes = (await ListAsync(prefix, cancellationToken))
+            .DistinctBy(static one => one.Key, StringComparer.Ordinal)
+            .ToDictionary(static one => one.Key, static one => one.Size, StringComparer.Ordinal);
+        return part =>
+            part.Cut < cut || (manifest.Locate(generation, part) is var at && sizes.GetValueOrDefault(at.Key, -1) >= at.Position + part.Size);
     }
 
     public Task<byte[]> GetAsync(string key, int maxBytes, Func<byte[], bool> isIntact, CancellationToken cancellationToken) =>
-        BackupSteps.RetryAsync(
-            async () =>
-                await store.GetAsync(key, maxBytes, cancellationToken) switch
-                {
-                    { Error.Code: ErrorCode.ObjectNotFound } => throw Missing(key),
-                    { IsOk: true } read when !isIntact(read.Value) => throw new BackupException(
-                        ErrorCode.CorruptLog,
-                        $"object {key} in {Url} has a wrong checksum"
-                    ),
-                    var read => read.OrThrow(),
-                },
-            time,
-            cancellationToken
-        );
+        CheckAsync(key, () => store.GetAsync(key, maxBytes, cancellationToken), isIntact, cancellationToken);
 
     public BackupException Missing(string key) => new(ErrorCode.ObjectNotFound, $"object {key} in {Url} is missing or truncated");
 
@@ -105,6 +159,27 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
 
         return all;
     }
+
+    private Task<byte[]> CheckAsync(
+        string key,
+        Func<ValueTask<Result<byte[]>>> download,
+        Func<byte[], bool> isIntact,
+        CancellationToken cancellationToken
+    ) =>
+        BackupSteps.RetryAsync(
+            async () =>
+                await download() switch
+                {
+                    { Error.Code: ErrorCode.ObjectNotFound } => throw Missing(key),
+                    { IsOk: true } read when !isIntact(read.Value) => throw new BackupException(
+                        ErrorCode.CorruptLog,
+                        $"object {key} in {Url} has a wrong checksum"
+                    ),
+                    var read => read.OrThrow(),
+                },
+            time,
+            cancellationToken
+        );
 
     private Task<bool> ChangeAsync(Func<ValueTask<Error?>> change, CancellationToken cancellationToken) =>
         BackupSteps.RetryAsync(async () => await change() is { } error ? throw new BackupException(error) : true, time, cancellationToken);

@@ -1,10 +1,8 @@
-using System.Collections.Concurrent;
-using GoQueue.Broker.Controller;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Backups;
-using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Recovery;
 using GoQueue.Metadata.Topics;
@@ -19,51 +17,60 @@ namespace GoQueue.Broker.Backups.Cuts;
 internal sealed class ClusterRestore(
     BackupServices services,
     BackupStore source,
+    BackupJobRequest request,
     BackupProgress progress,
     CancellationToken cancellationToken
 )
 {
-    private const int FooterCacheBytes = 8 << 20;
-
     /// <summary>For requests that transfer little data.</summary>
     private const int ConcurrentRequests = 32;
 
+    private IReadOnlySet<TopicId> lost = new HashSet<TopicId>();
+
     private MetadataImage Image => services.Metadata.Image;
 
-    /// <param name="backup">Empty selects the backup of an earlier run, or else the newest.</param>
-    public async Task<BackupReport> RunAsync(string backup, bool isDryRun)
+    private bool IsDryRun => request.Kind == BackupJobKind.DryRun;
+
+    public async Task<BackupReport> RunAsync()
     {
         await services.ReadMetadataAsync(cancellationToken);
-        CutName cut = await ChooseAsync(backup);
-        CutManifest manifest = await source.ReadAsync(cut, cancellationToken);
-        BackupReport report = BackupReport.Of(source, cut, manifest);
+        CutName[] cuts = await StoredCut.SelectAsync(source, request, cancellationToken);
+        CutName cut = Array.Find(cuts, one => one.Key == Image.Backup?.RestoredCut) ?? cuts[^1]; // an earlier run has chosen
+        StoredCut stored = await StoredCut.OpenAsync(source, cut, cancellationToken);
+        CutManifest manifest = stored.Manifest;
+        BackupReport report = BackupReport.Of(stored);
         if (IsComplete(cut))
         {
+            string[] absent = [.. manifest.Image.Topics.Select(static topic => topic.Name).Where(name => !Image.TryGetTopic(name, out _))];
+            string detail = absent.Length == 0 ? string.Empty : $", and these topics are absent: {string.Join(", ", absent)}";
             return report with
             {
-                Warnings = [.. report.Warnings, $"backup {cut.Id} has already been restored into this cluster; nothing was changed"],
+                Warnings = [.. report.Warnings, $"backup {cut.Id} has already been restored into this cluster; nothing was changed{detail}"],
             };
         }
 
+        BackupSteps.ThrowIfFailed(manifest.Image.Level > Image.Level ? services.UpgradeRequired() : null);
         PlannedTopic[] topics = await BackupSteps.RetryAsync(() => Task.FromResult(Plan(cut, manifest)), services.Time, cancellationToken);
-        string[] missing = await CheckObjectsAsync(cut, manifest);
-        if (!isDryRun)
+        BackupStore? own = source.IsTieringStore || HasTieredTopics(manifest) ? TieringStore() : null;
+        string[] takeover = own is null ? [] : await CheckOwnerAsync(own, cut);
+        BackupVerifier verifier = new(services, source, cancellationToken) { IsQuick = request.IsQuick };
+        RestoreCheck check = await RestoreCheck.RunAsync(verifier, stored, request, id => !Image.TryGetTopic(id, out _), source.IsTieringStore);
+        lost = check.Lost;
+        AccessRule[] denials = await FindLaterDenialsAsync(stored);
+        if (!IsDryRun)
         {
-            await BackupSteps.RetryAsync(() => RestoreAsync(cut, manifest), services.Time, cancellationToken);
+            await BackupSteps.RetryAsync(() => RestoreAsync(stored, own, denials), services.Time, cancellationToken);
         }
 
-        string[] takeover =
-            source.IsTieringStore && isDryRun
-                ? [$"the restore will take over {source.Url}; if the original cluster still runs, its uploads and backups will stop"]
-                : [];
         return report with
         {
-            PartitionsDone = isDryRun ? 0 : report.Partitions,
+            PartitionsDone = IsDryRun ? 0 : report.Partitions,
+            Damage = check.Damage,
             Warnings =
             [
                 .. report.Warnings,
                 .. takeover,
-                .. BackupReport.Shorten(missing),
+                .. BackupReport.Shorten([.. denials.Select(static rule => $"this ACL of the newest backup is also restored: {rule}")]),
                 .. BackupReport.Shorten([.. topics.SelectMany(static topic => topic.Plan.Warnings)]),
             ],
         };
@@ -71,15 +78,53 @@ internal sealed class ClusterRestore(
 
     private bool IsComplete(CutName cut) => Image.Backup is { IsRestoring: false } state && state.RestoredCut == cut.Key;
 
-    private async Task<CutName> ChooseAsync(string backup)
+    /// <summary>Fails unless the cluster may take over its tiering store. A dry run does not wait for the owner, and returns a warning.</summary>
+    private async Task<string[]> CheckOwnerAsync(BackupStore own, CutName cut)
     {
-        CutName[] cuts = Array.FindAll(await source.ListCutsAsync(cancellationToken), cut => backup.Length == 0 || cut.Id == backup);
-        return Array.Find(cuts, cut => cut.Key == Image.Backup?.RestoredCut)
-            ?? cuts.LastOrDefault()
-            ?? throw new BackupException(
-                ErrorCode.InvalidArgument,
-                $"{source.Url} has no {(backup.Length == 0 ? "complete backup" : $"backup {backup}; see `goqueue backup list`")}"
+        Generation[] generations = await own.ListGenerationsAsync(cancellationToken);
+        if (generations is not [.., var newest] || newest.Owner == Image.Backup?.Owner)
+        {
+            return [];
+        }
+
+        if (!request.TakesOver && !Array.Exists(generations, one => one.Owner == cut.Generation.Owner))
+        {
+            throw new BackupException(
+                ErrorCode.PreconditionFailed,
+                $"tiering.url {own.Url} belongs to another cluster than the backup; set it to an unused prefix, or add --take-over"
             );
+        }
+
+        if (IsDryRun)
+        {
+            return [$"the restore will take over {own.Url}; if the cluster that owns it still runs, the restore fails without --take-over"];
+        }
+
+        return !request.TakesOver && await new OwnerActivity(services, own, cancellationToken).IsRunningAsync(newest)
+            ? throw new BackupException(
+                ErrorCode.PreconditionFailed,
+                $"a running cluster is using {own.Url}, and nothing was changed. For a drill, give this cluster another tiering.url and "
+                    + $"add {source.Url} to backup.locations. To replace the running cluster and stop its uploads and backups, add --take-over"
+            )
+            : [];
+    }
+
+    /// <summary>An older backup must not give back access that has been denied since.</summary>
+    private async Task<AccessRule[]> FindLaterDenialsAsync(StoredCut restored)
+    {
+        foreach (CutName later in Enumerable.Reverse(await source.ListCutsAsync(cancellationToken)).TakeWhile(cut => cut != restored.Name))
+        {
+            Result<CutManifest> newest = await BackupSteps.CatchAsync(() => source.ReadAsync(later, cancellationToken));
+            if (newest.Error.Code is not (ErrorCode.CorruptLog or ErrorCode.ObjectNotFound))
+            {
+                return [.. DenialsOf(newest.OrThrow()).Except(DenialsOf(restored.Manifest))];
+            }
+        }
+
+        return [];
+
+        static IEnumerable<AccessRule> DenialsOf(CutManifest manifest) =>
+            manifest.Image.Access.Rules.Where(static rule => rule.IsDenied).Select(static rule => rule with { Id = 0 });
     }
 
     /// <summary>Places the topics that are not restored yet. Dead-letter topics come first, so that no group creates them again.</summary>
@@ -90,7 +135,8 @@ internal sealed class ClusterRestore(
         {
             throw new BackupException(
                 ErrorCode.PreconditionFailed,
-                "a restore needs a new cluster, but this cluster has topics or has deleted topics of the backup"
+                "a restore needs a new cluster, but this cluster has topics or has deleted topics of the backup; "
+                    + "to restore one topic into this cluster, add --topic"
             );
         }
 
@@ -103,7 +149,7 @@ internal sealed class ClusterRestore(
             // An empty topic starts at offset 0 again, so it needs a new id.
             SavedTopic saved = new(topic, topic.Name, manifest.Image.NextProducerId) { IsEmpty = empty.Contains(topic.Id) };
             TopicId id = saved.IsEmpty ? saved.IdIn(image, cut.Key) : topic.Id;
-            if (!image.TryGetTopic(id, out _) && !image.IsDeleted(id))
+            if (!image.TryGetTopic(id, out _) && !image.IsDeleted(id) && !lost.Contains(topic.Id))
             {
                 topics.Add(
                     image.TryGetTopic(topic.Name, out _)
@@ -133,37 +179,6 @@ internal sealed class ClusterRestore(
             $"{resource} already exists in this cluster; stop its clients, delete it, and run the restore again"
         );
 
-    /// <summary>Fails if a part is missing. Returns a warning for each partition whose newest range is missing.</summary>
-    private async Task<string[]> CheckObjectsAsync(CutName cut, CutManifest manifest)
-    {
-        if (!source.IsTieringStore && HasTieredTopics(manifest))
-        {
-            await services.Claims.CheckAvailableAsync(TieringStore(), cancellationToken);
-        }
-
-        Func<BackupPart, bool> exists = await source.ListPartsAsync(cut.Generation, null, cancellationToken);
-        if (manifest.Parts.Where(part => !exists(part)).Select(part => part.KeyIn(cut.Generation)).FirstOrDefault() is { } lost)
-        {
-            throw source.Missing(lost);
-        }
-
-        ConcurrentQueue<string> warnings = new();
-        await BackupSteps.ForEachAsync(
-            manifest.Partitions.Select(static copy => copy.LastRange?.KeyOf(copy.Partition)).OfType<string>(),
-            ConcurrentRequests,
-            async key =>
-            {
-                if (await source.ListAsync(key, cancellationToken) is [])
-                {
-                    warnings.Enqueue(
-                        source.IsTieringStore ? $"object {key} is missing, so reads of its messages will fail" : throw source.Missing(key)
-                    );
-                }
-            }
-        );
-        return [.. warnings.Order(StringComparer.Ordinal)];
-    }
-
     private static bool HasTieredTopics(CutManifest manifest) => manifest.Image.Topics.Any(static topic => topic.Settings.Tiered);
 
     private BackupStore TieringStore() =>
@@ -172,8 +187,9 @@ internal sealed class ClusterRestore(
             : throw new BackupException(ErrorCode.PreconditionFailed, "the backup has tiered topics; set tiering.url on every node");
 
     /// <summary>Returns false if an earlier attempt has completed the restore.</summary>
-    private async Task<bool> RestoreAsync(CutName cut, CutManifest manifest)
+    private async Task<bool> RestoreAsync(StoredCut stored, BackupStore? own, AccessRule[] denials)
     {
+        (_, CutName cut, CutManifest manifest) = stored;
         await services.ReadMetadataAsync(cancellationToken);
         if (IsComplete(cut))
         {
@@ -181,53 +197,63 @@ internal sealed class ClusterRestore(
         }
 
         PlannedTopic[] topics = Plan(cut, manifest);
-        BackupState state = new(services.Environment.NewId()) { RestoredCut = cut.Key, IsRestoring = true };
-        await ImportAsync([CutMetadata.ProgressEntry(manifest.Image, state)]);
-        BackupStore? own = source.IsTieringStore || HasTieredTopics(manifest) ? TieringStore() : null;
+        BackupState state = new(services.Environment.NewId()) { RestoredCut = cut.Key, IsRestoring = true, CoversAllTopics = true };
+        await services.ImportAsync([CutMetadata.ProgressEntry(manifest.Image, state)], cancellationToken);
         if (own is not null)
         {
             int used = manifest.Partitions.Select(static copy => copy.LastRange?.Generation ?? 0).Append(cut.Generation.Number).Max();
             await services.Claims.TakeOverAsync(own, used, cancellationToken);
         }
 
-        await BuildReplicasAsync(cut, manifest, topics.ToDictionary(static topic => topic.Plan.Id));
+        await BuildReplicasAsync(stored, topics.ToDictionary(static topic => topic.Plan.Id));
         if (own is not null)
         {
             await services.Claims.RequireAsync(own, cancellationToken); // a concurrent restore may have won
         }
 
-        if (topics.Length == manifest.Image.TopicCount)
+        if (topics.Length + lost.Count == manifest.Image.TopicCount)
         {
-            HashSet<TopicId> copied = [.. manifest.Partitions.Select(static copy => copy.Partition.Topic)];
-            await ImportAsync(CutMetadata.Entries(manifest.Image, copied.Contains, UnixMillis.From(services.Time)));
+            HashSet<TopicId> copied = [.. manifest.Partitions.Select(static copy => copy.Partition.Topic).Except(lost)];
+            await services.ImportAsync(
+                CutMetadata.Entries(manifest.Image, copied.Contains, UnixMillis.From(services.Time)).Concat(denials.Select(BackupEntries.Of)),
+                cancellationToken
+            );
         }
 
         CheckGroups(manifest);
         await BackupSteps.ForEachAsync(topics.Where(static topic => !topic.Saved.IsEmpty), ConcurrentRequests, async topic =>
             (await services.Restores.InstallAsync(topic.Plan.Id, topic.Plan.Partitions, cancellationToken)).OrThrow()
         );
-        await ImportAsync([
-            .. topics.Select(static topic =>
-                topic.Saved.ToEntry(topic.Plan.Id, topic.Plan.Partitions, new LeaderEpoch(topic.Epoch.Value + 1))
-            ),
+
+        // A restore that needed no tiering store inherits the store later, if the original cluster has stopped.
+        state = state with { IsRestoring = false, Predecessor = own is null ? cut.Generation.Owner : Guid.Empty };
+        await services.ImportAsync([
+            .. topics.Select(topic => EntryOf(topic, cut)),
             .. manifest.Image.DeletedTopics.All.Select(static deleted => BackupEntries.OfCancelled(deleted.Topic.Id)), // frees their ranges
-            CutMetadata.ProgressEntry(manifest.Image, state with { IsRestoring = false }),
-        ]);
+            CutMetadata.ProgressEntry(manifest.Image, state),
+        ], cancellationToken);
         await services.Restores.FinishAsync(default, cancellationToken);
         return true;
     }
 
-    private Task BuildReplicasAsync(CutName cut, CutManifest manifest, Dictionary<TopicId, PlannedTopic> topics)
+    /// <summary>Local segments restart their retention period when they are built. A pause does the same for tiered ranges.</summary>
+    private MetadataImage EntryOf(PlannedTopic topic, CutName cut)
     {
+        MetadataImage entry = topic.Saved.ToEntry(topic.Plan.Id, topic.Plan.Partitions, new LeaderEpoch(topic.Epoch.Value + 1));
+        TopicSettings settings = topic.Saved.Topic.Settings;
+        UnixMillis now = UnixMillis.From(services.Time);
+        long millis = Math.Max(0, now.Value - cut.Time.Value) + Math.Clamp(settings.RetentionMillis, 0, cut.Time.Value);
+        return settings.Tiered && services.HasLevelThree
+            ? BackupEntries.WithPause(entry, new RetentionPause(Math.Min(millis, now.Value), now))
+            : entry;
+    }
+
+    private Task BuildReplicasAsync(StoredCut stored, Dictionary<TopicId, PlannedTopic> topics)
+    {
+        (_, CutName cut, CutManifest manifest) = stored;
         PartitionCopy[] copies = Array.FindAll(manifest.Partitions, copy => topics.ContainsKey(copy.Partition.Topic));
         ILookup<TopicPartition, TransactionId> commits = CutMetadata.UnfinishedCommits(manifest.Image);
-        RangeCache footers = new(
-            new RangeStore(source.Objects),
-            FooterCacheBytes,
-            services.Environment.Memory,
-            services.Time,
-            cancellationToken
-        );
+        RangeCache footers = services.OpenFooters(source, cancellationToken);
         progress.Start(manifest.Partitions.Length, manifest.Partitions.Length - copies.Length);
 
         // A node builds one replica of each stripe at a time.
@@ -238,7 +264,7 @@ internal sealed class ClusterRestore(
             {
                 foreach (PartitionCopy copy in stripe)
                 {
-                    CheckController();
+                    services.CheckController();
                     for (Offset next = copy.Head.LogStart; !source.IsTieringStore && next < copy.LastRange?.End; )
                     {
                         next = await new RangeCopier(source, TieringStore(), footers, services.Time).CopyAsync(
@@ -260,44 +286,13 @@ internal sealed class ClusterRestore(
                     };
                     await new PartitionDownload(
                         copy,
-                        part => source.ReadAsync(cut.Generation, part, cancellationToken),
+                        part => stored.ReadAsync(part, cancellationToken),
                         call => services.Restores.Nodes.CallAsync(nodes, call, cancellationToken)
                     ).RunAsync(options);
                     progress.Advance();
                 }
             }
         );
-    }
-
-    /// <summary>Proposes the entries in as few commands as possible, so that the topics normally appear atomically.</summary>
-    private async Task ImportAsync(IEnumerable<MetadataImage> entries)
-    {
-        Queue<ReadOnlyMemory<byte>> waiting = new(entries.Select(BackupEntries.Encode));
-        while (waiting.Count > 0)
-        {
-            List<ReadOnlyMemory<byte>> batch = [waiting.Dequeue()];
-            int bytes = batch[0].Length;
-            while (
-                batch.Count < ImportCommand.MaxEntries
-                && waiting.TryPeek(out ReadOnlyMemory<byte> next)
-                && bytes + next.Length <= ImportCommand.MaxBytes
-            )
-            {
-                bytes += next.Length;
-                batch.Add(waiting.Dequeue());
-            }
-
-            CheckController();
-            (await services.Metadata.DecideAsync(new ImportCommand(batch), cancellationToken)).OrThrow();
-        }
-    }
-
-    private void CheckController()
-    {
-        if (!services.IsController)
-        {
-            throw new BackupException(ErrorCode.MetadataUnavailable, "the controller has changed; run the restore again");
-        }
     }
 
     private sealed record PlannedTopic(SavedTopic Saved, RestorePlan Plan)

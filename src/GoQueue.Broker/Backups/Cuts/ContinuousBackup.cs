@@ -3,130 +3,266 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
-/// <summary>Backs up the cluster to the tiering store once per interval, while this node is the controller.</summary>
-internal sealed class ContinuousBackup
+/// <summary>Backs up the cluster to the tiering store once per interval and verifies the backups, while this node is the controller.</summary>
+internal sealed class ContinuousBackup(BackupServices services)
 {
+    /// <summary>Each backup reads this many of the objects that it reuses, in turn.</summary>
+    private const int SampledObjects = 2;
+
+    /// <summary>A verification that failed or found damage in the newest backup is repeated after this many backup intervals.</summary>
+    private const int RetryIntervals = 10;
+
     private static readonly TimeSpan LongestTick = TimeSpan.FromSeconds(1);
 
-    private readonly BackupServices services;
     private readonly StripedLocks writing = new();
-    private bool checksReusedParts = true;
-    private long protectedAt = -1; // the time of the newest backup, or of the first attempt; -1 while this node is not responsible
+    private readonly Lock gate = new();
+    private bool listsReusedParts = true;
+    private string sampledKey = string.Empty;
     private long failures;
 
-    public ContinuousBackup(BackupServices services)
-    {
-        this.services = services;
-        BrokerMetrics metrics = services.Environment.Metrics;
-        metrics.Observe(
-            "goqueue.backup.age",
-            "s",
-            "Age of the newest continuous backup. Only the controller reports more than 0.",
-            AgeSeconds
-        );
-        metrics.Observe("goqueue.backup.interval", "s", "Time between continuous backups; 0 if they are disabled.", () =>
-            (long)Math.Ceiling(Interval.TotalSeconds)
-        );
-        metrics.ObserveCount("goqueue.backup.failures", "Continuous backups that failed.", () => Volatile.Read(ref failures));
-    }
+    public BackupHealth Health { get; private set; } = BackupHealth.Unknown;
 
-    public TimeSpan Interval =>
-        services.Environment is { ObjectStore: not null, Backup: { } options }
-            ? TimeSpan.FromTicks(Math.Min(options.Interval.Ticks, services.Options.Tiering.Interval.Ticks))
-            : TimeSpan.Zero;
+    public long Failures => Volatile.Read(ref failures);
 
-    /// <summary>Why the last backup failed; null after a success.</summary>
-    public string? Failure { get; private set; }
+    /// <summary>Whether a job is reading backups, which retention must then keep.</summary>
+    public bool IsBeingRead { get; set; }
 
-    /// <summary>A new cluster may be waiting for its restore, so it neither claims the store nor reports a conflict.</summary>
-    private bool IsResponsible => services.IsController && services.Metadata.Image is { TopicCount: > 0 } or { Backup: not null };
+    private bool IsResponsible => services.IsController && services.IsInUse;
+
+    private TimeSpan Tick => services.Interval < LongestTick ? services.Interval : LongestTick;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using PeriodicTimer timer = new(Interval < LongestTick ? Interval : LongestTick, services.Time);
+        using PeriodicTimer timer = new(Tick, services.Time);
         long? attempted = null;
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             if (!IsResponsible)
             {
-                (attempted, Failure, checksReusedParts) = (null, null, true);
-                Volatile.Write(ref protectedAt, -1);
+                (attempted, listsReusedParts) = (null, true);
+                Update(static _ => BackupHealth.Unknown);
             }
             else if (services.Metadata.Image.Backup is { IsRestoring: true })
             {
-                (attempted, Failure) = (null, CutWriter.Restoring.Detail);
-                Interlocked.CompareExchange(ref protectedAt, UnixMillis.From(services.Time).Value, -1);
+                attempted = null;
+                Update(health => Started(health) with { Failure = CutWriter.Restoring.Detail });
             }
-            else if (attempted is null || services.Time.GetElapsedTime(attempted.Value) >= Interval)
+            else if (attempted is null || services.Time.GetElapsedTime(attempted.Value) >= services.Interval)
             {
                 attempted = services.Time.GetTimestamp();
-                await BackupSteps.CatchAsync(() => BackUpAsync(new BackupProgress(), cancellationToken));
+                BackupJobRequest request = new(BackupJobKind.Create, string.Empty)
+                {
+                    AllowsPartial =
+                        services is { HasLevelThree: true, Environment.Backup.SkipsUnavailable: true }
+                        && Health is { Failure: not null } or { Outdated.Length: > 0 },
+                };
+                await BackupSteps.CatchAsync(() => BackUpAsync(request, new BackupProgress(), cancellationToken));
             }
         }
     }
 
-    public async Task<BackupReport> BackUpAsync(BackupProgress progress, CancellationToken cancellationToken)
+    /// <summary>Verifies all continuous backups once per verification interval, at a limited rate.</summary>
+    public async Task VerifyAsync(CancellationToken cancellationToken)
+    {
+        BackupOptions options = services.Environment.Backup!;
+        using PeriodicTimer timer = new(Tick, services.Time);
+        long? attempted = null;
+        while (await timer.WaitForNextTickAsync(cancellationToken))
+        {
+            BackupHealth health = Health;
+            bool isDue =
+                health.Damage.Length > 0
+                || UnixMillis.From(services.Time).Value - health.VerifiedAt.Value >= options.VerifyInterval.TotalMilliseconds;
+            bool isWaiting = attempted is { } last && services.Time.GetElapsedTime(last) < RetryIntervals * services.Interval;
+            if (!IsResponsible || health is not { Failure: null, CompleteAt.Value: > 0 } || !isDue || isWaiting)
+            {
+                continue;
+            }
+
+            BackupStore store = services.Locations.Resolve(string.Empty).OrThrow();
+            BackupVerifier verifier = new(services, store, cancellationToken)
+            {
+                BytesPerSecond = options.VerifyBytesPerSecond,
+                Repairs = services.HasLevelThree,
+            };
+            Result<BackupAudit> audit = await BackupSteps.CatchAsync(async () =>
+                await BackupAudit.RunAsync(verifier, store, await store.ListCutsAsync(cancellationToken), null, cancellationToken)
+            );
+            attempted = services.Time.GetTimestamp();
+            if (audit.IsOk)
+            {
+                Record(audit.Value);
+            }
+            else
+            {
+                BackupLog.VerificationFailed(services.Environment.Logger, audit.Error.Detail);
+            }
+        }
+    }
+
+    public void Record(BackupAudit audit)
+    {
+        Update(health => health.With(audit));
+        foreach (string problem in BackupReport.Shorten(audit.Describe()))
+        {
+            BackupLog.BackupDamaged(services.Environment.Logger, problem);
+        }
+    }
+
+    /// <summary>Runs a deletion while no continuous backup is being written.</summary>
+    public async Task<BackupReport> DeleteAsync(BackupStore store, Func<Task<BackupReport>> deletion, CancellationToken cancellationToken)
+    {
+        using IDisposable entered = await writing.EnterAsync([0u]);
+        BackupReport report = await deletion();
+        await ForgetDeletedAsync(store, cancellationToken);
+        return report;
+    }
+
+    public async Task<BackupReport> BackUpAsync(BackupJobRequest request, BackupProgress progress, CancellationToken cancellationToken)
     {
         BackupStore store = services.Locations.Resolve(string.Empty).OrThrow();
         using IDisposable entered = await writing.EnterAsync([0u]);
         try
         {
-            await LoadAgeAsync(store, cancellationToken);
-            (CutName name, CutManifest manifest) = await new CutWriter(services, store, progress, cancellationToken).WriteAsync(
-                checksReusedParts
-            );
-            Volatile.Write(ref protectedAt, name.Time.Value);
-            if (Failure is not null)
+            await LoadAsync(store, cancellationToken);
+            string[] damaged = [];
+            CutWriter writer = new(services, store, progress, cancellationToken) { AllowsPartial = request.AllowsPartial, Pins = request.Pins };
+            StoredCut cut = await writer.WriteAsync(async previous =>
             {
-                BackupLog.BackupsResumed(services.Environment.Logger, name.Id);
+                await SampleAsync(previous, cancellationToken);
+                damaged = Health.DamagedParts;
+                return await FindDamageAsync(previous, damaged, cancellationToken);
+            });
+            string[] outdated = [.. BackupReport.Shorten([.. cut.DescribeOutdated(static _ => true)])];
+            if (Health.Failure is not null)
+            {
+                BackupLog.BackupsResumed(services.Environment.Logger, cut.Name.Id);
             }
 
-            Failure = null;
-            await CollectAsync(store, name, cancellationToken);
-            return BackupReport.Of(store, name, manifest);
+            Update(health =>
+                health with
+                {
+                    Failure = null,
+                    Outdated = outdated,
+                    CompleteAt = cut.Name.IsIncomplete ? health.CompleteAt : cut.Name.Time,
+                    Damage = Array.FindAll(health.Damage, problem => IsInherited(problem, damaged)),
+                    DamagedParts = [.. health.DamagedParts.Except(damaged, StringComparer.Ordinal)],
+                }
+            );
+            await CollectAsync(store, cut.Name, cancellationToken);
+            return BackupReport.Of(cut) with { Damage = outdated };
         }
         catch (BackupException failure)
         {
             Interlocked.Increment(ref failures);
-            if (Failure is null)
+            if (Health.Failure is null)
             {
                 BackupLog.BackupFailed(services.Environment.Logger, failure.Message);
             }
 
-            Failure = failure.Message;
+            Update(health => health with { Failure = failure.Message });
             throw;
         }
     }
 
-    /// <summary>Keeps a change of controller from resetting the age.</summary>
-    private async Task LoadAgeAsync(BackupStore store, CancellationToken cancellationToken)
+    /// <summary>A new backup has its own manifest and replaces damaged parts, but it refers to the same tiered ranges.</summary>
+    private static bool IsInherited(string problem, string[] replaced) =>
+        !problem.Contains(CutName.Root, StringComparison.Ordinal)
+        && !Array.Exists(replaced, key => problem.Contains(key, StringComparison.Ordinal));
+
+    private async Task SampleAsync(StoredCut previous, CancellationToken cancellationToken)
     {
-        if (
-            Interlocked.CompareExchange(ref protectedAt, UnixMillis.From(services.Time).Value, -1) < 0
-            && Array.FindLast(await store.ListCutsAsync(cancellationToken), cut =>
-                cut.Generation.Owner == services.Metadata.Image.Backup?.Owner
-            )
-                is { } newest
-        )
+        string[] sample =
+        [
+            .. previous
+                .Manifest.Parts.Select(previous.KeyOf)
+                .Distinct(StringComparer.Ordinal)
+                .OrderBy(key => string.CompareOrdinal(key, sampledKey) <= 0)
+                .ThenBy(static key => key, StringComparer.Ordinal)
+                .Take(SampledObjects),
+        ];
+        BackupDamage[] damage = await new BackupVerifier(services, previous.Store, cancellationToken).VerifyPartsAsync(
+            previous,
+            previous.Manifest.Partitions,
+            sample.Contains
+        );
+        sampledKey = sample.LastOrDefault(string.Empty);
+        if (damage.Length > 0)
         {
-            Volatile.Write(ref protectedAt, newest.Time.Value);
+            string[] problems = Array.ConvertAll(damage, one => one.Describe(previous.Manifest));
+            Record(new BackupAudit(previous, [(previous.Name, problems)], Array.ConvertAll(damage, static one => one.Key)));
         }
+    }
+
+    private async Task<IEnumerable<TopicPartition>> FindDamageAsync(StoredCut previous, string[] damaged, CancellationToken cancellationToken)
+    {
+        HashSet<string> keys = new(damaged, StringComparer.Ordinal);
+        Func<BackupPart, bool> exists = listsReusedParts
+            ? await previous.Store.ListPartsAsync(previous.Name.Generation, previous.Manifest, null, cancellationToken)
+            : static _ => true;
+        return previous
+            .Manifest.Partitions.Where(copy => copy.Parts.Any(part => !exists(part) || keys.Contains(previous.KeyOf(part))))
+            .Select(static copy => copy.Partition);
+    }
+
+    /// <summary>Keeps a change of controller from resetting the ages.</summary>
+    private async Task LoadAsync(BackupStore store, CancellationToken cancellationToken)
+    {
+        Update(Started);
+        if (Health.IsLoaded || await services.Claims.FindAsync(store, cancellationToken) is not { } own)
+        {
+            return;
+        }
+
+        CutName? complete = Array.FindLast(await store.ListCutsAsync(own, cancellationToken), static cut => !cut.IsIncomplete);
+        Heartbeat? heartbeat = await OwnerActivity.ReadAsync(store, own, cancellationToken);
+        Update(health =>
+            health with
+            {
+                IsLoaded = true,
+                CompleteAt = complete?.Time ?? default,
+                VerifiedAt = new UnixMillis(Math.Max(health.VerifiedAt.Value, heartbeat?.Verified.Value ?? 0)),
+            }
+        );
     }
 
     private async Task CollectAsync(BackupStore store, CutName newest, CancellationToken cancellationToken)
     {
         try
         {
-            checksReusedParts = await CutCollector.CollectAsync(store, newest, services.Options.Tiering.DeleteDelay, cancellationToken);
+            listsReusedParts = !IsBeingRead && await new CutCollector(services, store, cancellationToken).CollectAsync(newest);
+            if (listsReusedParts)
+            {
+                await ForgetDeletedAsync(store, cancellationToken);
+            }
         }
         catch (BackupException failure)
         {
             BackupLog.CollectionFailed(services.Environment.Logger, failure.Message);
+            Update(health => health with { CollectionFailure = failure.Message });
         }
     }
 
-    private long AgeSeconds() =>
-        Interval > TimeSpan.Zero && services.IsController && Volatile.Read(ref protectedAt) is >= 0 and long time
-            ? Math.Max(0, UnixMillis.From(services.Time).Value - time) / 1000
-            : 0;
+    private async Task ForgetDeletedAsync(BackupStore store, CancellationToken cancellationToken)
+    {
+        IEnumerable<string> listed = (await store.ListCutsAsync(cancellationToken)).Select(static cut => cut.Id);
+        Update(health =>
+            health with
+            {
+                CollectionFailure = null,
+                DamagedBackups = [.. health.DamagedBackups.Intersect(listed, StringComparer.Ordinal)],
+            }
+        );
+    }
+
+    private BackupHealth Started(BackupHealth health) =>
+        health.Since.Value > 0 ? health : health with { Since = UnixMillis.From(services.Time) };
+
+    private void Update(Func<BackupHealth, BackupHealth> change)
+    {
+        lock (gate)
+        {
+            Health = change(Health);
+        }
+    }
 }

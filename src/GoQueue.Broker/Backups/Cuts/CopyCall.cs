@@ -18,12 +18,18 @@ internal enum CopyStep
 
     /// <summary>Copies from the mark to the current high watermark, and lists the commit markers in between.</summary>
     Finish = 3,
+
+    /// <summary>Uploads the tiered range that contains the mark again, from the local log. Needs format level 3.</summary>
+    Repair = 4,
 }
 
 /// <summary>A request to a <see cref="PartitionCopier"/>, or its response. The leader keeps no state between requests.</summary>
 internal sealed record CopyCall(CopyStep Step, string Url, Generation Generation, long Cut, PartitionCopy Copy)
 {
     public (Offset Offset, TransactionId Marker)[] Commits { get; init; } = [];
+
+    /// <summary>The small parts that the controller packs; null if the leader uploads all parts. Needs format level 3.</summary>
+    public byte[][]? SmallParts { get; init; }
 
     public ReadOnlyMemory<byte> Encode()
     {
@@ -39,6 +45,11 @@ internal sealed record CopyCall(CopyStep Step, string Url, Generation Generation
             to.WriteInt64(commit.Offset.Value);
             to.WriteMarker(commit.Marker);
         });
+        if (SmallParts is not null)
+        {
+            to.WriteList(SmallParts, part => to.WriteBlob(part));
+        }
+
         return to.WrittenMemory;
     }
 
@@ -54,8 +65,9 @@ internal sealed record CopyCall(CopyStep Step, string Url, Generation Generation
         )
         {
             Commits = from.ReadList(static (ref FieldReader item) => (new Offset(item.ReadNumber()), item.ReadMarker())),
+            SmallParts = from.IsAtEnd ? null : from.ReadList(static (ref FieldReader item) => item.ReadBlob(PackSlot.MaxPartBytes).ToArray()),
         };
-        return from.IsAtEnd && call.Step is >= CopyStep.Begin and <= CopyStep.Finish
+        return from.IsAtEnd && call.Step is >= CopyStep.Begin and <= CopyStep.Repair
             ? call
             : new Error(ErrorCode.MalformedRequest, "a backup message is malformed");
     }

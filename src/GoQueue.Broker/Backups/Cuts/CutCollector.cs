@@ -1,46 +1,203 @@
+using System.Globalization;
 using GoQueue.Core;
+using GoQueue.Core.Tiering;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
-/// <summary>Deletes old continuous backups, and the parts that no remaining backup uses.</summary>
-/// <remarks>
-/// A cut reuses only parts of a cut with the preceding number. A part that the oldest remaining cuts do not list, and that is not newer
-/// than they are, is therefore unused by every later cut, including one that another controller is still writing.
-/// </remarks>
-internal static class CutCollector
+/// <summary>
+/// Deletes backups, and then the objects that no remaining backup uses. Must not run concurrently with a backup to the same location. An
+/// unreadable manifest stops the deletion of objects, because its needs are unknown. Throws <see cref="BackupException"/>.
+/// </summary>
+internal sealed class CutCollector(BackupServices services, BackupStore store, CancellationToken cancellationToken)
 {
-    private const int MaxCuts = 60;
-
-    /// <summary>Keeps at least two cuts. Returns false if too few have expired to justify listing all parts.</summary>
-    public static async Task<bool> CollectAsync(BackupStore store, CutName newest, TimeSpan retention, CancellationToken cancellationToken)
+    /// <summary>Applies retention after a continuous backup. Returns false if too few backups have expired to justify listing all parts.</summary>
+    public async Task<bool> CollectAsync(CutName newest)
     {
-        Generation generation = newest.Generation;
-        CutName[] cuts = await store.ListCutsAsync(generation, cancellationToken);
-        UnixMillis expiry = new(newest.Time.Value - (long)retention.TotalMilliseconds);
-        long oldest = Math.Clamp(cuts.FirstOrDefault(cut => cut.Time >= expiry, newest).Number, newest.Number - MaxCuts, newest.Number - 1);
-        CutName[] kept = Array.FindAll(cuts, cut => cut.Number == oldest);
-        if (kept.Length == 0 || cuts.Count(cut => cut.Number < oldest) * 5 < cuts.Length)
+        CutName[] cuts = await store.ListCutsAsync(cancellationToken);
+        if (cuts.LastOrDefault() != newest)
+        {
+            return false; // another controller or cluster has taken over
+        }
+
+        bool ownsEarlier = StoreClaims.OwnsEarlierGenerations(services.Metadata.Image);
+        BackupRetention retention = services.Environment.Backup!.Retention;
+        CutName[] expired = DeletionPolicy.ExpiredBackups(cuts, retention, services.Options.Tiering.DeleteDelay, ownsEarlier);
+        if (expired.Length * 10 < cuts.Count(cut => cut.Generation == newest.Generation))
         {
             return false;
         }
 
-        HashSet<string> used = new(StringComparer.Ordinal);
-        foreach (CutName cut in kept)
+        await store.DeleteAsync(expired.Select(static cut => cut.Key), cancellationToken);
+        await SweepAsync(newest.Generation, newest.Number, ownsEarlier);
+        return true;
+    }
+
+    /// <summary>Deletes one backup, or the backups of a generation such as 0-*.</summary>
+    public async Task<BackupReport> DeleteAsync(string id)
+    {
+        Generation own = await services.Claims.RequireRightToDeleteAsync(store, cancellationToken);
+        CutName[] cuts = await store.ListCutsAsync(cancellationToken);
+        CutName[] chosen = Array.FindAll(cuts, cut => cut.Id == id || FormattableString.Invariant($"{cut.Generation.Number}-*") == id);
+        if (chosen.Length == 0)
         {
-            used.UnionWith((await store.ReadAsync(cut, cancellationToken)).Parts.Select(part => part.KeyIn(generation)));
+            throw new BackupException(ErrorCode.InvalidArgument, $"{store.Url} has no backup {id}; see `goqueue backup list`");
         }
 
-        await DeleteAsync(CutName.Root, kept[0].Key);
-        await DeleteAsync(BackupPart.Root, BackupPart.PrefixOf(generation, oldest + 1));
-        return true;
-
-        // Earlier generations sort first, so they are deleted too.
-        async Task DeleteAsync(string root, string before) =>
-            await store.DeleteAsync(
-                (await store.ListAsync(root, cancellationToken))
-                    .Select(static stored => stored.Key)
-                    .Where(key => Generation.FromKey(key) is not null && string.CompareOrdinal(key, before) < 0 && !used.Contains(key)),
-                cancellationToken
+        if (store.IsTieringStore && Array.Exists(chosen, cut => cut == cuts[^1] || cut == Array.FindLast(cuts, IsComplete)))
+        {
+            throw new BackupException(
+                ErrorCode.PreconditionFailed,
+                "the newest continuous backup cannot be deleted; first run `goqueue backup create`"
             );
+        }
+
+        await store.DeleteAsync(chosen.Select(static cut => cut.Key), cancellationToken);
+        BackupNeeds needs = await SweepAsync(own, store.IsTieringStore ? cuts[^1].Number : CutName.MaxNumber, ownsEarlier: true);
+        if (!store.IsTieringStore)
+        {
+            // The partition leaders delete the ranges of the tiering store, which they also read.
+            await DeleteRangesAsync(RangeName.Root, (partition, range) => DeletionPolicy.MayDeleteRange(partition, range, range.Generation, needs));
+        }
+
+        return new BackupReport { IsFinished = true, Url = store.Url, Backup = id };
+
+        static bool IsComplete(CutName cut) => !cut.IsIncomplete;
     }
+
+    /// <summary>Removes the messages of the permanently deleted topics with this name. The backups keep their settings.</summary>
+    public async Task<BackupReport> EraseAsync(string name)
+    {
+        Generation own = await services.Claims.RequireRightToDeleteAsync(store, cancellationToken);
+        MetadataImage image = await services.ReadMetadataAsync(cancellationToken);
+        HashSet<TopicId> erased = [];
+        List<string> warnings = [];
+        bool hasDeadLetters = false;
+        foreach (CutName cut in await store.ListCutsAsync(cancellationToken))
+        {
+            CutManifest manifest = await store.ReadAsync(cut, cancellationToken);
+            hasDeadLetters |= manifest.Image.TryGetTopic(DeadLetterTopic.Of(name), out _);
+            if (manifest.Image.TryGetTopic(name, out TopicImage? topic) && !Exists(image, topic.Id))
+            {
+                erased.Add(topic.Id);
+                await RewriteAsync(cut, manifest, topic.Id);
+            }
+        }
+
+        bool exists = image.TryGetTopic(name, out _) || image.DeletedTopics.Named(name).Any();
+        if (erased.Count == 0)
+        {
+            throw exists
+                ? new BackupException(
+                    ErrorCode.PreconditionFailed,
+                    $"topic {name} still exists or can be undeleted; first delete it permanently with `goqueue topic delete {name} --now`"
+                )
+                : new BackupException(ErrorCode.InvalidArgument, $"no backup in {store.Url} has a topic {name}");
+        }
+
+        await SweepAsync(own, CutName.MaxNumber, ownsEarlier: true);
+        await ClearPacksAsync();
+        foreach (TopicId topic in erased)
+        {
+            await DeleteRangesAsync(RangeName.PrefixOf(topic), static (_, _) => true);
+        }
+
+        if (exists)
+        {
+            warnings.Add($"a newer topic {name} exists or can be undeleted, and stays in the backups");
+        }
+
+        if (hasDeadLetters)
+        {
+            warnings.Add($"the backups also have the dead-letter topic {DeadLetterTopic.Of(name)}; erase it separately");
+        }
+
+        return new BackupReport { IsFinished = true, Url = store.Url, Topics = erased.Count, Warnings = warnings };
+    }
+
+    private static bool Exists(MetadataImage image, TopicId topic) => image.TryGetTopic(topic, out _) || image.DeletedTopics.Contains(topic);
+
+    private async Task RewriteAsync(CutName cut, CutManifest manifest, TopicId topic)
+    {
+        PartitionCopy[] kept = Array.FindAll(manifest.Partitions, copy => copy.Partition.Topic != topic);
+        if (kept.Length == manifest.Partitions.Length)
+        {
+            return;
+        }
+
+        TopicPartition[] outdated = Array.FindAll(manifest.Outdated, partition => partition.Topic != topic);
+        ReadOnlyMemory<byte> bytes = (manifest with { Partitions = kept, Outdated = outdated }).Encode();
+        CutName rewritten = cut with { Checksum = Crc32C.Compute(bytes.Span), IsIncomplete = outdated.Length > 0 };
+        await store.PutAsync(rewritten.Key, bytes, cancellationToken);
+        await store.ReadAsync(rewritten, cancellationToken);
+        await store.DeleteAsync(rewritten == cut ? [] : [cut.Key], cancellationToken);
+    }
+
+    /// <summary>Deletes the unused parts, and returns the ranges that the remaining backups need.</summary>
+    private async Task<BackupNeeds> SweepAsync(Generation own, long firstUnfinished, bool ownsEarlier)
+    {
+        HashSet<string> used = new(StringComparer.Ordinal);
+        BackupNeeds needs = BackupNeeds.None;
+        foreach (CutName cut in await store.ListCutsAsync(cancellationToken))
+        {
+            StoredCut stored = await StoredCut.OpenAsync(store, cut, cancellationToken);
+            used.UnionWith(stored.Manifest.Parts.Select(stored.KeyOf));
+            needs = store.IsTieringStore ? needs : needs.With(cut, stored.Manifest);
+        }
+
+        await store.DeleteAsync(
+            (await store.ListAsync(BackupPart.Root, cancellationToken))
+                .Select(static stored => stored.Key)
+                .Where(key => DeletionPolicy.MayDeletePart(key, used, own, firstUnfinished, ownsEarlier)),
+            cancellationToken
+        );
+        return needs;
+    }
+
+    /// <summary>Overwrites the bytes of each pack that no backup uses with zeros. The other parts keep their positions.</summary>
+    private async Task ClearPacksAsync()
+    {
+        Dictionary<string, HashSet<(int Position, int Size)>> used = new(StringComparer.Ordinal);
+        foreach (CutName cut in await store.ListCutsAsync(cancellationToken))
+        {
+            foreach ((BackupPart part, PackSlot slot) in (await store.ReadAsync(cut, cancellationToken)).Packed)
+            {
+                string key = PackSlot.KeyOf(cut.Generation, part.Cut, slot.Pack);
+                used.TryAdd(key, []);
+                used[key].Add((slot.Position, part.Size));
+            }
+        }
+
+        await BackupSteps.ForEachAsync(used.Keys.Order(StringComparer.Ordinal), services.Concurrency, async key =>
+        {
+            // Two equal reads show that the bytes which are written back are the stored ones.
+            (byte[]? pack, _) = await store.InspectAsync(key, PackSlot.MaxBytes, static _ => true, cancellationToken);
+            byte[] cleared = new byte[pack?.Length ?? 0];
+            foreach ((int position, int size) in used[key].Where(slot => slot.Position < cleared.Length))
+            {
+                pack.AsSpan(position, Math.Min(size, cleared.Length - position)).CopyTo(cleared.AsSpan(position));
+            }
+
+            if (!cleared.AsSpan().SequenceEqual(pack))
+            {
+                await store.GetAsync(key, PackSlot.MaxBytes, again => again.AsSpan().SequenceEqual(pack), cancellationToken);
+                await store.PutAsync(key, cleared, cancellationToken);
+            }
+        });
+    }
+
+    private async Task DeleteRangesAsync(string prefix, Func<TopicPartition, RangeName, bool> isUnused) =>
+        await store.DeleteAsync(
+            (await store.ListAsync(prefix, cancellationToken))
+                .Select(static stored => stored.Key)
+                .Where(key =>
+                    key.Split('/') is [_, string topic, string partition, _]
+                    && TopicId.TryParse(topic, out TopicId id)
+                    && int.TryParse(partition, CultureInfo.InvariantCulture, out int index)
+                    && RangeName.FromKey(key) is { } range
+                    && isUnused(new TopicPartition(id, new PartitionIndex(index)), range)
+                ),
+            cancellationToken
+        );
 }

@@ -11,20 +11,38 @@ internal sealed record CutName(Generation Generation, long Number, UnixMillis Ti
 {
     public const string Root = "cuts/";
 
+    /// <summary>The highest number that fits the key.</summary>
+    public const long MaxNumber = 999_999_999_999;
+
+    private const string Pinned = "-pinned";
+    private const string Incomplete = "-incomplete";
+
+    /// <summary>Whether retention keeps the backup. Needs format level 3.</summary>
+    public bool IsPinned { get; init; }
+
+    /// <summary>Whether the manifest has outdated partitions. Needs format level 3.</summary>
+    public bool IsIncomplete { get; init; }
+
     public string Key =>
-        string.Create(CultureInfo.InvariantCulture, $"{Root}{Generation}/{Number:D12}-{Time.Value:D15}-{Version}-{Checksum:x8}");
+        string.Create(CultureInfo.InvariantCulture, $"{Root}{Generation}/{Number:D12}-{Time.Value:D15}-{Version}-{Checksum:x8}")
+        + (IsIncomplete ? Incomplete : string.Empty)
+        + (IsPinned ? Pinned : string.Empty);
 
     /// <summary>The name that users see.</summary>
     public string Id => string.Create(CultureInfo.InvariantCulture, $"{Generation.Number}-{Number}");
 
     /// <summary>Returns null if the key does not name a cut.</summary>
     public static CutName? FromKey(string key) =>
-        key.Split('/', '-') is [_, _, _, _, _, _, _] fields
+        key.Split('/', '-') is [_, _, _, _, _, _, _, .. ([] or ["incomplete" or "pinned"] or ["incomplete", "pinned"])] fields
         && Generation.FromKey(key) is { } generation
         && long.TryParse(fields[3], NumberStyles.None, CultureInfo.InvariantCulture, out long number)
         && long.TryParse(fields[4], NumberStyles.None, CultureInfo.InvariantCulture, out long time)
         && long.TryParse(fields[5], NumberStyles.None, CultureInfo.InvariantCulture, out long version)
         && uint.TryParse(fields[6], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out uint checksum)
             ? new CutName(generation, number, new UnixMillis(time), version, checksum)
+            {
+                IsPinned = key.EndsWith(Pinned, StringComparison.Ordinal),
+                IsIncomplete = key.Contains(Incomplete, StringComparison.Ordinal),
+            }
             : null;
 }

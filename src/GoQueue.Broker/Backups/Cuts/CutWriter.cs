@@ -23,6 +23,11 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     private static readonly TimeSpan ShortPass = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<TopicPartition, PartitionCopy> copies = new();
+    private readonly Dictionary<TopicPartition, PartitionCopy> previousCopies = [];
+    private readonly ConcurrentDictionary<TopicPartition, bool> skipped = new();
+    private PackWriter packs = null!;
+    private bool isPacking;
+    private bool skipsFailures;
 
     /// <summary>Doubles after a timeout: an unresponsive leader delays the backup briefly, but a large snapshot gets enough time.</summary>
     private TimeSpan callTimeout = 4 * PartitionCopier.TargetCallTime;
@@ -34,21 +39,31 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     public static Error Restoring { get; } =
         new(
             ErrorCode.PreconditionFailed,
-            "the restore of this cluster is unfinished; if it was interrupted, run `goqueue cluster restore` again"
+            "the restore of this cluster is unfinished; if it was interrupted, run `goqueue backup restore` again"
         );
 
-    /// <param name="checksReusedParts">Whether to list the parts of earlier backups, and to replace those that are missing.</param>
-    public async Task<(CutName Name, CutManifest Manifest)> WriteAsync(bool checksReusedParts)
+    /// <summary>Whether a partition that cannot be copied keeps its copy of the previous backup. Needs format level 3.</summary>
+    public bool AllowsPartial { get; init; }
+
+    public bool Pins { get; init; }
+
+    /// <param name="findDamage">Returns the partitions whose copies in the previous backup must not be reused.</param>
+    public async Task<StoredCut> WriteAsync(Func<StoredCut, Task<IEnumerable<TopicPartition>>> findDamage)
     {
         if ((await services.ReadMetadataAsync(cancellationToken)).Backup is { IsRestoring: true })
         {
             throw new BackupException(Restoring);
         }
 
+        isPacking = services.HasLevelThree;
         generation = await services.Claims.RequireAsync(store, cancellationToken);
-        await LoadPreviousAsync(checksReusedParts);
-        CutManifest manifest = await BackupSteps.RetryAsync(CutAsync, services.Time, cancellationToken);
-        if (!manifest.Parts.All(await store.ListPartsAsync(generation, number, cancellationToken)))
+        await LoadPreviousAsync(findDamage);
+        Result<CutManifest> cut = await BackupSteps.CatchAsync(() => BackupSteps.RetryAsync(CutAsync, services.Time, cancellationToken));
+        skipsFailures = AllowsPartial;
+        CutManifest manifest = cut.IsOk || !AllowsPartial ? cut.OrThrow() : await CutAsync();
+        packs.Close();
+        await packs.UploadAsync(cancellationToken);
+        if (!manifest.Parts.All(await store.ListPartsAsync(generation, manifest, number, cancellationToken)))
         {
             throw new BackupException(
                 ErrorCode.PreconditionFailed,
@@ -58,28 +73,43 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
 
         MetadataImage stored = CutMetadata.WithSchemasOf(manifest.Image, await services.ReadMetadataAsync(cancellationToken));
         ReadOnlyMemory<byte> bytes = (manifest with { Image = stored }).Encode();
-        CutName name = new(generation, number, passStarted, manifest.Image.Version, Crc32C.Compute(bytes.Span));
+        CutName name = new(generation, number, passStarted, manifest.Image.Version, Crc32C.Compute(bytes.Span))
+        {
+            IsPinned = Pins,
+            IsIncomplete = manifest.Outdated.Length > 0,
+        };
         await services.Claims.RequireAsync(store, cancellationToken);
         await store.PutAsync(name.Key, bytes, cancellationToken);
-        return (name, await store.ReadAsync(name, cancellationToken));
+        return await StoredCut.OpenAsync(store, name, cancellationToken);
     }
 
-    private async Task LoadPreviousAsync(bool checksParts)
+    private async Task LoadPreviousAsync(Func<StoredCut, Task<IEnumerable<TopicPartition>>> findDamage)
     {
-        CutName? previous = (await store.ListCutsAsync(generation, cancellationToken)).LastOrDefault();
-        number = (previous?.Number ?? 0) + 1;
-        if (previous is null)
+        CutName? name = (await store.ListCutsAsync(generation, cancellationToken)).LastOrDefault();
+        number = (name?.Number ?? 0) + 1;
+        packs = new PackWriter(store, generation, number, services.Environment.NewId);
+        if (name is null)
         {
             return;
         }
 
         // A corrupt backup must not prevent the next one, which then reuses nothing.
-        Result<CutManifest> manifest = await BackupSteps.CatchAsync(() => store.ReadAsync(previous, cancellationToken));
-        Func<BackupPart, bool> exists = checksParts ? await store.ListPartsAsync(generation, null, cancellationToken) : static _ => true;
-        PartitionCopy[] reusable = manifest.Error.Code == ErrorCode.CorruptLog ? [] : manifest.OrThrow().Partitions;
-        foreach (PartitionCopy copy in reusable.Where(copy => copy.Parts.All(exists)))
+        Result<StoredCut> opened = await BackupSteps.CatchAsync(() => StoredCut.OpenAsync(store, name, cancellationToken));
+        if (opened.Error.Code == ErrorCode.CorruptLog)
         {
+            return;
+        }
+
+        StoredCut previous = opened.OrThrow();
+        foreach (PartitionCopy copy in previous.Manifest.Partitions.ExceptBy(await findDamage(previous), static copy => copy.Partition))
+        {
+            previousCopies[copy.Partition] = copy;
             copies[copy.Partition] = copy with { RangesEnd = Offset.Zero };
+        }
+
+        foreach ((BackupPart part, PackSlot slot) in previous.Manifest.Packed)
+        {
+            packs.Slots[part] = slot;
         }
     }
 
@@ -96,7 +126,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
         } while (services.Time.GetElapsedTime(started) > ShortPass && ++passes < MaxPasses);
 
         TopicPartition[] partitions = PartitionsOf(image);
-        await BackupSteps.ForEachAsync(partitions, services.Concurrency, async partition =>
+        await CopyAsync(partitions, async partition =>
         {
             CopyCall finished = await CallAsync(CopyStep.Finish, partition);
             Offset end = finished
@@ -105,13 +135,37 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
                 .FirstOrDefault(finished.Copy.End);
             copies[partition] = finished.Copy with { CutEnd = end };
         });
-        return new CutManifest(image, Array.ConvertAll(partitions, partition => copies[partition]));
+        return new CutManifest(image, Array.ConvertAll(partitions, CopyOf))
+        {
+            Packed = packs.Slots,
+            Outdated = Array.FindAll(partitions, skipped.ContainsKey),
+        };
+
+        PartitionCopy CopyOf(TopicPartition partition) =>
+            skipped.ContainsKey(partition) ? previousCopies.GetValueOrDefault(partition) ?? PartitionCopy.Empty(partition) : copies[partition];
     }
+
+    /// <summary>Runs a step for the partitions that are not skipped, and uploads the packs that fill up.</summary>
+    private Task CopyAsync(TopicPartition[] partitions, Func<TopicPartition, Task> step) =>
+        BackupSteps.ForEachAsync(partitions.Where(partition => !skipped.ContainsKey(partition)), services.Concurrency, async partition =>
+        {
+            try
+            {
+                await step(partition);
+            }
+            catch (BackupException) when (skipsFailures)
+            {
+                skipped[partition] = true;
+            }
+
+            await packs.UploadAsync(cancellationToken);
+        });
 
     /// <summary>Returns an image that was read after the marks of all its partitions.</summary>
     private async Task<MetadataImage> MarkAllAsync()
     {
         HashSet<TopicPartition> marked = [];
+        skipped.Clear();
         for (int round = 0; round <= 2 * MaxPasses; round++)
         {
             MetadataImage image = await services.ReadMetadataAsync(cancellationToken);
@@ -122,16 +176,18 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
             }
 
             // Failing before the first upload keeps a long outage from filling the store with unused parts.
-            int offline = Array.FindIndex(added, id =>
-                image.TryGetPartition(id, out PartitionImage? partition) && partition.Leader is null
-            );
-            if (offline >= 0)
+            foreach (TopicPartition offline in added.Where(id => image.TryGetPartition(id, out PartitionImage? one) && one.Leader is null))
             {
-                throw Failure(added[offline], new Error(ErrorCode.OffsetNotAvailable, "it has no leader"));
+                if (!AllowsPartial)
+                {
+                    throw Failure(offline, new Error(ErrorCode.OffsetNotAvailable, "it has no leader"));
+                }
+
+                skipped[offline] = true;
             }
 
             progress.Start(marked.Count, marked.Count - added.Length);
-            await BackupSteps.ForEachAsync(added, services.Concurrency, MarkAsync);
+            await CopyAsync(added, MarkAsync);
         }
 
         throw new BackupException(ErrorCode.OffsetNotAvailable, "partitions are being added faster than the backup copies them");
@@ -156,7 +212,10 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
             generation,
             number,
             copies.GetOrAdd(partition, PartitionCopy.Empty)
-        );
+        )
+        {
+            SmallParts = isPacking ? [] : null,
+        };
         PartitionOperation operation = new(OperationKind.CopyPartition, call.Encode()) { Timeout = callTimeout };
         long started = services.Time.GetTimestamp();
         using OperationReply reply = await services.Routes.OperateAsync(partition, operation, cancellationToken);
@@ -167,6 +226,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
 
         CopyCall response =
             reply.Error.Code == ErrorCode.None ? CopyCall.Read(reply.Body.Span).OrThrow() : throw Failure(partition, reply.Error);
+        Array.ForEach(response.SmallParts ?? [], part => packs.Add(part));
         copies[partition] = response.Copy;
         return response;
     }
@@ -181,7 +241,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     private TopicPartition[] PartitionsOf(MetadataImage image) =>
         [
             .. from topic in image.Topics
-            where topic.Settings.Tiered || !store.IsTieringStore || services.Environment.Backup is { IncludesAllTopics: true }
+            where !store.IsTieringStore || services.Covers(topic)
             from partition in topic.Partitions
             select new TopicPartition(topic.Id, partition.Index),
         ];

@@ -30,8 +30,11 @@ internal sealed class PartitionCopier(
     /// <summary>A longer tail is tiered first. A restore downloads only the tails, so this bounds its duration.</summary>
     private const int MaxTailBytes = 128 << 10;
 
-    /// <summary>Smaller parts at the end of a copy are merged with the next batches.</summary>
-    private const int SmallPartBytes = 64 << 10;
+    /// <summary>The parts at the end of a copy are merged once their total is this multiple of the largest.</summary>
+    private const int MergeFactor = 6;
+
+    /// <summary>Limits the small parts in one response. Further parts get their own objects.</summary>
+    private const int MaxSmallBytes = 1 << 20;
 
     /// <summary>A call that has run for this long starts no further upload before the mark.</summary>
     public static readonly TimeSpan TargetCallTime = TimeSpan.FromSeconds(5);
@@ -39,6 +42,7 @@ internal sealed class PartitionCopier(
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);
 
     private readonly List<(Offset, TransactionId)> commits = [];
+    private readonly List<byte[]> smallParts = [];
     private PartitionCopy copy = call.Copy;
 
     public static async ValueTask<OperationReply> HandleAsync(OperationCall request, BrokerEnvironment environment)
@@ -54,6 +58,13 @@ internal sealed class PartitionCopier(
 
     private async Task<CopyCall> RunAsync()
     {
+        if (call.Step == CopyStep.Repair)
+        {
+            TieredStorage tiering = environment.Tiering ?? throw new BackupException(TieredStorage.NotConfigured);
+            (await new RangeRepair(tiering, environment, loop).RunAsync(copy.Mark, cancellationToken)).OrThrow();
+            return call;
+        }
+
         long started = environment.Time.GetTimestamp();
         if (call.Step == CopyStep.Begin)
         {
@@ -79,7 +90,7 @@ internal sealed class PartitionCopier(
 
         copy = copy with { LastEpoch = loop.Tier.Log.Epochs.Before(copy.End).Epoch };
         CheckLeadership();
-        return call with { Copy = copy, Commits = [.. commits] };
+        return call with { Copy = copy, Commits = [.. commits], SmallParts = call.SmallParts is null ? null : [.. smallParts] };
     }
 
     private async Task BeginAsync()
@@ -146,12 +157,12 @@ internal sealed class PartitionCopier(
             return [];
         }
 
-        // Merging parts of similar size keeps both their number and the repeated uploads logarithmic.
-        int kept = parts.Length;
-        long merged = copy.End < highWatermark ? SmallPartBytes + loop.Tier.Log.EstimateBytes(copy.End, highWatermark) : 0;
-        while (kept > 0 && parts[kept - 1].Part.Size <= Math.Min(merged, BackupPart.TargetBytes - merged))
+        // A part is merged only into one that is several times as large, which keeps the parts and the repeated uploads logarithmic.
+        (int kept, long merged, long largest) = (parts.Length, 0, 0);
+        for (int i = parts.Length - 1; i >= 0 && copy.End < highWatermark && merged + parts[i].Part.Size <= BackupPart.TargetBytes; i--)
         {
-            merged += parts[--kept].Part.Size;
+            (merged, largest) = (merged + parts[i].Part.Size, Math.Max(largest, parts[i].Part.Size));
+            kept = merged >= MergeFactor * largest ? i : kept;
         }
 
         return parts[..kept];
@@ -282,7 +293,19 @@ internal sealed class PartitionCopier(
             return call.Copy.State[unchanged];
         }
 
-        await store.PutAsync(part.KeyIn(call.Generation), content, cancellationToken);
+        bool isPacked =
+            call.SmallParts is not null
+            && content.Length is > 0 and <= PackSlot.MaxPartBytes
+            && smallParts.Sum(static small => small.Length) < MaxSmallBytes;
+        if (isPacked)
+        {
+            smallParts.Add(content.ToArray());
+        }
+        else
+        {
+            await store.PutAsync(part.KeyIn(call.Generation), content, cancellationToken);
+        }
+
         return part;
     }
 

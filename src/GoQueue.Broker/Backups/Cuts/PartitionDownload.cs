@@ -2,7 +2,10 @@ using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Records;
+using GoQueue.Core.Tiering;
+using GoQueue.Storage;
 using GoQueue.Storage.Pending;
+using GoQueue.Storage.Tiering;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
@@ -17,6 +20,9 @@ internal sealed class PartitionDownload(
     private long position;
     private long received;
 
+    /// <summary>If set, the tiered ranges become part of the local log. Downloads the range that contains an offset.</summary>
+    public Func<Offset, Task<(TieredRange Range, byte[] Bytes)>>? DownloadRange { get; init; }
+
     /// <summary>Skips the bytes that the replicas have from an earlier attempt.</summary>
     public async Task RunAsync(ImportOptions options)
     {
@@ -26,7 +32,10 @@ internal sealed class PartitionDownload(
             return;
         }
 
-        frames.WriteFrame(FrameType.Head, to => to.WriteHead(copy.Head));
+        (TieredRange Range, byte[] Bytes)? oldest =
+            DownloadRange is not null && copy.LastRange is not null ? await DownloadRange(copy.Head.LogStart) : null;
+        ExportHead head = oldest is { } first ? HeadFrom(first.Range, FooterOf(first)) : copy.Head;
+        frames.WriteFrame(FrameType.Head, to => to.WriteHead(head));
         await AddAsync(FrameType.State, copy.State);
         foreach ((PendingFileDescription file, BackupPart[] parts) in copy.Files)
         {
@@ -34,40 +43,64 @@ internal sealed class PartitionDownload(
             await AddAsync(FrameType.PendingData, parts);
         }
 
+        while (oldest is { } next)
+        {
+            foreach (RangeChunk chunk in FooterOf(next).Chunks)
+            {
+                await AddAsync(FrameType.Batches, Between(next.Bytes.AsMemory(chunk.Position, chunk.Length), head.First, copy.Head.First));
+            }
+
+            oldest = next.Range.End < copy.LastRange!.End ? await DownloadRange!(next.Range.End) : null;
+        }
+
         await AddAsync(FrameType.Batches, copy.Log.Where(one => one.Offsets.First < copy.CutEnd).Select(static one => one.Part));
         frames.WriteFrame(FrameType.End, to => to.WriteInt64(copy.CutEnd.Value));
         await FlushAsync();
     }
+
+    private static RangeFooter FooterOf((TieredRange Range, byte[] Bytes) verified) =>
+        RangeFooter.Read(verified.Bytes.AsSpan(verified.Range.DataBytes))!;
+
+    private static ReadOnlyMemory<byte> Between(ReadOnlyMemory<byte> batches, Offset first, Offset last)
+    {
+        (int start, int end) = (0, 0);
+        foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches.Span))
+        {
+            Offset offset = new RecordBatchHeader(batch).BaseOffset;
+            start += offset < first ? batch.Length : 0;
+            end += offset < last ? batch.Length : 0;
+        }
+
+        return batches.Slice(start, Math.Max(0, end - start));
+    }
+
+    private ExportHead HeadFrom(TieredRange range, RangeFooter footer) =>
+        copy.Head with
+        {
+            First = range.First,
+            Before = footer.Epochs.LastOrDefault(epoch => epoch.StartOffset < range.First, new EpochStart(LeaderEpoch.None, Offset.Zero)),
+        };
 
     private async Task AddAsync(FrameType type, IEnumerable<BackupPart> parts)
     {
         foreach (BackupPart part in parts)
         {
             byte[] bytes = await download(part);
-            ReadOnlyMemory<byte> payload = type == FrameType.Batches ? WithinCut(bytes) : bytes;
-            if (!payload.IsEmpty)
-            {
-                frames.WriteFrame(type, payload.Span);
-            }
-
-            if (frames.WrittenCount >= ExportChunk.TargetBytes)
-            {
-                await FlushAsync();
-            }
+            await AddAsync(type, type == FrameType.Batches ? Between(bytes, copy.Head.First, copy.CutEnd) : bytes);
         }
     }
 
-    private ReadOnlyMemory<byte> WithinCut(byte[] batches)
+    private async Task AddAsync(FrameType type, ReadOnlyMemory<byte> payload)
     {
-        (int start, int end) = (0, 0);
-        foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches))
+        if (!payload.IsEmpty)
         {
-            Offset offset = new RecordBatchHeader(batch).BaseOffset;
-            start += offset < copy.Head.First ? batch.Length : 0;
-            end += offset < copy.CutEnd ? batch.Length : 0;
+            frames.WriteFrame(type, payload.Span);
         }
 
-        return batches.AsMemory(start, Math.Max(0, end - start));
+        if (frames.WrittenCount >= ExportChunk.TargetBytes)
+        {
+            await FlushAsync();
+        }
     }
 
     private async Task FlushAsync()

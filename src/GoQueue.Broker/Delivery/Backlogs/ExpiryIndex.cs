@@ -30,7 +30,7 @@ internal sealed class ExpiryIndex
         }
 
         Offset next = Offset.Max(known.End, from);
-        bool hasTtl = true;
+        bool hasTtl = partition is not PartitionLoop loop || !loop.Tier.IsRemote(next); // a lag query downloads no messages
         for (int reads = 0; hasTtl && reads < MaxReads && runs.Count < MaxRuns && next < partition.StableEnd; reads++)
         {
             using FetchResult read = await partition.FetchAsync(

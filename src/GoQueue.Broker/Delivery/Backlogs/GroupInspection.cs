@@ -112,6 +112,11 @@ internal static class GroupInspection
     /// <summary>Returns the timestamp of the first message at or after the offset, or None.</summary>
     public static async ValueTask<UnixMillis> TimeOfAsync(ILeaderPartition partition, Offset offset, CancellationToken cancellationToken)
     {
+        if (partition is PartitionLoop loop && offset >= loop.LogStart && loop.Tier.IsRemote(offset))
+        {
+            return await loop.Reader.Tiered.EstimateTimeAsync(offset);
+        }
+
         for (int reads = 0; reads < MaxReads; reads++)
         {
             using FetchResult read = await partition.FetchAsync(

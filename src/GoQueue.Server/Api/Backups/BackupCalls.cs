@@ -34,6 +34,25 @@ internal sealed class BackupCalls(BackupService backups, RestoreService restores
             .FromBody()
             .FromQuery(["dryRun"], static (request, query) => request.DryRun |= query.Flag("dryRun"))
             .Returns(static response => response.Job);
+        calls
+            .Unary<V1.BackupsVerifyRequest, V1.BackupsVerifyResponse>(jobs.VerifyAsync)
+            .NeedsAdmin()
+            .Rest("POST /v1/backups/verify", BackupDocs.Verify)
+            .FromBody()
+            .Returns(static response => response.Job);
+        calls
+            .Unary<V1.BackupsDeleteRequest, V1.BackupsDeleteResponse>(jobs.DeleteAsync)
+            .NeedsAdmin()
+            .Rest("POST /v1/backups/delete", BackupDocs.Delete)
+            .FromBody()
+            .Returns(static response => response.Job);
+        calls
+            .Unary<V1.BackupsGetStatusRequest, V1.BackupsGetStatusResponse>(
+                (V1.BackupsGetStatusRequest _, CancellationToken token) => jobs.GetStatusAsync(token)
+            )
+            .NeedsAdmin()
+            .Rest("GET /v1/backups/status", BackupDocs.GetStatus);
+        calls.Unary<V1.BackupsDownloadRequest, V1.BackupsDownloadResponse>(jobs.DownloadAsync).NeedsAdmin().Audited(isFrequent: true);
         calls.Unary<V1.BackupsExportMetadataRequest, V1.BackupsExportMetadataResponse>(backups.ExportMetadataAsync).NeedsAdmin();
         calls
             .Unary<V1.BackupsExportPartitionRequest, V1.BackupsExportPartitionResponse>(backups.ExportPartitionAsync)

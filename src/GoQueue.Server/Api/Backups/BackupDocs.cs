@@ -10,7 +10,7 @@ internal static class BackupDocs
     private const string Tag = "Backups";
     private const string Polling = "Waits up to 5 seconds. While finished is false, repeat the request with the jobId of the response.";
     private const string Job =
-        """{"jobId":"5f0c6e0a6a1b4d0f9c1e7b2a3d4e5f60","finished":true,"partitions":6,"partitionsDone":6,"url":"s3://queues/prod/backups/monday","backupId":"0-1","timeMs":1767225600000,"clusterId":"prod","topics":2,"groups":1,"localBytes":52000,"warnings":[]}""";
+        """{"jobId":"5f0c6e0a6a1b4d0f9c1e7b2a3d4e5f60","finished":true,"partitions":6,"partitionsDone":6,"url":"s3://queues/prod/backups/monday","backupId":"0-1","timeMs":1767225600000,"clusterId":"prod","topics":2,"groups":1,"localBytes":52000,"warnings":[],"damage":[]}""";
 
     public static readonly EndpointDoc Create = new(
         "Create a backup",
@@ -26,13 +26,13 @@ internal static class BackupDocs
 
     public static readonly EndpointDoc List = new(
         "List backups",
-        "Returns the complete backups in a location, newest first.",
+        "Returns the backups in a location, newest first.",
         Tag,
         [
             new(
                 200,
                 typeof(V1.BackupsListResponse),
-                """{"url":"s3://queues/prod","backups":[{"id":"0-42","timeMs":1767225600000}],"failure":""}"""
+                """{"url":"s3://queues/prod","backups":[{"id":"0-42","timeMs":1767225600000,"pinned":false,"incomplete":false,"damaged":false}],"failure":""}"""
             ),
             Fails(400),
             Fails(403),
@@ -45,8 +45,10 @@ internal static class BackupDocs
     };
 
     public static readonly EndpointDoc Restore = new(
-        "Restore the cluster from a backup",
-        "Starts or resumes a restore into a cluster without topics. A restore from tiering.url takes that location over. " + Polling,
+        "Restore the cluster or a topic from a backup",
+        "Verifies a backup, and restores it into a cluster without topics. The cluster takes over its tiering.url unless the owner is still "
+            + "running. With a topic, restores only that topic into a cluster that is in use. "
+            + Polling,
         Tag,
         [new(200, typeof(V1.BackupJob), Job), Fails(400), Fails(403), Fails(412), Fails(503)]
     )
@@ -54,4 +56,40 @@ internal static class BackupDocs
         Parameters = [new("dryRun", "boolean", "Checks the backup and the cluster, and changes nothing.", "false")],
         Body = new Takes(typeof(V1.BackupsRestoreRequest), """{"url":"s3://queues/prod/backups/monday"}"""),
     };
+
+    public static readonly EndpointDoc Verify = new(
+        "Verify backups",
+        "Downloads every object of one backup or of all backups in a location. Missing and corrupt objects are listed in damage. " + Polling,
+        Tag,
+        [new(200, typeof(V1.BackupJob), Job), Fails(400), Fails(403), Fails(412), Fails(503)]
+    )
+    {
+        Body = new Takes(typeof(V1.BackupsVerifyRequest), """{"backupId":"0-42"}"""),
+    };
+
+    public static readonly EndpointDoc Delete = new(
+        "Delete a backup, or erase a topic from all backups",
+        "Deletes a backup and the objects that only it uses. With a topic, removes the messages of that permanently deleted topic from "
+            + "every backup in the location. "
+            + Polling,
+        Tag,
+        [new(200, typeof(V1.BackupJob), Job), Fails(400), Fails(403), Fails(412), Fails(503)]
+    )
+    {
+        Body = new Takes(typeof(V1.BackupsDeleteRequest), """{"backupId":"0-42"}"""),
+    };
+
+    public static readonly EndpointDoc GetStatus = new(
+        "Get the state of the backups",
+        "Returns the problems of the object store, and the times of the newest complete and the newest verified continuous backup.",
+        Tag,
+        [
+            new(
+                200,
+                typeof(V1.BackupsGetStatusResponse),
+                """{"url":"s3://queues/prod","intervalMs":60000,"lastCompleteMs":1767225600000,"lastVerifiedMs":1767222000000,"problems":[],"warnings":[],"omittedTopics":[]}"""
+            ),
+            Fails(403),
+        ]
+    );
 }

@@ -1,5 +1,7 @@
+using Google.Protobuf;
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
+using GoQueue.Core.Text;
 using GoQueue.Server.Runtime;
 using V1 = GoQueue.Contracts.V1;
 
@@ -8,13 +10,20 @@ namespace GoQueue.Server.Api.Backups;
 /// <summary>Translates the calls for backups in object stores.</summary>
 internal sealed class BackupJobService(BrokerPorts broker)
 {
+    private const int KeysPerPage = 10_000;
+
     public async ValueTask<Result<V1.BackupsCreateResponse>> CreateAsync(
         V1.BackupsCreateRequest request,
         CancellationToken cancellationToken
     )
     {
         Result<V1.BackupJob> job = await RunAsync(
-            new BackupJobRequest(BackupJobKind.Create, request.Url),
+            new BackupJobRequest(BackupJobKind.Create, request.Url)
+            {
+                Pins = request.Pin,
+                TakesOver = request.TakeOver,
+                AllowsPartial = request.AllowPartial,
+            },
             request.JobId,
             cancellationToken
         );
@@ -26,7 +35,14 @@ internal sealed class BackupJobService(BrokerPorts broker)
             ? new V1.BackupsListResponse
             {
                 Url = listing.Url,
-                Backups = { listing.Backups.Select(static backup => new V1.StoredBackup { Id = backup.Id, TimeMs = backup.Time.Value }) },
+                Backups = { listing.Backups.Select(static backup => new V1.StoredBackup
+                {
+                    Id = backup.Id,
+                    TimeMs = backup.Time.Value,
+                    Pinned = backup.IsPinned,
+                    Incomplete = backup.IsIncomplete,
+                    Damaged = backup.IsDamaged,
+                }) },
                 Failure = listing.Failure ?? string.Empty,
             }
             : error;
@@ -36,17 +52,94 @@ internal sealed class BackupJobService(BrokerPorts broker)
         CancellationToken cancellationToken
     )
     {
-        if (request.Url.Length == 0)
+        string? problem = request switch
         {
-            return new Error(ErrorCode.InvalidArgument, "a restore needs the URL of the backup");
+            { Url: "", Topic: "" } => "the restore of a cluster needs the URL of the backup",
+            { Topic: "", NewName.Length: > 0 } => "a new name needs the topic to restore",
+            { Topic.Length: > 0, TakeOver: true } => "the restore of a topic takes over no store",
+            { AtMs: not 0, BackupId.Length: > 0 } => "select the backup by its id or by a time, not by both",
+            { AtMs: < 0 } => "the time cannot be negative",
+            _ => TimeParser.CheckMillis(request.AtMs) is { } wrong ? $"the time {wrong}" : null,
+        };
+        if (problem is not null)
+        {
+            return new Error(ErrorCode.InvalidArgument, problem);
         }
 
         BackupJobRequest restore = new(request.DryRun ? BackupJobKind.DryRun : BackupJobKind.Restore, request.Url)
         {
             Backup = request.BackupId,
+            At = request.AtMs > 0 ? new UnixMillis(request.AtMs) : null,
+            Topic = request.Topic,
+            NewName = request.NewName,
+            TakesOver = request.TakeOver,
+            AllowsPartial = request.AllowPartial,
+            IsQuick = request.Quick,
         };
         Result<V1.BackupJob> job = await RunAsync(restore, request.JobId, cancellationToken);
         return job.IsOk ? new V1.BackupsRestoreResponse { Job = job.Value } : job.Error;
+    }
+
+    public async ValueTask<Result<V1.BackupsVerifyResponse>> VerifyAsync(V1.BackupsVerifyRequest request, CancellationToken cancellationToken)
+    {
+        BackupJobRequest verify = new(BackupJobKind.Verify, request.Url) { Backup = request.BackupId };
+        Result<V1.BackupJob> job = await RunAsync(verify, request.JobId, cancellationToken);
+        return job.IsOk ? new V1.BackupsVerifyResponse { Job = job.Value } : job.Error;
+    }
+
+    public async ValueTask<Result<V1.BackupsDeleteResponse>> DeleteAsync(V1.BackupsDeleteRequest request, CancellationToken cancellationToken)
+    {
+        if (request is { BackupId: "", Topic: "" } or { BackupId.Length: > 0, Topic.Length: > 0 })
+        {
+            return new Error(ErrorCode.InvalidArgument, "name either the backup to delete or the topic to erase");
+        }
+
+        BackupJobRequest delete = new(BackupJobKind.Delete, request.Url) { Backup = request.BackupId, Topic = request.Topic };
+        Result<V1.BackupJob> job = await RunAsync(delete, request.JobId, cancellationToken);
+        return job.IsOk ? new V1.BackupsDeleteResponse { Job = job.Value } : job.Error;
+    }
+
+    public async ValueTask<Result<V1.BackupsGetStatusResponse>> GetStatusAsync(CancellationToken cancellationToken)
+    {
+        BackupMonitor monitor = broker.Api.BackupJobs.Monitor;
+        BackupStatus status = await monitor.GetStatusAsync(cancellationToken);
+        return new V1.BackupsGetStatusResponse
+        {
+            Url = broker.Api.Tiering.Store?.Url ?? string.Empty,
+            IntervalMs = (long)monitor.Interval.TotalMilliseconds,
+            LastCompleteMs = status.CompleteAt.Value,
+            LastVerifiedMs = status.VerifiedAt.Value,
+            Problems = { status.Problems },
+            Warnings = { status.Warnings },
+            OmittedTopics = { monitor.OmittedTopics },
+        };
+    }
+
+    public async ValueTask<Result<V1.BackupsDownloadResponse>> DownloadAsync(
+        V1.BackupsDownloadRequest request,
+        CancellationToken cancellationToken
+    )
+    {
+        BackupDownloads downloads = broker.Api.BackupJobs.Downloads;
+        if (request.Position < 0)
+        {
+            return new Error(ErrorCode.InvalidArgument, "the position cannot be negative");
+        }
+
+        if (request.Key.Length > 0)
+        {
+            Result<ReadOnlyMemory<byte>> chunk = await downloads.ReadAsync(request.Url, request.Key, request.Position, cancellationToken);
+            return chunk.IsOk ? new V1.BackupsDownloadResponse { Data = UnsafeByteOperations.UnsafeWrap(chunk.Value) } : chunk.Error;
+        }
+
+        Result<(string Backup, string[] Keys)> listing = await downloads.ListAsync(request.Url, request.BackupId, cancellationToken);
+        return listing.IsOk
+            ? new V1.BackupsDownloadResponse
+            {
+                BackupId = listing.Value.Backup,
+                Keys = { listing.Value.Keys.Skip(int.CreateSaturating(request.Position)).Take(KeysPerPage) },
+            }
+            : listing.Error;
     }
 
     private async Task<Result<V1.BackupJob>> RunAsync(BackupJobRequest request, string jobId, CancellationToken cancellationToken)
@@ -74,6 +167,7 @@ internal sealed class BackupJobService(BrokerPorts broker)
                 Groups = report.Groups,
                 LocalBytes = report.LocalBytes,
                 Warnings = { report.Warnings },
+                Damage = { report.Damage },
             }
             : error;
     }

@@ -34,7 +34,7 @@ internal sealed class BackupService(BrokerPorts broker)
         int bytes = 0;
         foreach ((string name, MetadataImage item) in BackupEntries.List(image, kind, request.After).TakeWhile(_ => bytes < PageBytes))
         {
-            V1.BackupEntry entry = new() { Name = name, Data = UnsafeByteOperations.UnsafeWrap(BackupEntries.Encode(item)) };
+            V1.BackupEntry entry = new() { Name = name, Data = UnsafeByteOperations.UnsafeWrap(BackupEntries.Encode(item, image.Level)) };
             if (item.Topics is [TopicImage topic])
             {
                 (entry.TopicId, entry.Partitions) = (topic.Id.ToString(), topic.Partitions.Count);

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Controller;
 using GoQueue.Core;
 using GoQueue.Metadata.Planning;
@@ -76,8 +77,11 @@ internal sealed partial class ClusterAdmin(
         await times.FillAsync(cluster, health, response, cancellationToken);
         response.Problems.AddRange(shortages.Problems());
         response.Problems.AddRange(disks.Problems(DiskLevel.Full));
+        BackupStatus backups = await broker.Api.BackupJobs.Monitor.GetStatusAsync(cancellationToken);
+        response.Problems.AddRange(backups.Problems);
         response.Healthy &= response.Problems.Count == 0;
         response.Problems.AddRange(HealthProblems.Warnings(health));
+        response.Problems.AddRange(backups.Warnings);
         response.Problems.AddRange(disks.Problems(DiskLevel.Low));
         response.Problems.AddRange(access.OfCluster());
         response.Problems.AddRange(peerPort.Warnings()); // not part of Healthy: a rolling upgrade waits for that flag

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
+using GoQueue.Core.ObjectStores;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Topics;
 using GoQueue.ObjectStores;
@@ -134,8 +135,16 @@ internal sealed class TieringNodes(BrokerPorts broker)
 
         using CancellationTokenSource deadline = new(ProbeTimeout);
         List<ProbeStep> steps = await new StoreProbe(store).RunAsync(sharedKey.Length == 0 ? null : sharedKey, deadline.Token);
+        if (steps.TrueForAll(static step => step.Problem is null) && await FindOwnerProblemAsync(store, deadline.Token) is { } problem)
+        {
+            steps.Add(new ProbeStep("owner", TimeSpan.Zero, problem));
+        }
+
         return new() { Steps = { steps.Select(step => TieringMapping.ToWire(broker.Self, step)) } };
     }
+
+    private Task<string?> FindOwnerProblemAsync(IObjectStore store, CancellationToken deadline) =>
+        new StoreProbe(store).AttemptAsync(broker.Api.BackupJobs.Monitor.CheckStoreAsync, deadline);
 
     private async Task<Result<SharedBuffer>> VerifyLocalAsync(V1.TieringVerifyRequest request, CancellationToken cancellationToken)
     {

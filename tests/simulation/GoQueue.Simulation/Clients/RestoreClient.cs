@@ -52,7 +52,7 @@ internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld o
     /// </summary>
     private async ValueTask<Result<BackupReport>> RestoreAsync(BrokerApi api)
     {
-        BackupJobRequest request = new(BackupJobKind.Restore, store.Url) { Job = Report.Job };
+        BackupJobRequest request = new(BackupJobKind.Restore, store.Url) { Job = Report.Job, TakesOver = true };
         Result<BackupReport> result = await api.BackupJobs.RunAsync(request, CancellationToken.None);
         return
             result.Error.Code == ErrorCode.PreconditionFailed

@@ -196,6 +196,8 @@ internal sealed class RestoreRun
             {
                 Interval = TimeSpan.FromMilliseconds(200),
                 IncludesAllTopics = true,
+                Retention = BackupRetention.Parse("200ms:500ms")!,
+                SkipsUnavailable = false, // the checker expects every partition at the backup's time
                 MaxConcurrency = 1 + (int)(loop.Seed % 2),
             },
         };

@@ -1,8 +1,10 @@
+using System.Text;
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.ObjectStores;
 using GoQueue.Storage.Directories;
+using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Backups;
 
@@ -16,33 +18,78 @@ internal sealed class BackupSite : IObjectStore
 
     public string Url => Bucket.Url;
 
-    /// <summary>Runs before each put and each get of a whole object. An error fails the request.</summary>
+    /// <summary>Runs before each put and each read. An error fails the request.</summary>
     public Func<string, Task<Error?>> Intercept { get; set; } = static _ => Task.FromResult<Error?>(null);
 
-    public TestBroker Open(string? tier = "tier", VirtualDisk? disk = null, BackupOptions? options = null) =>
+    public TestBroker Open(string? tier = "tier", VirtualDisk? disk = null, BackupOptions? options = null, DateTimeOffset? now = null) =>
         TestBroker.Open(
             disk,
+            static broker => broker with { MaintenanceInterval = TimeSpan.FromSeconds(5), Tiering = new() { DeleteDelay = TimeSpan.FromSeconds(10) } },
+            now: now,
             store: tier is null ? null : new PrefixedStore(this, tier),
             backup: (options ?? new BackupOptions { Interval = TimeSpan.Zero }) with
             {
-                Locations = [new PrefixedStore(this, "saved")],
+                Locations = [new PrefixedStore(this, "saved"), new PrefixedStore(this, "tier")],
             }
         );
 
     public string[] Keys(string prefix) => Array.FindAll(Bucket.Keys(), key => key.StartsWith(prefix, StringComparison.Ordinal));
 
+    /// <summary>Flips a bit in every copy of a text below a prefix, and returns the number of objects that had it.</summary>
+    public async Task<int> CorruptAsync(string prefix, string text)
+    {
+        string[] keys = await FindAsync(prefix, text);
+        foreach (string key in keys)
+        {
+            byte[] bytes = [.. (await Bucket.GetAsync(key, int.MaxValue, default)).Value];
+            bytes[bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text))] ^= 1;
+            await Bucket.PutAsync(key, [bytes], default);
+        }
+
+        return keys.Length;
+    }
+
+    /// <summary>Returns the objects below a prefix that contain a text.</summary>
+    public async Task<string[]> FindAsync(string prefix, string text)
+    {
+        List<string> keys = [];
+        foreach (string key in Keys(prefix))
+        {
+            if (await Bucket.GetAsync(key, int.MaxValue, default) is { IsOk: true } read && read.Value.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0)
+            {
+                keys.Add(key);
+            }
+        }
+
+        return [.. keys];
+    }
+
+    /// <summary>Advances the clock in steps, and lets the background loops run in between.</summary>
+    public static async Task PassAsync(TestBroker broker, TimeSpan time)
+    {
+        DateTimeOffset end = broker.Time.GetUtcNow() + time;
+        await Eventually.TrueAsync(
+            () =>
+            {
+                broker.Time.Advance(time / 20);
+                return broker.Time.GetUtcNow() >= end;
+            },
+            "the time has passed"
+        );
+    }
+
     /// <summary>Runs a job to its end. The clock advances, so that retries proceed.</summary>
-    public static async Task<Result<BackupReport>> RunAsync(TestBroker broker, BackupJobKind kind, string url, string backup = "")
+    public static Task<Result<BackupReport>> RunAsync(TestBroker broker, BackupJobKind kind, string url, string backup = "") =>
+        RunAsync(broker, new BackupJobRequest(kind, url) { Backup = backup, TakesOver = kind == BackupJobKind.Restore });
+
+    public static async Task<Result<BackupReport>> RunAsync(TestBroker broker, BackupJobRequest request)
     {
         Result<BackupReport> result = new BackupReport();
         await broker.WhileTimePassesAsync(async () =>
         {
             while (result is { IsOk: true, Value.IsFinished: false })
             {
-                result = await broker.Api.BackupJobs.RunAsync(
-                    new BackupJobRequest(kind, url) { Backup = backup, Job = result.Value.Job },
-                    default
-                );
+                result = await broker.Api.BackupJobs.RunAsync(request with { Job = result.Value.Job }, default);
             }
         });
         return result;
@@ -57,8 +104,8 @@ internal sealed class BackupSite : IObjectStore
     public async ValueTask<Error?> PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken cancellationToken) =>
         await Intercept(key) ?? await Bucket.PutAsync(key, content, cancellationToken);
 
-    public ValueTask<Result<int>> ReadAsync(string key, long position, Memory<byte> buffer, CancellationToken cancellationToken) =>
-        Bucket.ReadAsync(key, position, buffer, cancellationToken);
+    public async ValueTask<Result<int>> ReadAsync(string key, long position, Memory<byte> buffer, CancellationToken cancellationToken) =>
+        await Intercept(key) is { } error ? error : await Bucket.ReadAsync(key, position, buffer, cancellationToken);
 
     public async ValueTask<Result<byte[]>> GetAsync(string key, int maxBytes, CancellationToken cancellationToken) =>
         await Intercept(key) is { } error ? error : await Bucket.GetAsync(key, maxBytes, cancellationToken);

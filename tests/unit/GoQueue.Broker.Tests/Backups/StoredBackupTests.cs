@@ -22,7 +22,7 @@ public sealed class StoredBackupTests
     [Fact]
     public async Task A_restore_in_place_downloads_no_range_and_can_be_backed_up_and_restored_again()
     {
-        await using TestBroker first = site.Open();
+        await using TestBroker first = site.Open(options: new BackupOptions { Interval = TimeSpan.Zero, IncludesAllTopics = false });
         TopicPartition orders = await FillAsync(first);
         await first.PublishAsync(await first.CreateAsync("local"), Batches.Of("not tiered"));
         await BackUpAsync(first);
@@ -87,15 +87,15 @@ public sealed class StoredBackupTests
     public async Task Transactions_after_the_mark_are_whole_and_plain_acknowledgements_are_omitted()
     {
         await using TestBroker source = site.Open();
-        TopicPartition orders = await source.CreateAsync("orders", Tiered);
-        await source.PublishAsync(orders, Batches.Of("early", "late", "rejected"));
+        TopicPartition orders = await source.CreateAsync("orders");
+        await source.PublishAsync(orders, Batches.Of(new string('e', PackSlot.MaxPartBytes), "late", "rejected"));
         Worker worker = new(source.Groups, "billing", "orders");
         IReadOnlyList<Delivered> leased = await worker.PollAsync(visibility: TimeSpan.FromHours(1));
         await worker.AckAsync(leased[0]);
         int puts = 0;
         site.Intercept = async key =>
         {
-            // The first part is the log up to the mark.
+            // The first part is the log up to the mark, which is too large for a pack.
             if (key.StartsWith("tier/parts/", StringComparison.Ordinal) && Interlocked.Increment(ref puts) == 1)
             {
                 await worker.AckAsync(leased[1]);
@@ -154,8 +154,10 @@ public sealed class StoredBackupTests
         await BackUpAsync(source, OneOff);
 
         VirtualDisk disk = new();
-        string denied = site.Keys("saved/monday/parts/")[^1];
-        site.Intercept = key => Task.FromResult<Error?>(key == denied ? new Error(ErrorCode.Internal, "interrupted") : null);
+        string denied = Assert.Single(site.Keys("saved/monday/parts/"));
+        int reads = 0; // one for the verification, and then one for each partition
+        site.Intercept = key =>
+            Task.FromResult<Error?>(key == denied && Interlocked.Increment(ref reads) > 4 ? new Error(ErrorCode.Internal, "interrupted") : null);
         await using (TestBroker interrupted = site.Open(tier: null, disk))
         {
             await FailsAsync(interrupted, BackupJobKind.Restore, OneOff, "interrupted");
@@ -218,9 +220,9 @@ public sealed class StoredBackupTests
     }
 
     [Fact]
-    public async Task Deleted_ranges_are_kept_until_a_newer_backup_exists()
+    public async Task Deleted_ranges_are_kept_until_their_backups_have_expired()
     {
-        await using TestBroker source = site.Open(options: new BackupOptions());
+        await using TestBroker source = site.Open(options: new BackupOptions { Retention = BackupRetention.Parse("1m:1m")! });
         TopicPartition orders = await FillAsync(source);
         await BackUpAsync(source);
         string range = site.Keys("tier/data/")[0];

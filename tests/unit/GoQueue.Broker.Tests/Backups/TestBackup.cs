@@ -108,7 +108,7 @@ internal sealed class TestBackup
             Ok(await target.Restores.ImportMetadataAsync([BackupEntries.Encode(entry)], prefix, plan.Id, false, default));
         }
 
-        return await target.Restores.CommitAsync(plan.Id, EntryOf(topic), prefix, plan.Partitions, default);
+        return await target.Restores.CommitAsync(plan.Id, EntryOf(topic), prefix, plan.Partitions, [], default);
     }
 
     private ReadOnlyMemory<byte> EntryOf(string topic) =>

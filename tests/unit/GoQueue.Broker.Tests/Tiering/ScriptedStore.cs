@@ -24,7 +24,7 @@ internal sealed class ScriptedStore : IObjectStore
     public ValueTask<Error?> PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken cancellationToken)
     {
         StoreFault fault = Fault;
-        if (fault != StoreFault.Down)
+        if (fault is not (StoreFault.Down or StoreFault.DroppedPuts))
         {
             Objects[key] = [.. content.SelectMany(static part => part.ToArray())];
         }

@@ -16,4 +16,7 @@ internal enum StoreFault
 
     /// <summary>A put takes effect but reports a failure.</summary>
     LostPutResponse,
+
+    /// <summary>A put succeeds and stores nothing.</summary>
+    DroppedPuts,
 }

@@ -166,6 +166,31 @@ public sealed class TieredLogTests
         }
     }
 
+    [Theory]
+    [InlineData("missing")]
+    [InlineData("corrupt")]
+    [InlineData("all missing")]
+    public async Task A_damaged_object_is_uploaded_again_before_its_segment_is_evicted(string damage)
+    {
+        await using TieredTopic topic = await TieredTopic.CreateAsync(TieredTopic.Settings with { LocalRetentionMillis = -1 });
+        List<string> published = await topic.FillAsync(40);
+        Assert.Equal(default, await topic.Broker.Tiering.UploadAsync(topic.Loop, default));
+        KeyValuePair<string, byte[]>[] uploaded = [.. topic.Store.Objects];
+        foreach (string key in damage == "all missing" ? topic.Store.Keys : [topic.Store.Keys[20]])
+        {
+            topic.Store.Objects.TryRemove(key, out byte[]? bytes);
+            if (damage == "corrupt")
+            {
+                topic.Store.Objects[key] = [.. bytes![..100], (byte)~bytes[100], .. bytes[101..]];
+            }
+        }
+
+        (await topic.Broker.Topics.AlterAsync(TieredTopic.Name, TieredTopic.Settings, null, default)).Require();
+        await topic.UntilAsync(() => topic.Loop.FirstKept.Value >= 39, "the segments are evicted");
+        Assert.Equal(published, await topic.Broker.ReadAllAsync(topic.Partition));
+        Assert.All(uploaded.Where(one => RangeName.FromKey(one.Key)?.End.Value <= 39), one => Assert.Equal(one.Value, topic.Store.Objects[one.Key]));
+    }
+
     [Fact]
     public async Task A_node_does_not_evict_what_it_cannot_find_in_the_store()
     {
@@ -173,6 +198,7 @@ public sealed class TieredLogTests
         List<string> published = await topic.FillAsync(5);
         Assert.Equal(default, await topic.Broker.Tiering.UploadAsync(topic.Loop, default));
         topic.Store.Objects.TryRemove(topic.Store.Keys[2], out _);
+        topic.Store.Fault = StoreFault.DroppedPuts;
         await topic.RestartAsync();
         (await topic.Broker.Topics.AlterAsync(TieredTopic.Name, TieredTopic.Settings, null, default)).Require();
 

@@ -1,0 +1,41 @@
+using System.Collections.Immutable;
+using GoQueue.Broker.Backups.Cuts;
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Backups;
+
+/// <summary>The offsets for which listed backups rely on tiered ranges. Immutable.</summary>
+internal sealed record BackupNeeds
+{
+    public static readonly BackupNeeds None = new();
+
+    /// <summary>Whether the store has backups of a cluster that this one has replaced without restoring them.</summary>
+    public bool KeepsEarlierGenerations { get; init; }
+
+    /// <summary>The keys of the backups whose needs are included.</summary>
+    public ImmutableHashSet<string> Cuts { get; private init; } = [];
+
+    private ImmutableDictionary<TopicPartition, OffsetRange[]> Offsets { get; init; } =
+        ImmutableDictionary<TopicPartition, OffsetRange[]>.Empty;
+
+    public BackupNeeds With(CutName cut, CutManifest manifest)
+    {
+        ImmutableDictionary<TopicPartition, OffsetRange[]>.Builder offsets = Offsets.ToBuilder();
+        foreach (PartitionCopy copy in manifest.Partitions.Where(static copy => copy.LastRange is not null))
+        {
+            OffsetRange added = new(copy.Head.LogStart, copy.LastRange!.End);
+            OffsetRange[] known = offsets.GetValueOrDefault(copy.Partition) ?? [];
+            OffsetRange[] joined = [added, .. known.Where(one => one.First <= added.End && added.First <= one.End)];
+            OffsetRange union = new(joined.Min(static one => one.First), joined.Max(static one => one.End));
+            offsets[copy.Partition] = [.. known.Except(joined), union];
+        }
+
+        return this with { Cuts = Cuts.Add(cut.Key), Offsets = offsets.ToImmutable() };
+    }
+
+    public bool Overlaps(TopicPartition partition, OffsetRange range) =>
+        Offsets.TryGetValue(partition, out OffsetRange[]? needed)
+        && Array.Exists(needed, one => one.First < range.End && range.First < one.End);
+
+    public bool Includes(TopicId topic) => Offsets.Keys.Any(partition => partition.Topic == topic);
+}

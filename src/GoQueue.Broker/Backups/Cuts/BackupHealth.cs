@@ -1,0 +1,53 @@
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>What the controller knows about the continuous backups. Immutable. A time of 0 means that there is no such backup.</summary>
+internal sealed record BackupHealth
+{
+    public static readonly BackupHealth Unknown = new();
+
+    /// <summary>When this controller first tried a backup.</summary>
+    public UnixMillis Since { get; init; }
+
+    public bool IsLoaded { get; init; }
+
+    /// <summary>Why the last backup failed; null after a success.</summary>
+    public string? Failure { get; init; }
+
+    /// <summary>Why old backups could not be deleted; null after a success.</summary>
+    public string? CollectionFailure { get; init; }
+
+    public UnixMillis CompleteAt { get; init; }
+
+    public UnixMillis VerifiedAt { get; init; }
+
+    /// <summary>The partitions that the newest backup could not copy.</summary>
+    public string[] Outdated { get; init; } = [];
+
+    /// <summary>The damage that the last verification found in the newest backup, and that no later backup has replaced.</summary>
+    public string[] Damage { get; init; } = [];
+
+    /// <summary>The keys of the objects that the next backup must not reuse.</summary>
+    public string[] DamagedParts { get; init; } = [];
+
+    /// <summary>The ids of the listed backups that are known to be damaged.</summary>
+    public string[] DamagedBackups { get; init; } = [];
+
+    public BackupHealth With(BackupAudit audit)
+    {
+        CutName? intact = audit.Damage.LastOrDefault(static one => one.Problems.Length == 0 && !one.Cut.IsIncomplete).Cut;
+        bool isCurrent = audit.Damage is [.., var newest] && newest.Cut.Time >= VerifiedAt;
+        return this with
+        {
+            VerifiedAt = intact?.Time > VerifiedAt ? intact.Time : VerifiedAt,
+            Damage = isCurrent ? audit.Damage[^1].Problems : Damage,
+            DamagedParts = [.. DamagedParts.Union(audit.DamagedParts, StringComparer.Ordinal)],
+            DamagedBackups =
+            [
+                .. DamagedBackups.Except(audit.Damage.Select(static one => one.Cut.Id), StringComparer.Ordinal),
+                .. audit.Damage.Where(static one => one.Problems.Length > 0).Select(static one => one.Cut.Id),
+            ],
+        };
+    }
+}

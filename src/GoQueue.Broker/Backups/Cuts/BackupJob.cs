@@ -1,0 +1,99 @@
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>Carries out one request on the controller. Throws <see cref="BackupException"/>.</summary>
+internal sealed class BackupJob(
+    BackupServices services,
+    ContinuousBackup continuous,
+    BackupJobRequest request,
+    BackupProgress progress,
+    CancellationToken cancellationToken
+)
+{
+    public async Task<BackupReport> RunAsync()
+    {
+        BackupStore store = services.Locations.Resolve(request.Url).OrThrow();
+        continuous.IsBeingRead = store.IsTieringStore && request.Kind is not (BackupJobKind.Create or BackupJobKind.Delete);
+        try
+        {
+            return await (
+                request.Kind switch
+                {
+                    BackupJobKind.Create => CreateAsync(store),
+                    BackupJobKind.Verify => VerifyAsync(store),
+                    BackupJobKind.Delete when store.IsTieringStore => continuous.DeleteAsync(store, () => DeleteAsync(store), cancellationToken),
+                    BackupJobKind.Delete => DeleteAsync(store),
+                    _ when request.Topic.Length > 0 => new TopicRestore(services, store, request, progress, cancellationToken).RunAsync(),
+                    _ => new ClusterRestore(services, store, request, progress, cancellationToken).RunAsync(),
+                }
+            );
+        }
+        finally
+        {
+            continuous.IsBeingRead = false;
+        }
+    }
+
+    private async Task<BackupReport> CreateAsync(BackupStore store)
+    {
+        if (request.Url.Length > 0 && store.IsTieringStore)
+        {
+            throw new BackupException(
+                ErrorCode.InvalidArgument,
+                $"{store.Url} holds the continuous backup; omit the URL to update it now, or use "
+                    + $"{store.Url}/{BackupLocations.OneOffPath}/NAME for a separate copy"
+            );
+        }
+
+        if (request.TakesOver)
+        {
+            await services.Claims.SeizeAsync(store, cancellationToken);
+        }
+
+        if (store.IsTieringStore)
+        {
+            return await continuous.BackUpAsync(request, progress, cancellationToken);
+        }
+
+        // No background verification reads this location, so every part is checked before it is reused.
+        BackupVerifier verifier = new(services, store, cancellationToken);
+        CutWriter writer = new(services, store, progress, cancellationToken) { AllowsPartial = request.AllowsPartial };
+        StoredCut cut = await writer.WriteAsync(async previous =>
+            (await verifier.VerifyPartsAsync(previous, previous.Manifest.Partitions, static _ => true)).Select(static one => one.Partition)
+        );
+        return BackupReport.Of(cut) with { Damage = [.. BackupReport.Shorten([.. cut.DescribeOutdated(static _ => true)])] };
+    }
+
+    private async Task<BackupReport> VerifyAsync(BackupStore store)
+    {
+        bool isOwn =
+            store.IsTieringStore
+            && await BackupSteps.CatchAsync(() => services.Claims.FindAsync(store, cancellationToken)) is { IsOk: true, Value: not null };
+        BackupVerifier verifier = new(services, store, cancellationToken) { Repairs = isOwn };
+        CutName[] cuts = await StoredCut.SelectAsync(store, request, cancellationToken);
+        BackupAudit audit = await BackupAudit.RunAsync(verifier, store, cuts, progress, cancellationToken);
+        if (isOwn)
+        {
+            continuous.Record(audit);
+        }
+
+        BackupReport report = audit.Newest is { } newest ? BackupReport.Of(newest) : new() { IsFinished = true, Url = store.Url };
+        return report with
+        {
+            Damage = [.. BackupReport.Shorten(audit.Describe())],
+            Warnings =
+            [
+                .. report.Warnings,
+                .. BackupReport.Shorten([.. audit.Newest?.DescribeOutdated(static _ => true) ?? []]),
+                .. BackupReport.Shorten([.. verifier.Repaired.Select(static key => $"object {key} was damaged and has been uploaded again")]),
+            ],
+        };
+    }
+
+    private Task<BackupReport> DeleteAsync(BackupStore store)
+    {
+        CutCollector collector = new(services, store, cancellationToken);
+        return request.Topic.Length > 0 ? collector.EraseAsync(request.Topic) : collector.DeleteAsync(request.Backup.Trim());
+    }
+}

@@ -1,0 +1,154 @@
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Core.Scheduling;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>Reports the state of the object store and of the continuous backup, for cluster health and metrics. Thread-safe.</summary>
+public sealed class BackupMonitor
+{
+    /// <summary>A failure makes the cluster unhealthy once the newest complete backup is this many intervals old.</summary>
+    private const int ToleratedIntervals = 3;
+
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly BackupServices services;
+    private readonly ContinuousBackup continuous;
+    private readonly StoreWatch watch;
+
+    internal BackupMonitor(BackupServices services, ContinuousBackup continuous, StoreWatch watch)
+    {
+        this.services = services;
+        this.continuous = continuous;
+        this.watch = watch;
+        services.Environment.Peers?.OnCall(PeerMessageKind.BackupStatus, (_, _) => new(new PeerReply(Describe().Encode())));
+        RegisterMetrics(services.Environment.Metrics);
+    }
+
+    /// <summary>The time between continuous backups; zero if there are none.</summary>
+    public TimeSpan Interval => services.Interval;
+
+    /// <summary>The names of the topics whose messages continuous backups do not contain.</summary>
+    public IEnumerable<string> OmittedTopics =>
+        services.Metadata.Image.Topics.Where(topic => Interval > TimeSpan.Zero && !services.Covers(topic)).Select(static topic => topic.Name);
+
+    private BackupHealth Health => services.IsController ? continuous.Health : BackupHealth.Unknown;
+
+    /// <summary>Returns why this node cannot use its tiering store, or null. Reads from the store.</summary>
+    public Task<string?> CheckStoreAsync(CancellationToken cancellationToken) => watch.CheckAsync(cancellationToken);
+
+    /// <summary>Combines the reports of the nodes that respond within a second.</summary>
+    public async Task<BackupStatus> GetStatusAsync(CancellationToken cancellationToken)
+    {
+        NodeId[] others =
+        [
+            .. from broker in services.Metadata.Image.Brokers
+            where !broker.IsFenced && broker.Node != services.Options.Node && services.Environment.ObjectStore is not null
+            select broker.Node,
+        ];
+        BackupStatus?[] reports = new BackupStatus?[others.Length];
+        await TaskWaiting.AllAsync(others.Select(async (node, i) => reports[i] = await QueryAsync(node, cancellationToken)));
+        BackupStatus[] all = [Describe(), .. reports.OfType<BackupStatus>()];
+        return new BackupStatus
+        {
+            CompleteAt = all.Max(static one => one.CompleteAt),
+            VerifiedAt = all.Max(static one => one.VerifiedAt),
+            Problems = [.. all.SelectMany(static one => one.Problems)],
+            Warnings = [.. all.SelectMany(static one => one.Warnings)],
+            DamagedBackups = [.. all.SelectMany(static one => one.DamagedBackups)],
+        };
+    }
+
+    private async Task<BackupStatus?> QueryAsync(NodeId node, CancellationToken cancellationToken)
+    {
+        if (services.Environment.Peers is not { } peers || !services.HasLevelThree)
+        {
+            return null;
+        }
+
+        Result<SharedBuffer> response = await peers.CallAsync(
+            node,
+            PeerMessageKind.BackupStatus,
+            PeerChannel.Bulk,
+            SharedBuffer.CopyOf([0]),
+            CallTimeout,
+            cancellationToken
+        );
+        using SharedBuffer? bytes = response.IsOk ? response.Value : null;
+        return bytes is null ? null : BackupStatus.Read(bytes.Span);
+    }
+
+    private BackupStatus Describe()
+    {
+        BackupHealth health = Health;
+        (List<string> problems, List<string> warnings) = ([], []);
+        bool isStale = Interval > TimeSpan.Zero && AgeOf(health.CompleteAt) > ToleratedIntervals * Interval.TotalSeconds;
+        if (watch.Problem is { } problem)
+        {
+            problems.Add($"node {services.Options.Node} cannot use the object store: {problem}");
+        }
+
+        if (health.Failure is { } failure && failure != watch.Problem)
+        {
+            (isStale ? problems : warnings).Add($"the last continuous backup failed: {failure}");
+        }
+        else if (isStale && health is { Failure: null, Outdated: [] })
+        {
+            warnings.Add("the continuous backup takes longer than three times backup.interval");
+        }
+
+        if (health.Outdated is [string first, ..])
+        {
+            (isStale ? problems : warnings).Add($"the newest backup is incomplete, for example: {first}");
+        }
+
+        if (health.Damage is [string example, ..])
+        {
+            problems.Add($"the newest backup is damaged; `goqueue backup verify` lists all damage, such as {example}");
+        }
+        else if (health.DamagedBackups.Length > 0)
+        {
+            warnings.Add($"{health.DamagedBackups.Length} of the older backups cannot be restored in full; see `goqueue backup verify`");
+        }
+
+        if (health.CollectionFailure is { } reason)
+        {
+            warnings.Add($"the objects of old backups are not being deleted: {reason}");
+        }
+
+        return new BackupStatus
+        {
+            CompleteAt = health.CompleteAt,
+            VerifiedAt = health.VerifiedAt,
+            Problems = problems,
+            Warnings = warnings,
+            DamagedBackups = health.DamagedBackups,
+        };
+    }
+
+    /// <summary>Returns the age in seconds. Without such a backup, counts from this controller's first attempt.</summary>
+    private long AgeOf(UnixMillis backup) =>
+        Interval > TimeSpan.Zero && (backup.Value > 0 ? backup : Health.Since) is { Value: > 0 } time
+            ? Math.Max(0, UnixMillis.From(services.Time).Value - time.Value) / 1000
+            : 0;
+
+    private void RegisterMetrics(BrokerMetrics metrics)
+    {
+        metrics.Observe("goqueue.backup.age", "s", "Age of the newest complete continuous backup. Only the controller reports more than 0.", () =>
+            AgeOf(Health.CompleteAt)
+        );
+        metrics.Observe("goqueue.backup.verified.age", "s", "Age of the newest verified backup. Only the controller reports more than 0.", () =>
+            services.Environment.Backup?.VerifyInterval > TimeSpan.Zero ? AgeOf(Health.VerifiedAt) : 0
+        );
+        metrics.Observe("goqueue.backup.damaged", null, "Listed continuous backups that are known to be damaged.", () =>
+            Health.DamagedBackups.Length
+        );
+        metrics.Observe("goqueue.backup.interval", "s", "Time between continuous backups; 0 if they are disabled.", () =>
+            (long)Math.Ceiling(Interval.TotalSeconds)
+        );
+        metrics.ObserveCount("goqueue.backup.failures", "Continuous backups that failed.", () => continuous.Failures);
+        metrics.Observe("goqueue.tiering.store.unusable", null, "1 if this node cannot reach the object store or may not write to it.", () =>
+            watch.Problem is null ? 0 : 1
+        );
+    }
+}

@@ -1,0 +1,158 @@
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Backups;
+using GoQueue.Metadata.Topics;
+using GoQueue.Storage;
+using GoQueue.Storage.Directories;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>
+/// Completes <c>goqueue cluster recover</c> on the node's next start, when its store is known and before its partitions open. A partition
+/// that is longer in the lost cluster's newest backup than on the survivor's disk is replaced by the backup's copy. The store is only read.
+/// </summary>
+public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment environment, MetadataImage image, ILogDirectory data)
+{
+    private const string MarkerName = "recover-from-store";
+    private const string IncomingSuffix = ".restore.incoming";
+    private const string ReplacedSuffix = ".before-recovery";
+
+    /// <summary>Makes the next start of the node compare its partitions with the store.</summary>
+    public static void Request(ILogDirectory data)
+    {
+        if (!data.Exists(MarkerName))
+        {
+            data.Create(MarkerName).Dispose();
+            data.Sync();
+        }
+    }
+
+    /// <summary>Returns an error if the store cannot be read. The node must then not start, because its logs would diverge.</summary>
+    public async Task<Error?> RunAsync(CancellationToken cancellationToken)
+    {
+        if (!data.Exists(MarkerName))
+        {
+            return null;
+        }
+
+        if (environment.ObjectStore is { } objects && image.Backup is { } state)
+        {
+            BackupStore store = new(objects, environment.Time);
+            if (await BackupSteps.CatchAsync(() => AdoptAsync(store, state, cancellationToken)) is { IsOk: false } failure)
+            {
+                return failure.Error with
+                {
+                    Detail =
+                        $"the recovery cannot compare the disk with the object store: {failure.Error.Detail}. "
+                        + "Correct the store's options, or start once with tiering.url=none to use only the disk",
+                };
+            }
+        }
+
+        data.Delete(MarkerName);
+        data.Sync();
+        return null;
+    }
+
+    private async Task<bool> AdoptAsync(BackupStore store, BackupState state, CancellationToken cancellationToken)
+    {
+        if (state.HasClaimed && await store.ListGenerationsAsync(cancellationToken) is [])
+        {
+            throw new BackupException(ErrorCode.PreconditionFailed, $"{store.Url} lacks this cluster's data");
+        }
+
+        if (Array.FindLast(await store.ListCutsAsync(cancellationToken), one => one.Generation.Owner == state.Predecessor) is not { } name)
+        {
+            return false;
+        }
+
+        StoredCut cut = await StoredCut.OpenAsync(store, name, cancellationToken);
+        ILogDirectory partitions = data.Subdirectory("partitions");
+        foreach (PartitionCopy copy in cut.Manifest.Partitions.Where(copy => !image.IsDeleted(copy.Partition.Topic)))
+        {
+            string partition = cut.Manifest.Describe(copy.Partition);
+            if (!image.TryGetPartition(copy.Partition, out _) || !image.TryGetTopic(copy.Partition.Topic, out TopicImage? topic))
+            {
+                Log($"{partition} is only in backup {name.Id}; restore it with `goqueue backup restore --backup {name.Id} --topic`");
+            }
+            else if (IsLonger(copy, partitions))
+            {
+                Result<bool> result = await BackupSteps.CatchAsync(() => ReplaceAsync(cut, copy, topic, partitions, cancellationToken));
+                bool isDamaged = result.Error.Code is ErrorCode.CorruptLog or ErrorCode.ObjectNotFound;
+                BackupSteps.ThrowIfFailed(isDamaged ? null : result.Error);
+                Log(
+                    isDamaged
+                        ? $"{partition} keeps its shorter log, because {result.Error.Detail}"
+                        : $"{partition} continues from backup {name.Id} at offset {copy.CutEnd}; "
+                            + $"any former log is in {copy.Partition}{ReplacedSuffix}, which can be deleted"
+                );
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>A log with a later leader epoch wins even if it is shorter, because that leader has truncated the copied log.</summary>
+    private bool IsLonger(PartitionCopy copy, ILogDirectory partitions)
+    {
+        if (!partitions.Exists(copy.Partition.ToString()))
+        {
+            return copy.CutEnd > Offset.Zero;
+        }
+
+        using PartitionLog log = PartitionLog.Open(
+            partitions.Subdirectory(copy.Partition.ToString()),
+            LogIdentity.Of(copy.Partition),
+            new PartitionLogOptions(),
+            UnixMillis.From(environment.Time)
+        );
+        return copy.CutEnd > log.EndOffset && copy.Epoch >= log.Epochs.Before(log.EndOffset).Epoch;
+    }
+
+    private async Task<bool> ReplaceAsync(
+        StoredCut cut,
+        PartitionCopy copy,
+        TopicImage topic,
+        ILogDirectory partitions,
+        CancellationToken cancellationToken
+    )
+    {
+        string name = copy.Partition.ToString();
+        ImportOptions import = new(
+            PartitionLoopOptions.SegmentBytesOf(topic.Settings, options.MaxSegmentBytes),
+            KeepsSchedules: true,
+            new Dictionary<string, GroupId>(StringComparer.Ordinal)
+        )
+        {
+            Cut = new CutImport(
+                cut.Name.Checksum,
+                copy.Mark,
+                copy.Epoch,
+                ExpiresProducers: false,
+                [.. CutMetadata.UnfinishedCommits(cut.Manifest.Image)[copy.Partition]]
+            ),
+        };
+        PartitionLog.Delete(partitions, name + IncomingSuffix);
+        using (PartitionImport log = new(copy.Partition, partitions.Subdirectory(name + IncomingSuffix), import, environment.Time, environment.Logger))
+        {
+            await new PartitionDownload(copy, part => cut.ReadAsync(part, cancellationToken), call =>
+            {
+                log.Write(call.Step == StagingStep.Write ? call.Data.Span : []);
+                return Task.FromResult<Result<long>>(log.Position);
+            }).RunAsync(import);
+        }
+
+        if (partitions.Exists(name))
+        {
+            PartitionLog.Delete(partitions, name + ReplacedSuffix);
+            partitions.Rename(name, name + ReplacedSuffix);
+        }
+
+        partitions.Rename(name + IncomingSuffix, name);
+        partitions.Sync();
+        return true;
+    }
+
+    private void Log(string detail) => BackupLog.Recovered(environment.Logger, detail);
+}

@@ -1,0 +1,88 @@
+using GoQueue.Core;
+using GoQueue.Metadata.Backups;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>
+/// Checks periodically that this node can use the tiering store. On the controller, it also writes the cluster's heartbeat, and inherits
+/// the store from a predecessor that has stopped.
+/// </summary>
+internal sealed class StoreWatch(BackupServices services, ContinuousBackup continuous)
+{
+    /// <summary>Why this node cannot use the store; null if it can, or if the cluster does not need the store.</summary>
+    public string? Problem { get; private set; }
+
+    private bool IsNeeded =>
+        services.IsInUse
+        && (services.Interval > TimeSpan.Zero || services.Metadata.Image.Topics.Any(static topic => topic.Settings.Tiered));
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        BackupStore store = services.Locations.Resolve(string.Empty).OrThrow();
+        while (true)
+        {
+            await Task.Delay(services.HeartbeatPeriod, services.Time, cancellationToken);
+            Result<bool> result = await BackupSteps.CatchAsync(() => WatchAsync(store, cancellationToken));
+            if (result.Error.Code is ErrorCode.None or ErrorCode.PreconditionFailed or ErrorCode.ObjectStoreUnavailable)
+            {
+                if (!result.IsOk && Problem is null)
+                {
+                    BackupLog.StoreUnusable(services.Environment.Logger, result.Error.Detail);
+                }
+
+                Problem = result.IsOk ? null : result.Error.Detail;
+            }
+        }
+    }
+
+    /// <summary>Checks the store now, and changes nothing.</summary>
+    public async Task<string?> CheckAsync(CancellationToken cancellationToken)
+    {
+        if (!services.IsInUse || services.Locations.Resolve(string.Empty) is not { IsOk: true } store)
+        {
+            return null;
+        }
+
+        Result<Generation?> own = await BackupSteps.CatchAsync(() => services.Claims.FindAsync(store.Value, cancellationToken));
+        return own.IsOk ? null : own.Error.Detail;
+    }
+
+    private async Task<bool> WatchAsync(BackupStore store, CancellationToken cancellationToken)
+    {
+        BackupState? state = services.Metadata.Image.Backup;
+        if (services.IsController && state is { IsRestoring: false } && state.Predecessor != Guid.Empty)
+        {
+            await InheritAsync(store, state.Predecessor, cancellationToken);
+        }
+
+        if (!IsNeeded || await services.Claims.FindAsync(store, cancellationToken) is not { } own || !services.IsController)
+        {
+            return false;
+        }
+
+        // Until a new controller has read the time of the last verification, it keeps the stored one.
+        BackupHealth health = continuous.Health;
+        UnixMillis stored = health.IsLoaded ? default : (await OwnerActivity.ReadAsync(store, own, cancellationToken))?.Verified ?? default;
+        UnixMillis verified = stored > health.VerifiedAt ? stored : health.VerifiedAt;
+        Heartbeat heartbeat = new(UnixMillis.From(services.Time), services.HeartbeatPeriod, verified);
+        await store.PutAsync(Generation.Root + own, heartbeat.Encode(services.Metadata.Image.ClusterId), cancellationToken);
+        return true;
+    }
+
+    /// <summary>Decides once. A drill that has seen its predecessor running must not take the store during a later outage.</summary>
+    private async Task InheritAsync(BackupStore store, Guid predecessor, CancellationToken cancellationToken)
+    {
+        if (await store.ListGenerationsAsync(cancellationToken) is not [.., var newest])
+        {
+            return;
+        }
+
+        bool hasStopped =
+            newest.Owner == predecessor && !await new OwnerActivity(services, store, cancellationToken).IsRunningAsync(newest);
+        await (
+            hasStopped
+                ? services.Claims.SeizeAsync(store, cancellationToken)
+                : services.Claims.SettleAsync(hasClaimed: false, cancellationToken)
+        );
+    }
+}

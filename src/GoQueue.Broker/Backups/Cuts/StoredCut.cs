@@ -1,0 +1,39 @@
+using System.Globalization;
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>One backup in a location, with its manifest. Throws <see cref="BackupException"/>.</summary>
+internal sealed record StoredCut(BackupStore Store, CutName Name, CutManifest Manifest)
+{
+    public static async Task<StoredCut> OpenAsync(BackupStore store, CutName name, CancellationToken cancellationToken) =>
+        new(store, name, await store.ReadAsync(name, cancellationToken));
+
+    /// <summary>Returns the backups that a request selects by id or by time, oldest first. Fails if there is none.</summary>
+    public static async Task<CutName[]> SelectAsync(BackupStore store, BackupJobRequest request, CancellationToken cancellationToken)
+    {
+        CutName[] all = await store.ListCutsAsync(cancellationToken);
+        string id = request.Backup.Trim();
+        CutName[] cuts = Array.FindAll(all, cut => (id.Length == 0 || cut.Id == id) && (request.At is not { } at || cut.Time <= at));
+        string problem =
+            all.Length == 0 ? "complete backup"
+            : request.At is { } time ? $"backup at or before {Format(time)}; the oldest is from {Format(all.Min(static cut => cut.Time))}"
+            : $"backup {id}; see `goqueue backup list`";
+        return cuts.Length > 0 ? cuts : throw new BackupException(ErrorCode.InvalidArgument, $"{store.Url} has no {problem}");
+    }
+
+    public static string Format(UnixMillis time) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(time.Value).ToString("u", CultureInfo.InvariantCulture);
+
+    public string KeyOf(BackupPart part) => Manifest.Locate(Name.Generation, part).Key;
+
+    public Task<byte[]> ReadAsync(BackupPart part, CancellationToken cancellationToken) =>
+        Store.ReadAsync(Manifest.Locate(Name.Generation, part), part, cancellationToken);
+
+    /// <summary>Describes the partitions that were unavailable during the backup.</summary>
+    public IEnumerable<string> DescribeOutdated(Func<TopicId, bool> selects) =>
+        from copy in Manifest.Partitions.IntersectBy(Manifest.Outdated, static copy => copy.Partition)
+        where selects(copy.Partition.Topic)
+        select $"{Manifest.Describe(copy.Partition)} was unavailable, so backup {Name.Id} has "
+            + (copy.Epoch == LeaderEpoch.None ? "none of its messages" : $"its state of {Format(copy.Head.Time)}");
+}

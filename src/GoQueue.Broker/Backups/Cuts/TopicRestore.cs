@@ -1,0 +1,211 @@
+using GoQueue.Broker.Tiering;
+using GoQueue.Core;
+using GoQueue.Core.Tiering;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Backups;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+using GoQueue.Metadata.Transactions;
+
+namespace GoQueue.Broker.Backups.Cuts;
+
+/// <summary>
+/// Restores one topic of a backup into a cluster that is in use. The topic gets a new id and its own copy of all messages, and appears
+/// atomically with the state of its groups. The backup is only read. Throws <see cref="BackupException"/>.
+/// </summary>
+internal sealed class TopicRestore(
+    BackupServices services,
+    BackupStore source,
+    BackupJobRequest request,
+    BackupProgress progress,
+    CancellationToken cancellationToken
+)
+{
+    private readonly List<string> warnings = [];
+
+    private MetadataImage Image => services.Metadata.Image;
+
+    private string Name => request.NewName.Length > 0 ? request.NewName : request.Topic;
+
+    public async Task<BackupReport> RunAsync()
+    {
+        await services.ReadMetadataAsync(cancellationToken);
+        BackupSteps.ThrowIfFailed(Image.ValidateTopicName(Name));
+        (StoredCut cut, TopicImage topic) = await FindAsync();
+        PartitionCopy[] copies = Array.FindAll(cut.Manifest.Partitions, copy => copy.Partition.Topic == topic.Id);
+        SavedTopic saved = new(topic, Name, cut.Manifest.Image.NextProducerId);
+        TopicId id = saved.IdIn(Image, cut.Name.Key);
+        BackupReport report = BackupReport.Of(cut) with
+        {
+            Topics = 1,
+            Groups = 0,
+            Partitions = copies.Length,
+            PartitionsDone = request.Kind == BackupJobKind.DryRun ? 0 : copies.Length,
+            LocalBytes = copies.SelectMany(static copy => copy.Parts).Sum(static part => (long)part.Size),
+            Warnings = warnings,
+        };
+        if (Image.TryGetTopic(id, out _))
+        {
+            warnings.Add($"topic {Name} has already been restored from backup {cut.Name.Id}; nothing was changed");
+            return report;
+        }
+
+        CheckTarget(topic);
+        RestorePlan plan = services.Restores.Place(saved, id, Image).OrThrow();
+        warnings.AddRange(plan.Warnings);
+        BackupVerifier verifier = new(services, source, cancellationToken) { IsQuick = request.IsQuick };
+        RestoreCheck check = await RestoreCheck.RunAsync(verifier, cut, request, other => other == topic.Id, keepsRanges: false);
+        if (check.Lost.Count > 0)
+        {
+            throw new BackupException(ErrorCode.PreconditionFailed, $"{string.Join("; ", check.Damage)}; choose another backup with --backup");
+        }
+
+        GroupImage[] groups = await TopicGroups.FindAsync(cut, topic, copies, cancellationToken);
+        WarnAbout(groups, cut, topic);
+        if (request.Kind != BackupJobKind.DryRun)
+        {
+            await BackupSteps.RetryAsync(() => RestoreAsync(cut, saved, plan, groups), services.Time, cancellationToken);
+        }
+
+        return report with { Groups = groups.Length, Damage = check.Damage };
+    }
+
+    /// <summary>Without an id or a time, chooses the newest backup that has the topic, which may have been deleted since.</summary>
+    private async Task<(StoredCut Cut, TopicImage Topic)> FindAsync()
+    {
+        CutName[] cuts = await StoredCut.SelectAsync(source, request, cancellationToken);
+        foreach (CutName name in request.At is null ? Enumerable.Reverse(cuts) : [cuts[^1]])
+        {
+            StoredCut cut = await StoredCut.OpenAsync(source, name, cancellationToken);
+            if (cut.Manifest.Image.TryGetTopic(request.Topic, out TopicImage? topic))
+            {
+                return cut.Manifest.EmptyTopics.Any(empty => empty.Id == topic.Id)
+                    ? throw new BackupException(
+                        ErrorCode.PreconditionFailed,
+                        $"backup {name.Id} has no messages of topic {topic.Name}, because backup.topics omitted them or they were erased"
+                    )
+                    : (cut, topic);
+            }
+        }
+
+        string searched = request.At is null && cuts.Length > 1 ? $"the backups in {source.Url} have" : $"backup {cuts[^1].Id} has";
+        throw new BackupException(ErrorCode.InvalidArgument, $"{searched} no topic {request.Topic}");
+    }
+
+    private void CheckTarget(TopicImage topic)
+    {
+        if (Image.Topics.Any(other => string.Equals(other.Name, Name, StringComparison.OrdinalIgnoreCase)))
+        {
+            throw new BackupException(ErrorCode.TopicAlreadyExists, $"topic {Name} already exists; choose another name with --as");
+        }
+
+        if (topic.Settings.Tiered && services.Environment.ObjectStore is null)
+        {
+            throw new BackupException(ErrorCode.PreconditionFailed, $"topic {topic.Name} is tiered; set tiering.url on every node");
+        }
+
+        BackupSteps.ThrowIfFailed(RestoredAccess.CheckName(Image, topic.Name, Name) ?? RestoreRequests.CheckTenant(Image, Name));
+    }
+
+    private void WarnAbout(GroupImage[] groups, StoredCut cut, TopicImage topic)
+    {
+        warnings.AddRange(
+            RestoredAccess.MissingDenials(Image, cut.Manifest.Image.Access.Rules, topic.Name, Name).Select(static rule => $"ACL added: {rule}")
+        );
+        foreach (GroupImage group in groups)
+        {
+            if (Image.TryGetGroup(group.Name, out GroupImage? current) && current.Settings?.Topics.Count > 0 && !current.Declares(Name))
+            {
+                warnings.Add($"group {group.Name} has its state in {Name}, but is declared with other topics; add {Name} to its topics");
+            }
+        }
+
+        if (Name != topic.Name)
+        {
+            warnings.Add("recurring schedules are not restored under a new name");
+        }
+    }
+
+    private async Task<bool> RestoreAsync(StoredCut cut, SavedTopic saved, RestorePlan plan, GroupImage[] groups)
+    {
+        if ((await services.ReadMetadataAsync(cancellationToken)).TryGetTopic(plan.Id, out _))
+        {
+            return false; // an earlier attempt has committed the topic
+        }
+
+        await services.ImportAsync(groups.Where(group => !Image.TryGetGroup(group.Name, out _)).Select(EntryOf), cancellationToken);
+        (GroupImage Saved, GroupImage Current)[] pairs = Array.ConvertAll(groups, group => (group, Image.FindGroup(group.Name).OrThrow()));
+        await BuildReplicasAsync(
+            cut,
+            saved.Topic,
+            plan,
+            pairs.ToDictionary(static pair => pair.Saved.Id.ToString(), static pair => pair.Current.Id, StringComparer.Ordinal)
+        );
+        await services.ImportAsync(
+            from pair in pairs
+            from some in cut.Manifest.Image.Offsets.Of(pair.Saved.Id).Where(offset => offset.Partition.Topic == saved.Topic.Id).Chunk(200)
+            select BackupEntries.Of(pair.Current, some.Select(offset => offset with { Partition = offset.Partition with { Topic = plan.Id } })),
+            cancellationToken
+        );
+        BackupSteps.ThrowIfFailed(
+            await services.Restores.CommitAsync(plan.Id, saved, plan.Partitions, cut.Manifest.Image.Access.Rules, cancellationToken)
+        );
+        return true;
+    }
+
+    /// <summary>Re-creates a group that no longer exists. A new id fences its former members.</summary>
+    private MetadataImage EntryOf(GroupImage group) =>
+        BackupEntries.Of(
+            group with
+            {
+                Id = new GroupId(services.Environment.NewId()),
+                Settings = group.Settings is { Topics.Count: > 0 } settings ? settings with { Topics = [Name] } : group.Settings,
+                LastUsed = UnixMillis.From(services.Time),
+            }
+        );
+
+    private Task BuildReplicasAsync(StoredCut cut, TopicImage topic, RestorePlan plan, Dictionary<string, GroupId> groups)
+    {
+        ILookup<TopicPartition, TransactionId> commits = CutMetadata.UnfinishedCommits(cut.Manifest.Image);
+        RangeCache footers = services.OpenFooters(source, cancellationToken);
+        PartitionCopy[] copies = Array.FindAll(cut.Manifest.Partitions, copy => copy.Partition.Topic == topic.Id);
+        progress.Start(copies.Length, 0);
+
+        // A node builds one replica of each stripe at a time.
+        return BackupSteps.ForEachAsync(
+            copies.GroupBy(copy => RestoreStaging.StripeOf(copy.Partition with { Topic = plan.Id })),
+            services.Concurrency,
+            async stripe =>
+            {
+                foreach (PartitionCopy copy in stripe)
+                {
+                    services.CheckController();
+                    NodeList nodes = plan.Partitions[copy.Partition.Partition.Value].InSync;
+                    LeaderEpoch epoch = new(Math.Max(0, copy.Epoch.Value));
+                    ImportOptions options = new(plan.SegmentBytes, KeepsSchedules: Name == topic.Name, groups)
+                    {
+                        Cut = new CutImport(cut.Name.Checksum, copy.Mark, epoch, ExpiresProducers: false, [.. commits[copy.Partition]])
+                        {
+                            IsDetached = true,
+                        },
+                    };
+                    PartitionDownload download = new(
+                        copy,
+                        part => cut.ReadAsync(part, cancellationToken),
+                        call => services.Restores.Nodes.CallAsync(nodes, call with { Partition = call.Partition with { Topic = plan.Id } }, cancellationToken)
+                    )
+                    {
+                        DownloadRange = async offset =>
+                        {
+                            TieredRange range = await RangeCopier.FindAsync(footers, copy, offset, services.Time, cancellationToken);
+                            return (range, await source.ReadAsync(copy.Partition, range, cancellationToken));
+                        },
+                    };
+                    await download.RunAsync(options);
+                    progress.Advance();
+                }
+            }
+        );
+    }
+}

@@ -1,0 +1,49 @@
+using System.Globalization;
+using GoQueue.Cli.Cluster;
+using GoQueue.Cli.Failures;
+using GoQueue.Cli.Hosting;
+using GoQueue.Cli.Output;
+using GoQueue.Contracts.V1;
+
+namespace GoQueue.Cli.Backups;
+
+/// <summary>Shows the progress and the result of backup jobs.</summary>
+internal static class BackupOutput
+{
+    public static Action<BackupJob> Progress(Session session) =>
+        job =>
+            session.Notices.Info(
+                job.Partitions == 0
+                    ? "waiting for the object store and the nodes"
+                    : $"{job.PartitionsDone} of {job.Partitions} partitions done"
+            );
+
+    /// <param name="whenDamaged">The exit code if the job reports damage.</param>
+    public static ExitCode Write(Session session, BackupJob job, ExitCode whenDamaged)
+    {
+        ResultTable facts = new ResultTable("PROPERTY", "VALUE")
+            .Add("url", job.Url)
+            .Add("backup", job.BackupId)
+            .Add("time", TimeOf(job.TimeMs))
+            .Add("source cluster", job.ClusterId)
+            .Add("topics", $"{job.Topics}")
+            .Add("partitions", $"{job.Partitions}")
+            .Add("groups", $"{job.Groups}")
+            .Add("bytes outside tiered ranges", $"{job.LocalBytes}");
+        session.Results.Write(new CommandResult(ClusterResult.Document(job), facts));
+        Say(session, "warning", job.Warnings);
+        Say(session, "problem", job.Damage);
+        return job.Damage.Count > 0 ? whenDamaged : ExitCode.Ok;
+    }
+
+    public static void Say(Session session, string label, IEnumerable<string> texts)
+    {
+        foreach (string text in texts)
+        {
+            session.Notices.Info($"{label}: {text}");
+        }
+    }
+
+    public static string TimeOf(long millis) =>
+        millis == 0 ? "-" : DateTimeOffset.FromUnixTimeMilliseconds(millis).ToString("u", CultureInfo.InvariantCulture);
+}

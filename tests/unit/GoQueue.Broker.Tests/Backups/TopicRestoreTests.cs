@@ -1,0 +1,113 @@
+using GoQueue.Broker.Backups.Cuts;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Topics;
+using static GoQueue.Broker.Tests.Backups.BackupSite;
+
+namespace GoQueue.Broker.Tests.Backups;
+
+/// <summary>Restores to a point in time, of one topic and of a cluster.</summary>
+public sealed class TopicRestoreTests
+{
+    private static readonly BackupJobRequest Copy = new(BackupJobKind.Restore, string.Empty) { Topic = "orders", NewName = "copy" };
+
+    private readonly BackupSite site = new();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_purge_is_undone_with_the_state_of_the_groups(bool isTiered)
+    {
+        await using TestBroker broker = site.Open();
+        TopicPartition orders = await BackupSafetyTests.FillAsync(broker, "orders", new TopicSettingsPatch { Tiered = isTiered });
+        await BackUpAsync(broker);
+        await broker.PublishAsync(orders, Batches.Of("settled", "waiting"));
+        Worker worker = new(broker.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> leased = await worker.PollAsync(visibility: TimeSpan.FromHours(1));
+        await worker.AckAsync(leased[1]);
+        await worker.AckAsync(leased[2]);
+        List<string> expected = await broker.ReadAllAsync(orders);
+        UnixMillis before = (await BackUpAsync(broker)).Time;
+
+        broker.Time.Advance(TimeSpan.FromSeconds(1));
+        (await broker.Partitions.DeleteMessagesAsync(orders, (await broker.OffsetsAsync(orders)).HighWatermark, default)).Require();
+        await BackUpAsync(broker);
+        await PassAsync(broker, TimeSpan.FromMinutes(2));
+
+        Assert.Equal(1, (await RunAsync(broker, Copy with { At = before })).Require().Groups);
+        Assert.Equal(expected, await broker.ReadAllAsync(broker.PartitionsOf("copy")[0]));
+        Assert.Equal(["orders-secret", "waiting"], await new Worker(broker.Groups, "billing", "copy").ValuesAsync());
+        Assert.Empty(await broker.ReadAllAsync(orders));
+        Assert.Contains("already been restored", (await RunAsync(broker, Copy with { At = before })).Require().Warnings[0], StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.TopicAlreadyExists, (await RunAsync(broker, Copy with { NewName = string.Empty })).Error.Code);
+        Assert.Contains("the oldest is", (await RunAsync(broker, Copy with { At = new UnixMillis(1) })).Error.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_deleted_topic_comes_back_from_the_last_backup_that_has_it_and_another_cluster_gets_its_groups()
+    {
+        await using TestBroker broker = site.Open();
+        TopicPartition orders = await broker.CreateAsync("orders");
+        await broker.PublishAsync(orders, Batches.Of("settled", "waiting"));
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await worker.AckAsync((await worker.PollAsync())[0]);
+        await BackUpAsync(broker);
+        (await broker.Metadata.ProposeAsync(new DeleteTopicCommand(orders.Topic), default)).Require();
+        await BackUpAsync(broker);
+
+        await using TestBroker other = site.Open("other");
+        foreach (TestBroker target in (TestBroker[])[broker, other])
+        {
+            Assert.Equal("0-1", (await RunAsync(target, Copy with { Url = Tier, NewName = string.Empty })).Require().Backup);
+            Assert.Equal(["waiting"], await new Worker(target.Groups, "billing", "orders").ValuesAsync());
+        }
+    }
+
+    [Fact]
+    public async Task A_restore_gives_no_user_access_to_a_topic_that_is_denied_to_that_user()
+    {
+        await using TestBroker broker = site.Open();
+        await broker.CreateAsync("orders");
+        await BackUpAsync(broker);
+        await AddAsync(broker, Reading("eve", "ord") with { IsPrefix = true, IsDenied = true });
+        await AddAsync(broker, Reading("bob", "public") with { IsPrefix = true });
+        await BackUpAsync(broker);
+
+        Assert.Contains("would expose", (await RunAsync(broker, Copy with { NewName = "public.orders" })).Error.Detail, StringComparison.Ordinal);
+        Assert.False((await RunAsync(broker, Copy with { NewName = "acme/orders" })).IsOk);
+        (await RunAsync(broker, Copy with { Backup = "0-1" })).Require();
+        await using TestBroker earlier = site.Open("other");
+        (await RunAsync(earlier, BackupJobKind.Restore, Tier, "0-1")).Require();
+        foreach ((TestBroker target, string topic) in ((TestBroker, string)[])[(broker, "copy"), (earlier, "orders")])
+        {
+            AccessPolicy policy = new(target.Metadata.Image.Access.Rules, target.Metadata.Image.Tenants);
+            Assert.False(policy.Decide("eve", [AccessRoles.Consumer], "default", AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed);
+            Assert.True(policy.Decide("ann", [AccessRoles.Consumer], "default", AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed);
+        }
+    }
+
+    [Fact]
+    public async Task Retention_restarts_for_the_tiered_ranges_of_an_old_backup()
+    {
+        await using TestBroker source = site.Open();
+        TopicSettingsPatch settings = new() { Tiered = true, RetentionMillis = 3_600_000 };
+        TopicPartition orders = await BackupSafetyTests.FillAsync(source, "orders", settings);
+        await BackUpAsync(source);
+
+        await using TestBroker target = site.Open("other", now: source.Time.GetUtcNow().AddDays(30));
+        await RestoreAsync(target);
+        await PassAsync(target, TimeSpan.FromMinutes(50));
+        Assert.Equal(2, (await target.ReadAllAsync(orders)).Count);
+        await PassAsync(target, TimeSpan.FromMinutes(30));
+        Assert.Empty(await target.ReadAllAsync(orders));
+    }
+
+    private static AccessRule Reading(string user, string topic) =>
+        new() { Subject = AccessSubject.User(user), Actions = AccessActions.Consume, Resource = ResourceKind.Topic, Name = topic };
+
+    private static async Task AddAsync(TestBroker broker, AccessRule rule) =>
+        (await broker.Metadata.ProposeAsync(new AlterAccessCommand([new AccessChange.AddRule(rule)], MayLeaveNoAdmin: true), default)).Require();
+}
