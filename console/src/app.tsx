@@ -8,6 +8,7 @@ import type { Session } from './model';
 import { link, type Route, useRoute } from './route';
 import { AclsScreen } from './screens/acls';
 import { AuditScreen } from './screens/audit';
+import { BackupsScreen } from './screens/backups';
 import { CapacityScreen } from './screens/capacity';
 import { ClusterScreen } from './screens/cluster';
 import { FindScreen } from './screens/find';
@@ -107,7 +108,7 @@ function Shell({ session, leave }: { session: Session; leave: () => void }) {
 }
 
 /** Only what this caller gets an answer to. */
-const maySee = (place: string, session: Session): boolean => (place === 'audit' || place === 'keys' || place === 'acls' ? session.admin : place === 'health' || place === 'cluster' || place === 'capacity' ? session.cluster.includes('describe') : true);
+const maySee = (place: string, session: Session): boolean => (place === 'audit' || place === 'backups' || place === 'keys' || place === 'acls' ? session.admin : place === 'health' || place === 'cluster' || place === 'capacity' ? session.cluster.includes('describe') : true);
 
 function screenOf(place: string, route: Route, session: Session): ComponentChildren {
   switch (place) {
@@ -127,6 +128,8 @@ function screenOf(place: string, route: Route, session: Session): ComponentChild
       return <SchemasScreen route={route} session={session} />;
     case 'cluster':
       return <ClusterScreen route={route} session={session} />;
+    case 'backups':
+      return <BackupsScreen session={session} />;
     case 'capacity':
       return <CapacityScreen session={session} />;
     case 'keys':

@@ -11,6 +11,7 @@ export const places: Record<string, [string, string]> = {
   x: ['transactions', 'Transactions'],
   e: ['schemas', 'Schemas'],
   c: ['cluster', 'Cluster'],
+  b: ['backups', 'Backups'],
   p: ['capacity', 'Capacity and tenants'],
   k: ['keys', 'API keys'],
   l: ['acls', 'ACLs'],

@@ -576,6 +576,81 @@ tests:
   - eval_time: 12m
     alertname: GoQueueCertificateRefused
     exp_alerts: []
+- name: GoQueueBackupDamaged fires
+  interval: 1m
+  input_series:
+  - series: goqueue_backup_damaged{job="goqueue",instance="n1"}
+    values: 1x30
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: GoQueueBackupDamaged
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: goqueue
+        severity: ticket
+      exp_annotations:
+        summary: Some listed backups are damaged
+        runbook_url: docs/runbook.md#goqueuebackupdamaged
+- name: GoQueueBackupDamaged stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_backup_damaged{job="goqueue",instance="n1"}
+    values: 0x30
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: GoQueueBackupDamaged
+    exp_alerts: []
+- name: GoQueueBackupUnverified fires
+  interval: 1m
+  input_series:
+  - series: goqueue_backup_verified_age_seconds{job="goqueue",instance="n1"}
+    values: 300000x30
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: GoQueueBackupUnverified
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: goqueue
+        severity: ticket
+      exp_annotations:
+        summary: No backup has passed a verification for three days
+        runbook_url: docs/runbook.md#goqueuebackupunverified
+- name: GoQueueBackupUnverified stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_backup_verified_age_seconds{job="goqueue",instance="n1"}
+    values: 30000x30
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: GoQueueBackupUnverified
+    exp_alerts: []
+- name: GoQueueStoreUnusable fires
+  interval: 1m
+  input_series:
+  - series: goqueue_tiering_store_unusable{job="goqueue",instance="n1"}
+    values: 1x30
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: GoQueueStoreUnusable
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: goqueue
+        severity: page
+      exp_annotations:
+        summary: n1 cannot use the object store
+        runbook_url: docs/runbook.md#goqueuestoreunusable
+- name: GoQueueStoreUnusable stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_tiering_store_unusable{job="goqueue",instance="n1"}
+    values: 0x30
+  alert_rule_test:
+  - eval_time: 20m
+    alertname: GoQueueStoreUnusable
+    exp_alerts: []
 - name: GoQueueBackupStale fires
   interval: 1m
   input_series:

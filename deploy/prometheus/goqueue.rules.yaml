@@ -144,6 +144,25 @@ groups:
         annotations:
           summary: "The continuous backup is more than 15 minutes overdue"
           runbook_url: docs/runbook.md#goqueuebackupstale
+      - alert: GoQueueBackupDamaged
+        expr: goqueue_backup_damaged > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: "Some listed backups are damaged"
+          runbook_url: docs/runbook.md#goqueuebackupdamaged
+      - alert: GoQueueBackupUnverified
+        expr: goqueue_backup_verified_age_seconds > 3 * 86400
+        labels: { severity: ticket }
+        annotations:
+          summary: "No backup has passed a verification for three days"
+          runbook_url: docs/runbook.md#goqueuebackupunverified
+      - alert: GoQueueStoreUnusable
+        expr: goqueue_tiering_store_unusable > 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the object store"
+          runbook_url: docs/runbook.md#goqueuestoreunusable
       - alert: GoQueueObjectsDamaged
         expr: increase(goqueue_tiering_bad_reads_total[15m]) > 0
         labels: { severity: page }

@@ -1,6 +1,6 @@
 """The section `tiering` of tests/benchmarks/run. Prints Markdown table rows.
 
-usage: tiering.py [publish | memory | cold | rebuild | restore]...
+usage: tiering.py [publish | memory | cold | rebuild | restore | requests | backlog]...
 """
 
 import contextlib
@@ -182,8 +182,52 @@ def restore(s3: Seaweed) -> None:
         row("a restored cluster serves 1,000 partitions", f"{time.monotonic() - started:.1f} s", "60 s", conditions)
 
 
+def metric(node: Node, *words: str) -> float:
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.ports['metrics']}/metrics") as response:
+        lines = response.read().decode().splitlines()
+    return sum(float(line.split()[-1]) for line in lines if not line.startswith("#") and all(word in line for word in words))
+
+
+def requests(s3: Seaweed) -> None:
+    """Takes a backup after each minute's worth of messages, instead of waiting for the minutes. The heartbeats of a minute are added."""
+    minutes, per_minute, partitions, heartbeats = 30, 20 * 60, 200, 4
+    with running(1, [*s3.node_options("requests"), "--set", "backup.interval=0s"]) as (node,):
+        goqueue(node, f"topic create orders --partitions {partitions}")
+        goqueue(node, "backup create")
+        puts = metric(node, "tiering_request_duration_seconds_count", "put")
+        uploaded = metric(node, "tiering_uploaded_bytes")
+        for _ in range(minutes):
+            messages = [{"partition": number % partitions, "value": os.urandom(512).hex()} for number in range(per_minute)]
+            for first in range(0, per_minute, partitions):
+                node.ok("POST", "/v1/topics/orders/batch", {"messages": messages[first : first + partitions]})
+            goqueue(node, "backup create")
+        rate = (metric(node, "tiering_request_duration_seconds_count", "put") - puts) / minutes + heartbeats
+        ratio = (metric(node, "tiering_uploaded_bytes") - uploaded) / (minutes * per_minute * 1024)
+    conditions = f"{partitions} partitions that are not tiered, 20 msg/s of 1 KiB, {minutes} backups"
+    row("PUT requests of backups per minute", f"{rate:.1f}", "10", conditions)
+    row("bytes that backups upload per new byte", f"{ratio:.1f}", "proportional", conditions)
+
+
+def backlog(s3: Seaweed) -> None:
+    partitions, count = 40, 80 * 1024
+    with running(1, [*s3.node_options("backlog", "cache-bytes=16MiB"), "--set", "backup.interval=0s"]) as (node,):
+        goqueue(node, f"topic create bulk --partitions {partitions} --tiered --local-retention 0")
+        goqueue(node, f"bench produce --topic bulk --messages {count} --warm-up 0s --max-batch-bytes 64KiB")
+        wait("the backlog is evicted", lambda: usage(node, "localBytes") < MIB)
+        before, left = metric(node, "tiering_downloaded_bytes"), count
+        while left > 0:
+            poll = {"topic": "bulk", "max": 100, "waitMs": 5000, "visibilityMs": 600_000}
+            messages = node.ok("POST", "/v1/groups/workers/poll", poll)["messages"]
+            assert messages, f"{left} messages were not delivered"
+            node.ok("POST", "/v1/groups/workers/ack", {"receipts": [message["receipt"] for message in messages]})
+            left -= len(messages)
+        ratio = (metric(node, "tiering_downloaded_bytes") - before) / usage(node, "tieredBytes")
+    conditions = f"{count // 1024} MiB in {partitions} partitions, a 16 MiB cache, polls of 100 messages"
+    row("bytes downloaded per byte of a cold backlog", f"{ratio:.2f}", "1.5", conditions)
+
+
 if __name__ == "__main__":
-    parts = {part.__name__: part for part in (publish, memory, cold, rebuild, restore)}
+    parts = {part.__name__: part for part in (publish, memory, cold, rebuild, restore, requests, backlog)}
     for name in sys.argv[1:] or parts:
         with Seaweed() as store:
             parts[name](store)

@@ -15,6 +15,7 @@ const shapes: Record<string, string> = {
   transactions: 'M4 8h13M14 4.500 17.500 8 14 11.500M20 16H7M10 12.500 6.500 16l3.500 3.500',
   schemas: 'M8 4H6.500v6L4 12l2.500 2v6H8M16 4h1.500v6L20 12l-2.500 2v6H16',
   cluster: 'M4 4.500h16v6H4zM4 13.500h16v6H4zM7.500 7.500h.01M7.500 16.500h.01',
+  backups: 'M3.5 5h17v4h-17zM5.5 9v10h13V9M10 13h4',
   capacity: 'M4 19h16M6.500 16v-5M12 16V5M17.500 16V8.500',
   keys: 'M8 15.500a4 4 0 1 0 0-8 4 4 0 0 0 0 8ZM12 11.500h9M18 11.500v4',
   acls: 'M12 3 5 6v6c0 4 3 7 7 9 4-2 7-5 7-9V6ZM9 12l2 2 4-4',

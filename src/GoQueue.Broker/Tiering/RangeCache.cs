@@ -5,7 +5,7 @@ using GoQueue.Storage.Tiering;
 namespace GoQueue.Broker.Tiering;
 
 /// <summary>
-/// A node's LRU cache of verified footers and chunks. Concurrent requests share one download, and failures are not cached. Unread
+/// A node's LRU cache of footers, chunks and slices. Concurrent requests share one download, and failures are not cached. Unread
 /// prefetched chunks may fill half of the cache and are not evicted, so that many readers slow down instead of thrashing. Thread-safe.
 /// </summary>
 internal sealed class RangeCache(RangeStore store, long maxBytes, MemoryBudget memory, TimeProvider time, CancellationToken stopping)
@@ -27,6 +27,22 @@ internal sealed class RangeCache(RangeStore store, long maxBytes, MemoryBudget m
     private int downloads;
 
     public long SizeBytes => Volatile.Read(ref sizeBytes);
+
+    public BatchPositions Positions { get; } = new(maxBytes, time);
+
+    public bool Contains(TopicPartition partition, TieredRange range, RangeChunk chunk)
+    {
+        lock (gate)
+        {
+            return entries.ContainsKey(new Key(partition, range, chunk.Position));
+        }
+    }
+
+    /// <summary>Returns a reference to bytes of a chunk, which the caller must verify and release.</summary>
+    public async ValueTask<Result<SharedBuffer>> SliceAsync(TopicPartition partition, TieredRange range, int position, int length) =>
+        Pin(new Key(partition, range, position, length), new RangeChunk(default, default, position, length, 0), readAhead: 0) is { } entry
+            ? await BytesAsync(entry)
+            : Busy;
 
     public async ValueTask<Result<RangeFooter>> FooterAsync(TopicPartition partition, TieredRange range)
     {
@@ -59,10 +75,7 @@ internal sealed class RangeCache(RangeStore store, long maxBytes, MemoryBudget m
             firstRead?.Invoke(entry.ReadAhead);
         }
 
-        Error error = await entry.Loaded.Task;
-        SharedBuffer? bytes = entry.Bytes?.Retain();
-        Unpin(entry);
-        return bytes is null ? error : bytes;
+        return await BytesAsync(entry);
     }
 
     /// <summary>Starts downloading a chunk, if the cache has space.</summary>
@@ -96,6 +109,14 @@ internal sealed class RangeCache(RangeStore store, long maxBytes, MemoryBudget m
                 }
             }
         }
+    }
+
+    private async ValueTask<Result<SharedBuffer>> BytesAsync(Entry entry)
+    {
+        Error error = await entry.Loaded.Task;
+        SharedBuffer? bytes = entry.Bytes?.Retain();
+        Unpin(entry);
+        return bytes is null ? error : bytes;
     }
 
     /// <summary>Finds or starts a download, and protects it from eviction. Returns null if a limit is reached.</summary>
@@ -156,7 +177,7 @@ internal sealed class RangeCache(RangeStore store, long maxBytes, MemoryBudget m
     /// <summary>Never throws: the waiting readers receive the failure.</summary>
     private async Task LoadAsync(Entry entry, RangeChunk chunk)
     {
-        (TopicPartition partition, TieredRange range, int position) = entry.Key;
+        (TopicPartition partition, TieredRange range, int position, int sliceBytes) = entry.Key;
         Error error;
         try
         {
@@ -168,9 +189,8 @@ internal sealed class RangeCache(RangeStore store, long maxBytes, MemoryBudget m
             }
             else
             {
-                entry.Bytes = (await store.ReadChunkAsync(partition, range, chunk, stopping)).TryGet(out SharedBuffer? bytes, out error)
-                    ? bytes
-                    : null;
+                Result<SharedBuffer> read = await store.ReadChunkAsync(partition, range, chunk, hasChecksum: sliceBytes == 0, stopping);
+                entry.Bytes = read.TryGet(out SharedBuffer? bytes, out error) ? bytes : null;
             }
         }
         catch (Exception failure)
@@ -207,7 +227,7 @@ internal sealed class RangeCache(RangeStore store, long maxBytes, MemoryBudget m
         entry.IsPrefetched = false;
     }
 
-    private readonly record struct Key(TopicPartition Partition, TieredRange Range, int Position);
+    private readonly record struct Key(TopicPartition Partition, TieredRange Range, int Position, int SliceBytes = 0);
 
     private sealed class Entry(Key key, long size)
     {

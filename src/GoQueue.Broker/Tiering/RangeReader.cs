@@ -14,6 +14,9 @@ internal sealed class RangeReader(RangeCache cache, TopicPartition partition, Ti
 
     private const int MaxRangesWithoutMessages = 16;
 
+    /// <summary>Whether the caller may use only a few of the messages that it reads, as a poll does.</summary>
+    public bool IsForPoll { get; init; }
+
     /// <summary>Reads at least one batch and at most one chunk, starting with the batch that contains the offset.</summary>
     public async Task<Result<TieredRead>> ReadAsync(Offset from, Offset upTo, int maxBytes)
     {
@@ -26,10 +29,32 @@ internal sealed class RangeReader(RangeCache cache, TopicPartition partition, Ti
         }
 
         RangeChunk chunk = footer.Chunks.First(one => one.End > from);
-        Result<SharedBuffer> bytes = await cache.ChunkAsync(partition, range, chunk, last =>
-            _ = ReadAheadAsync(range, chunk, Math.Clamp(2 * last, 1, MaxReadAhead))
-        );
-        return bytes.IsOk ? Slice(bytes.Value, footer, from, upTo, maxBytes) : bytes.Error;
+        bool isSmall = IsForPoll || maxBytes < chunk.Length / 2;
+        bool isCrowded = isSmall && cache.Positions.IsCrowdedWith(partition);
+        if (isCrowded && !cache.Contains(partition, range, chunk))
+        {
+            Result<BufferSlice?> slice = await new SliceReader(cache, partition, range, footer, chunk).ReadAsync(from);
+            if (slice is not { IsOk: true, Value: null })
+            {
+                return slice.IsOk ? Slice(slice.Value!.Value, footer, from, upTo, maxBytes) : slice.Error;
+            }
+        }
+
+        Action<int> readAhead = last => _ = ReadAheadAsync(range, chunk, Math.Clamp(2 * last, 1, MaxReadAhead));
+        if (!(await cache.ChunkAsync(partition, range, chunk, isCrowded ? null : readAhead)).TryGet(out SharedBuffer? bytes, out error))
+        {
+            return error;
+        }
+
+        TieredRead read = Slice(new BufferSlice(bytes, 0, bytes.Length), footer, from, upTo, maxBytes);
+        if (isSmall)
+        {
+            RecordBatchHeader header = new(read.Batches.Span);
+            BatchPosition batch = new(header.BaseOffset, chunk.Position + read.Batches.Start, (int)header.TotalSize);
+            cache.Positions.Add(partition, range, chunk.Position, batch);
+        }
+
+        return read;
     }
 
     /// <summary>Returns the first offset in <c>[from, upTo)</c> with a timestamp at or after the time, or None (X1).</summary>
@@ -107,10 +132,10 @@ internal sealed class RangeReader(RangeCache cache, TopicPartition partition, Ti
             $"offset {offset} of partition {partition} is neither on this node's disk nor in the list of uploaded ranges"
         );
 
-    private static TieredRead Slice(SharedBuffer chunk, RangeFooter footer, Offset from, Offset upTo, int maxBytes)
+    private static TieredRead Slice(BufferSlice batches, RangeFooter footer, Offset from, Offset upTo, int maxBytes)
     {
         (int start, int length, Offset next) = (0, 0, from);
-        foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(chunk.Span))
+        foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches.Span))
         {
             Offset end = new RecordBatchHeader(batch).NextOffset;
             if (end <= from)
@@ -127,7 +152,7 @@ internal sealed class RangeReader(RangeCache cache, TopicPartition partition, Ti
             }
         }
 
-        return new TieredRead(new BufferSlice(chunk, start, length), from, next, footer);
+        return new TieredRead(new BufferSlice(batches.Buffer, start, length), from, next, footer);
     }
 
     /// <summary>Prefetches the chunks after the current one. Errors are left for the read that needs the chunk.</summary>

@@ -49,7 +49,7 @@ internal sealed class RangeStore(IObjectStore store)
 
         foreach (RangeChunk chunk in footer.Chunks)
         {
-            if (!(await ReadChunkAsync(partition, range, chunk, cancellationToken)).TryGet(out SharedBuffer? bytes, out error))
+            if (!(await ReadChunkAsync(partition, range, chunk, hasChecksum: true, cancellationToken)).TryGet(out SharedBuffer? bytes, out error))
             {
                 return error;
             }
@@ -71,7 +71,7 @@ internal sealed class RangeStore(IObjectStore store)
     public async Task<Result<RangeFooter>> ReadFooterAsync(TopicPartition partition, TieredRange range, CancellationToken cancellationToken)
     {
         RangeChunk extent = new(range.End, UnixMillis.None, range.DataBytes, range.FooterBytes, range.Checksum);
-        if (!(await ReadChunkAsync(partition, range, extent, cancellationToken)).TryGet(out SharedBuffer? bytes, out Error error))
+        if (!(await ReadChunkAsync(partition, range, extent, hasChecksum: true, cancellationToken)).TryGet(out SharedBuffer? bytes, out Error error))
         {
             return error;
         }
@@ -89,6 +89,7 @@ internal sealed class RangeStore(IObjectStore store)
         TopicPartition partition,
         TieredRange range,
         RangeChunk chunk,
+        bool hasChecksum,
         CancellationToken cancellationToken
     )
     {
@@ -99,7 +100,7 @@ internal sealed class RangeStore(IObjectStore store)
             return error.Code == ErrorCode.ObjectNotFound ? BadRead(key, "is missing from the object store") : Unavailable(error.Detail);
         }
 
-        return length == chunk.Length && Crc32C.Compute(bytes.Span) == chunk.Checksum
+        return length == chunk.Length && (!hasChecksum || Crc32C.Compute(bytes.Span) == chunk.Checksum)
             ? bytes.Retain()
             : BadRead(key, $"is truncated or has a wrong checksum in the {chunk.Length} bytes at position {chunk.Position}");
     }

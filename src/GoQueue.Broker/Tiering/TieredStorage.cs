@@ -67,7 +67,7 @@ internal sealed class TieredStorage
         TimeSpan? timeout = null
     ) =>
         WithDeadlineAsync(
-            new RangeReader(Cache, partition, manifest).ReadAsync(from, upTo, maxBytes),
+            new RangeReader(Cache, partition, manifest) { IsForPoll = timeout is not null }.ReadAsync(from, upTo, maxBytes),
             timeout < options.ReadTimeout ? timeout.Value : options.ReadTimeout
         );
 

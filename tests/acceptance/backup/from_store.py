@@ -16,11 +16,6 @@ def configure(cluster: Cluster, store: Path) -> None:
         node.options += ["--set", f"tiering.url={store.as_uri()}", "--set", "backup.interval=1s"]
 
 
-def follow(cluster: Cluster, heading: str, store: Path) -> str:
-    os.environ["TIERING_URL"] = store.as_uri()
-    return cluster.follow(heading)
-
-
 def transfer(load: Load) -> None:
     """Writes each number to two topics in one transaction."""
     while not load.stop.is_set():
@@ -86,7 +81,7 @@ def check_continuous(old: Cluster, new: Cluster) -> None:
     fixed, published, settled = lose(old)
     new.start()
     interrupt_restore(new, store)
-    follow(new, "Restoring a cluster from its object store", store)
+    new.follow("Restoring a cluster from its object store")
 
     node = new.nodes[1]
     assert describe(node) == fixed

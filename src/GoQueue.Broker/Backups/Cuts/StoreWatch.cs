@@ -13,8 +13,7 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
     public string? Problem { get; private set; }
 
     private bool IsNeeded =>
-        services.IsInUse
-        && (services.Interval > TimeSpan.Zero || services.Metadata.Image.Topics.Any(static topic => topic.Settings.Tiered));
+        services.Interval > TimeSpan.Zero || services.Metadata.Image.Topics.Any(static topic => topic.Settings.Tiered);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -25,12 +24,13 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
             Result<bool> result = await BackupSteps.CatchAsync(() => WatchAsync(store, cancellationToken));
             if (result.Error.Code is ErrorCode.None or ErrorCode.PreconditionFailed or ErrorCode.ObjectStoreUnavailable)
             {
-                if (!result.IsOk && Problem is null)
+                string? problem = result.IsOk || !IsNeeded ? null : result.Error.Detail;
+                if (problem is not null && Problem is null)
                 {
-                    BackupLog.StoreUnusable(services.Environment.Logger, result.Error.Detail);
+                    BackupLog.StoreUnusable(services.Environment.Logger, problem);
                 }
 
-                Problem = result.IsOk ? null : result.Error.Detail;
+                Problem = problem;
             }
         }
     }
@@ -55,7 +55,7 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
             await InheritAsync(store, state.Predecessor, cancellationToken);
         }
 
-        if (!IsNeeded || await services.Claims.FindAsync(store, cancellationToken) is not { } own || !services.IsController)
+        if (!services.IsInUse || await services.Claims.FindAsync(store, cancellationToken) is not { } own || !services.IsController)
         {
             return false;
         }

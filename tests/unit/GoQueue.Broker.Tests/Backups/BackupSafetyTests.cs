@@ -26,8 +26,7 @@ public sealed class BackupSafetyTests
         {
             await FillAsync(owner, "orders", Tiered);
             await BackUpAsync(owner);
-            Result<BackupReport> rejected = default;
-            await owner.WhileTimePassesAsync(async () => rejected = await RunAsync(drill, Restore));
+            Result<BackupReport> rejected = await RunBesideAsync(owner, drill, Restore);
             Assert.Contains("--take-over", rejected.Error.Detail, StringComparison.Ordinal);
             Assert.Null(drill.Metadata.Image.Backup);
             await BackUpAsync(owner);

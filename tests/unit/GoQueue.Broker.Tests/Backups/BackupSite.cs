@@ -64,6 +64,21 @@ internal sealed class BackupSite : IObjectStore
         return [.. keys];
     }
 
+    public static async Task<List<string>> ReadRetainedAsync(TestBroker broker, TopicPartition partition) =>
+        await broker.ReadAllAsync(partition, (await broker.OffsetsAsync(partition)).LogStart.Value);
+
+    /// <summary>Runs a job while another broker's clock runs faster than the job's, so that its heartbeats are never late.</summary>
+    public static async Task<Result<BackupReport>> RunBesideAsync(TestBroker running, TestBroker broker, BackupJobRequest request)
+    {
+        Task<Result<BackupReport>> job = RunAsync(broker, request);
+        while (!job.IsCompleted)
+        {
+            await PassAsync(running, TimeSpan.FromSeconds(15));
+        }
+
+        return await job;
+    }
+
     /// <summary>Advances the clock in steps, and lets the background loops run in between.</summary>
     public static async Task PassAsync(TestBroker broker, TimeSpan time)
     {

@@ -45,12 +45,32 @@ public sealed class CutFormatTests
     }
 
     [Fact]
+    public void A_manifest_with_packs_and_the_suffixes_of_keys_keep_their_form()
+    {
+        BackupPart part = BackupPart.Of(7, "abc"u8);
+        TopicPartition partition = new(new TopicId(new Guid(Id)), new PartitionIndex(1));
+        CutManifest manifest = new(MetadataImage.Empty, [PartitionCopy.Empty(partition) with { State = [part] }])
+        {
+            Packed = new Dictionary<BackupPart, PackSlot> { [part] = new(new Guid(Id), 9) },
+            Outdated = [partition],
+        };
+        string written = Convert.ToHexStringLower(manifest.Encode().Span);
+        Assert.StartsWith("47514202", written, StringComparison.Ordinal);
+        Assert.EndsWith(string.Concat($"00000001 {OnePart} {Id} 00000009 00000001 {Id} 00000001".Split(' ')), written, StringComparison.Ordinal);
+
+        CutName cut = new(new Generation(2, new Guid(Id)), 7, new UnixMillis(1000), 33, 0xabcd) { IsIncomplete = true, IsPinned = true };
+        Assert.EndsWith("-0000abcd-incomplete-pinned", cut.Key, StringComparison.Ordinal);
+        Assert.Equal(cut, CutName.FromKey(cut.Key));
+        Assert.Equal(($"parts/0000000002-{Id}/000000000007-{Id}.pack", 9), manifest.Locate(cut.Generation, part));
+    }
+
+    [Fact]
     public void A_manifest_of_a_later_version_is_rejected()
     {
         byte[] manifest = new CutManifest(MetadataImage.Empty, []).Encode().ToArray();
         Assert.Equal("47514201", Convert.ToHexString(manifest, 0, 4));
         Assert.True(CutManifest.Read(manifest).IsOk);
-        manifest[3]++;
+        manifest[3] = 3;
         Assert.Contains("unknown format", CutManifest.Read(manifest).Error.Detail, StringComparison.Ordinal);
     }
 }

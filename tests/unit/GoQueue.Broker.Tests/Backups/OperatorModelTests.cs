@@ -1,4 +1,6 @@
+using System.Globalization;
 using GoQueue.Broker.Backups.Cuts;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
@@ -27,7 +29,8 @@ public sealed class OperatorModelTests
     private TestBroker? fenced;
     private bool hasDamage;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 6)];
+    /// <summary>The environment variable OPERATOR_SEEDS selects a longer run.</summary>
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, int.TryParse(Environment.GetEnvironmentVariable("OPERATOR_SEEDS"), CultureInfo.InvariantCulture, out int count) ? count : 4)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -64,7 +67,7 @@ public sealed class OperatorModelTests
         Dictionary<string, string[]> found = [];
         foreach (string name in broker.Metadata.Image.Topics.Select(static topic => topic.Name))
         {
-            found[name] = [.. await broker.ReadAllAsync(broker.PartitionsOf(name)[0])];
+            found[name] = [.. await ReadRetainedAsync(broker, broker.PartitionsOf(name)[0])];
         }
 
         return found;
@@ -148,7 +151,7 @@ public sealed class OperatorModelTests
     private async Task DrillAsync()
     {
         await using TestBroker drill = site.Open(options: Options, now: active.Time.GetUtcNow());
-        await active.WhileTimePassesAsync(async () => Assert.False((await RunAsync(drill, new BackupJobRequest(BackupJobKind.Restore, Tier))).IsOk));
+        Assert.False((await RunBesideAsync(active, drill, new BackupJobRequest(BackupJobKind.Restore, Tier))).IsOk);
     }
 
     private async Task TakeOverAsync()

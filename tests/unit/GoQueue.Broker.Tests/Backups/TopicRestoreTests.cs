@@ -1,5 +1,6 @@
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
@@ -40,7 +41,7 @@ public sealed class TopicRestoreTests
         Assert.Equal(1, (await RunAsync(broker, Copy with { At = before })).Require().Groups);
         Assert.Equal(expected, await broker.ReadAllAsync(broker.PartitionsOf("copy")[0]));
         Assert.Equal(["orders-secret", "waiting"], await new Worker(broker.Groups, "billing", "copy").ValuesAsync());
-        Assert.Empty(await broker.ReadAllAsync(orders));
+        Assert.Empty(await ReadRetainedAsync(broker, orders));
         Assert.Contains("already been restored", (await RunAsync(broker, Copy with { At = before })).Require().Warnings[0], StringComparison.Ordinal);
         Assert.Equal(ErrorCode.TopicAlreadyExists, (await RunAsync(broker, Copy with { NewName = string.Empty })).Error.Code);
         Assert.Contains("the oldest is", (await RunAsync(broker, Copy with { At = new UnixMillis(1) })).Error.Detail, StringComparison.Ordinal);
@@ -102,7 +103,7 @@ public sealed class TopicRestoreTests
         await PassAsync(target, TimeSpan.FromMinutes(50));
         Assert.Equal(2, (await target.ReadAllAsync(orders)).Count);
         await PassAsync(target, TimeSpan.FromMinutes(30));
-        Assert.Empty(await target.ReadAllAsync(orders));
+        Assert.Empty(await ReadRetainedAsync(target, orders));
     }
 
     private static AccessRule Reading(string user, string topic) =>

@@ -10,6 +10,7 @@ internal sealed class ScriptedStore : IObjectStore
     private static readonly Error Unavailable = new(ErrorCode.ObjectStoreUnavailable, "the store is down");
 
     private int gets;
+    private long readBytes;
 
     public string Url => "memory:";
 
@@ -20,6 +21,8 @@ internal sealed class ScriptedStore : IObjectStore
     public string[] Keys => [.. Objects.Keys.Order(StringComparer.Ordinal)];
 
     public int Gets => Volatile.Read(ref gets);
+
+    public long ReadBytes => Volatile.Read(ref readBytes);
 
     public ValueTask<Error?> PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken cancellationToken)
     {
@@ -35,6 +38,7 @@ internal sealed class ScriptedStore : IObjectStore
     public async ValueTask<Result<int>> ReadAsync(string key, long position, Memory<byte> buffer, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref gets);
+        Interlocked.Add(ref readBytes, buffer.Length);
         await Task.Delay(Fault == StoreFault.Hanging ? Timeout.Infinite : 0, cancellationToken);
         if (!(await GetAsync(key, int.MaxValue, cancellationToken)).TryGet(out byte[]? bytes, out Error error))
         {

@@ -182,6 +182,7 @@ public sealed class TieredFeatureTests
 
         Assert.Equal(default, await topic.Broker.Tiering.UploadAsync(topic.Loop, default));
 
+        await topic.UntilAsync(() => topic.Loop.FirstKept.Value > 0 && !topic.Loop.Tier.WantsCheck, "the ranges are verified");
         Assert.Equal(2, topic.Loop.FirstKept.Value);
         Assert.Equal(4, (await topic.Broker.ReadAllAsync(topic.Partition)).Count);
     }
