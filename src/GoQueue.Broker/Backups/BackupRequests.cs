@@ -2,6 +2,7 @@ using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
@@ -49,6 +50,7 @@ public sealed class BackupRequests
     internal static void AddOperations(OperationTable table, BrokerEnvironment environment, IMetadataLog metadata)
     {
         table.Add(OperationKind.CopyPartition, call => PartitionCopier.HandleAsync(call, environment));
+        table.Add(OperationKind.EstimateTiered, call => TieredEstimates.HandleAsync(call, environment));
         table.Add(OperationKind.ExportCursors, async call =>
             ExportChunk.ToReply(await CursorExport.ReadAsync(call.Partition, metadata, call.Operation.Body, call.Cancellation))
         );

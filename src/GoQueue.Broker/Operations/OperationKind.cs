@@ -99,6 +99,9 @@ public enum OperationKind
     /// <summary>Copies the log and its state to an object store.</summary>
     CopyPartition = 122,
 
+    /// <summary>Estimates the timestamp at an evicted offset, or the evicted offset for a timestamp. Needs format level 3.</summary>
+    EstimateTiered = 123,
+
     /// <summary>Advances the log start offset.</summary>
     DeleteMessages = 107,
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
@@ -34,6 +35,9 @@ internal interface ILeaderPartition
 
     /// <summary>Reads leased messages, including those that retention or compaction has removed.</summary>
     LeasedBatches Leased { get; }
+
+    /// <summary>Reads the offsets that are only in the object store.</summary>
+    TieredFetches Tiered { get; }
 
     /// <summary>The cursors of the groups that have purged delayed messages.</summary>
     ImmutableSortedDictionary<GroupId, GroupCursor> PurgingCursors { get; }

@@ -152,6 +152,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
 
     public PartitionTier Tier => fold.Tier;
 
+    public TieredFetches Tiered => Reader.Tiered;
+
     public TopicSettings Topic => options.Topic;
 
     public long SizeBytes => partitionLog.SizeBytes;

@@ -17,6 +17,9 @@ internal sealed class RangeReader(RangeCache cache, TopicPartition partition, Ti
     /// <summary>Whether the caller may use only a few of the messages that it reads, as a poll does.</summary>
     public bool IsForPoll { get; init; }
 
+    /// <summary>Whether a lookup by time interpolates within a chunk instead of downloading it.</summary>
+    public bool Estimates { get; init; }
+
     /// <summary>Reads at least one batch and at most one chunk, starting with the batch that contains the offset.</summary>
     public async Task<Result<TieredRead>> ReadAsync(Offset from, Offset upTo, int maxBytes)
     {
@@ -192,6 +195,17 @@ internal sealed class RangeReader(RangeCache cache, TopicPartition partition, Ti
 
         foreach (RangeChunk chunk in footer.Chunks.Where(chunk => chunk.End > from && chunk.MaxTimestamp >= time))
         {
+            if (Estimates)
+            {
+                RangeChunk start = chunk with { End = range.First, MaxTimestamp = footer.Previous.Last?.MaxTimestamp ?? UnixMillis.None };
+                RangeChunk earlier = footer.Chunks.LastOrDefault(one => one.Position < chunk.Position, start);
+                double share =
+                    earlier.MaxTimestamp.IsNone || earlier.MaxTimestamp >= time
+                        ? 0
+                        : (double)(time.Value - earlier.MaxTimestamp.Value) / (chunk.MaxTimestamp.Value - earlier.MaxTimestamp.Value);
+                return Offset.Max(from, earlier.End + (long)(share * (chunk.End - earlier.End - 1)));
+            }
+
             if (!(await cache.ChunkAsync(partition, range, chunk, firstRead: null)).TryGet(out SharedBuffer? bytes, out error))
             {
                 return error;

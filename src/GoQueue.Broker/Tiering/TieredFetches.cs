@@ -9,6 +9,9 @@ namespace GoQueue.Broker.Tiering;
 /// <summary>Serves one partition's reads from the object store. Batches and aborted transactions come from the same object.</summary>
 internal sealed class TieredFetches(TopicPartition partition, PartitionTier tier, BrokerEnvironment environment)
 {
+    /// <summary>Returns whether a retained offset must be read from the store.</summary>
+    public bool IsRemote(Offset offset) => tier.IsRemote(offset);
+
     public ValueTask<Result<TieredRead>> ReadAsync(Offset from, Offset upTo, int maxBytes, TimeSpan? timeout = null) =>
         environment.Tiering is { } storage
             ? storage.ReadAsync(partition, tier.Manifest, from, upTo, maxBytes, timeout)

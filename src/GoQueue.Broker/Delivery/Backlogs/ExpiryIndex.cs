@@ -1,5 +1,4 @@
 using GoQueue.Broker.Operations;
-using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 
@@ -30,7 +29,7 @@ internal sealed class ExpiryIndex
         }
 
         Offset next = Offset.Max(known.End, from);
-        bool hasTtl = partition is not PartitionLoop loop || !loop.Tier.IsRemote(next); // a lag query downloads no messages
+        bool hasTtl = next < partition.LogStart || !partition.Tiered.IsRemote(next); // a lag query downloads no messages
         for (int reads = 0; hasTtl && reads < MaxReads && runs.Count < MaxRuns && next < partition.StableEnd; reads++)
         {
             using FetchResult read = await partition.FetchAsync(

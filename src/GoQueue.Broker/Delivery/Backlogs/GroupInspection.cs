@@ -2,7 +2,6 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
-using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
@@ -112,9 +111,9 @@ internal static class GroupInspection
     /// <summary>Returns the timestamp of the first message at or after the offset, or None.</summary>
     public static async ValueTask<UnixMillis> TimeOfAsync(ILeaderPartition partition, Offset offset, CancellationToken cancellationToken)
     {
-        if (partition is PartitionLoop loop && offset >= loop.LogStart && loop.Tier.IsRemote(offset))
+        if (offset >= partition.LogStart && partition.Tiered.IsRemote(offset))
         {
-            return await loop.Reader.Tiered.EstimateTimeAsync(offset);
+            return await partition.Tiered.EstimateTimeAsync(offset);
         }
 
         for (int reads = 0; reads < MaxReads; reads++)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
@@ -30,6 +31,8 @@ internal sealed class GroupPartitionView(ILeaderPartition partition, GroupId gro
     public LanePart Lanes => partition.Lanes;
 
     public LeasedBatches Leased => partition.Leased;
+
+    public TieredFetches Tiered => partition.Tiered;
 
     public ImmutableSortedDictionary<GroupId, GroupCursor> PurgingCursors => partition.PurgingCursors;
 

@@ -1,8 +1,11 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Topics;
 using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Api.Cluster;
@@ -50,7 +53,9 @@ internal sealed class PartitionStatsReader(BrokerPorts broker, IPartitionRoutes 
     /// <summary>Counts the messages starting at the first one with a timestamp at or after the given time.</summary>
     public async ValueTask<Result<long>> CountSinceAsync(TopicPartition partition, UnixMillis since, CancellationToken cancellationToken)
     {
-        if (!(await partitions.OffsetForTimeAsync(partition, since, cancellationToken)).TryGet(out Offset first, out Error error))
+        Offset? estimate = MayEstimate(partition) ? await partitions.EstimateOffsetAsync(partition, since, cancellationToken) : null;
+        Result<Offset> found = estimate is { } evicted ? evicted : await partitions.OffsetForTimeAsync(partition, since, cancellationToken);
+        if (!found.TryGet(out Offset first, out Error error))
         {
             return error;
         }
@@ -91,6 +96,9 @@ internal sealed class PartitionStatsReader(BrokerPorts broker, IPartitionRoutes 
             : error;
     }
 
+    private bool MayEstimate(TopicPartition partition) =>
+        broker.Image.Level >= FormatLevel.Three && broker.Image.TryGetTopic(partition.Topic, out TopicImage? topic) && topic.Settings.Tiered;
+
     /// <summary>Returns the timestamps of the batch that contains the offset.</summary>
     private async ValueTask<Result<(UnixMillis First, UnixMillis Last)>> TimesAsync(
         TopicPartition partition,
@@ -101,6 +109,11 @@ internal sealed class PartitionStatsReader(BrokerPorts broker, IPartitionRoutes 
         if (times.TryGetValue((partition, at), out (UnixMillis First, UnixMillis Last) known))
         {
             return known;
+        }
+
+        if (MayEstimate(partition) && await partitions.EstimateTimeAsync(partition, at, cancellationToken) is { } estimate)
+        {
+            return (estimate, estimate);
         }
 
         using FetchResult read = await partitions.FetchAsync(

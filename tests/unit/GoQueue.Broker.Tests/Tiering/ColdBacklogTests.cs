@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Tiering;
@@ -43,11 +44,17 @@ public sealed class ColdBacklogTests
         );
 
         long before = store.ReadBytes;
+        Assert.NotNull(await broker.Partitions.EstimateTimeAsync(partitions[0], Offset.Zero, default));
+        Assert.Equal(Offset.Zero, await broker.Partitions.EstimateOffsetAsync(partitions[0], default, default));
+        Assert.False((await GroupInspection.TimeOfAsync(broker.LoopOf(partitions[0]), Offset.Zero, default)).IsNone);
+        Assert.InRange(store.ReadBytes - before, 0, 1000); // lag and statistics read only footers
+
         Worker worker = new(broker.Groups, "billing", "orders");
         for (int left = Partitions * BatchesEach * perBatch; left > 0; )
         {
             IReadOnlyList<Delivered> leased = await worker.PollAsync(max: perBatch, visibility: TimeSpan.FromHours(1));
             Assert.NotEmpty(leased);
+            await worker.SettleAsync(Settlement.Ack, leased);
             left -= leased.Count;
         }
 
