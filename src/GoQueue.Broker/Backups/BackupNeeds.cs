@@ -30,7 +30,11 @@ internal sealed record BackupNeeds
             offsets[copy.Partition] = [.. known.Except(joined), union];
         }
 
-        return this with { Cuts = Cuts.Add(cut.Key), Offsets = offsets.ToImmutable() };
+        return this with
+        {
+            Cuts = Cuts.Add(cut.Key),
+            Offsets = offsets.ToImmutable(),
+        };
     }
 
     public bool Overlaps(TopicPartition partition, OffsetRange range) =>

@@ -160,7 +160,9 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
         Offset end = options.Disk.IsFull
             ? limit
             : log.FindExpired(topic.LocalRetentionMillis, topic.LocalRetentionBytes, HoldForFollower(limit, status, now), now);
-        Offset allowed = options.Replica.Has(DeliberateBugs.EvictBeforeCommit) ? end : DeletionPolicy.EvictableEnd(end, SavedEnd, CheckedEnd);
+        Offset allowed = options.Replica.Has(DeliberateBugs.EvictBeforeCommit)
+            ? end
+            : DeletionPolicy.EvictableEnd(end, SavedEnd, CheckedEnd);
         if (log.HasSegmentsBelow(allowed))
         {
             log.DeleteBelow(allowed);

@@ -275,5 +275,12 @@ internal sealed class RangeCollector(
         }
     }
 
-    private sealed record Round(TopicPartition Partition, TierManifest Manifest, int Generation, LeaderEpoch Epoch, Offset Start, BackupNeeds Needs);
+    private sealed record Round(
+        TopicPartition Partition,
+        TierManifest Manifest,
+        int Generation,
+        LeaderEpoch Epoch,
+        Offset Start,
+        BackupNeeds Needs
+    );
 }

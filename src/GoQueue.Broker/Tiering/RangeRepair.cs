@@ -99,7 +99,11 @@ internal sealed class RangeRepair(TieredStorage storage, BrokerEnvironment envir
             return [own with { Epochs = [.. own.Epochs.Take(1)] }];
         }
 
-        List<EpochStart[]> epochs = [[], [Log.Epochs.Before(range.First)]];
+        List<EpochStart[]> epochs =
+        [
+            [],
+            [Log.Epochs.Before(range.First)],
+        ];
         TierManifest previous = TierManifest.Empty;
         if (earlier?.Last is { } predecessor)
         {
@@ -149,7 +153,10 @@ internal sealed class RangeRepair(TieredStorage storage, BrokerEnvironment envir
             byte[] footer = (template with { Chunks = built.Chunks, Epochs = epochs }).Write();
             if (footer.Length == range.FooterBytes && Crc32C.Compute(footer) == range.Checksum)
             {
-                return new RangeObject(range, [.. data.Parts.SkipLast(1).Select(static part => part.Retain()), SharedBuffer.CopyOf(footer)]);
+                return new RangeObject(
+                    range,
+                    [.. data.Parts.SkipLast(1).Select(static part => part.Retain()), SharedBuffer.CopyOf(footer)]
+                );
             }
         }
 

@@ -49,7 +49,12 @@ internal sealed class RangeStore(IObjectStore store)
 
         foreach (RangeChunk chunk in footer.Chunks)
         {
-            if (!(await ReadChunkAsync(partition, range, chunk, hasChecksum: true, cancellationToken)).TryGet(out SharedBuffer? bytes, out error))
+            if (
+                !(await ReadChunkAsync(partition, range, chunk, hasChecksum: true, cancellationToken)).TryGet(
+                    out SharedBuffer? bytes,
+                    out error
+                )
+            )
             {
                 return error;
             }
@@ -71,7 +76,12 @@ internal sealed class RangeStore(IObjectStore store)
     public async Task<Result<RangeFooter>> ReadFooterAsync(TopicPartition partition, TieredRange range, CancellationToken cancellationToken)
     {
         RangeChunk extent = new(range.End, UnixMillis.None, range.DataBytes, range.FooterBytes, range.Checksum);
-        if (!(await ReadChunkAsync(partition, range, extent, hasChecksum: true, cancellationToken)).TryGet(out SharedBuffer? bytes, out Error error))
+        if (
+            !(await ReadChunkAsync(partition, range, extent, hasChecksum: true, cancellationToken)).TryGet(
+                out SharedBuffer? bytes,
+                out Error error
+            )
+        )
         {
             return error;
         }

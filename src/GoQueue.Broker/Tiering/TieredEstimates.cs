@@ -71,6 +71,8 @@ public static class TieredEstimates
         body.WriteInt64(value);
         PartitionOperation operation = new(OperationKind.EstimateTiered, body.WrittenMemory) { IsIdempotent = true };
         using OperationReply reply = await partitions.OperateAsync(partition, operation, cancellationToken);
-        return reply.Error.Code == ErrorCode.None && MessageDeletion.ReadOffset(reply.Body.Span) is { Value: >= 0 } found ? found.Value : null;
+        return reply.Error.Code == ErrorCode.None && MessageDeletion.ReadOffset(reply.Body.Span) is { Value: >= 0 } found
+            ? found.Value
+            : null;
     }
 }

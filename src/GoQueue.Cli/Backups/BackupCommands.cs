@@ -16,7 +16,9 @@ internal static class BackupCommands
         Command group = tree.AddGroup(
             null,
             new Command("backup", "Create, verify and restore backups."),
-            new CommandText("A cluster with tiering.url backs itself up every minute. The commands use those backups unless they get a URL.")
+            new CommandText(
+                "A cluster with tiering.url backs itself up every minute. The commands use those backups unless they get a URL."
+            )
         );
         AddCreate(tree, group);
         AddList(tree, group);
@@ -93,7 +95,9 @@ internal static class BackupCommands
                     new ResultList<StoredBackup>([.. listing.Backups])
                         .Column("BACKUP", static backup => backup.Id)
                         .Column("TIME", static backup => BackupOutput.TimeOf(backup.TimeMs))
-                        .Column("STATE", static backup => backup.Damaged ? "damaged" : backup.Incomplete ? "incomplete" : "complete")
+                        .Column("STATE", static backup => backup.Damaged ? "damaged"
+                            : backup.Incomplete ? "incomplete"
+                            : "complete")
                         .Column("PINNED", static backup => backup.Pinned ? "yes" : "no")
                         .ToResult(ClusterResult.Document(listing))
                 );
@@ -121,7 +125,11 @@ internal static class BackupCommands
             session =>
                 session.WithClientAsync(async client =>
                 {
-                    BackupsVerifyRequest request = new() { Url = session.Find(url) ?? string.Empty, BackupId = session.Get(backup) ?? string.Empty };
+                    BackupsVerifyRequest request = new()
+                    {
+                        Url = session.Find(url) ?? string.Empty,
+                        BackupId = session.Get(backup) ?? string.Empty,
+                    };
                     BackupJob job = await client.Backups.VerifyAsync(request, BackupOutput.Progress(session), session.Cancel);
                     ExitCode code = BackupOutput.Write(session, job, ExitCode.Unhealthy);
                     session.Notices.Info(code == ExitCode.Ok ? "all objects are intact" : "the backups above cannot be restored in full");
@@ -178,7 +186,11 @@ internal static class BackupCommands
             .Add("last verified backup", BackupOutput.TimeOf(status.LastVerifiedMs))
             .Add("omitted topics", status.OmittedTopics.Count > 0 ? string.Join(", ", status.OmittedTopics) : "-");
         session.Results.Write(new CommandResult(ClusterResult.Document(status), facts));
-        BackupOutput.Say(session, "problem", status.IntervalMs == 0 ? ["continuous backups are off; set tiering.url and backup.interval"] : []);
+        BackupOutput.Say(
+            session,
+            "problem",
+            status.IntervalMs == 0 ? ["continuous backups are off; set tiering.url and backup.interval"] : []
+        );
         BackupOutput.Say(session, "problem", status.Problems);
         BackupOutput.Say(session, "warning", status.Warnings);
         return status is { IntervalMs: > 0, Problems.Count: 0 } ? ExitCode.Ok : ExitCode.Unhealthy;

@@ -29,7 +29,11 @@ internal static class BackupDownloadCommand
             session =>
             {
                 string path = session.Get(folder);
-                BackupsDownloadRequest request = new() { Url = session.Get(from) ?? string.Empty, BackupId = session.Get(backup) ?? string.Empty };
+                BackupsDownloadRequest request = new()
+                {
+                    Url = session.Get(from) ?? string.Empty,
+                    BackupId = session.Get(backup) ?? string.Empty,
+                };
                 return Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any()
                     ? throw CommandFailure.Usage($"{path} is not empty", "specify a new or empty directory")
                     : session.WithClientAsync(client => RunAsync(session, client, request, path));
@@ -59,7 +63,12 @@ internal static class BackupDownloadCommand
         await CopyAsync(client, request.Url, keys[^1], folder, session.Cancel);
         session.Results.Write(
             new CommandResult(
-                new JsonObject { ["backupId"] = request.BackupId, ["timeMs"] = job.TimeMs, ["objects"] = keys.Count },
+                new JsonObject
+                {
+                    ["backupId"] = request.BackupId,
+                    ["timeMs"] = job.TimeMs,
+                    ["objects"] = keys.Count,
+                },
                 new ResultTable("BACKUP", "TIME", "OBJECTS").Add(request.BackupId, BackupOutput.TimeOf(job.TimeMs), $"{keys.Count}")
             )
         );

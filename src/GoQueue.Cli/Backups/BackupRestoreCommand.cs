@@ -10,14 +10,40 @@ namespace GoQueue.Cli.Backups;
 /// <summary><c>goqueue backup restore</c>, and its alias <c>goqueue cluster restore</c>.</summary>
 internal sealed class BackupRestoreCommand
 {
-    private readonly Option<string?> from = BackupCommands.NonEmpty("--from", "The location of the backup. Default: the nodes' tiering.url.", "URL");
-    private readonly Option<string?> backup = BackupCommands.NonEmpty("--backup", "A backup from `goqueue backup list`. Default: the newest.", "ID");
-    private readonly Option<string?> at = BackupCommands.NonEmpty("--at", "Use the newest backup at or before this time, such as -1d.", "TIME");
-    private readonly Option<string?> topic = BackupCommands.NonEmpty("--topic", "Restore only this topic, into a cluster that is in use.", "TOPIC");
-    private readonly Option<string?> newName = BackupCommands.NonEmpty("--as", "The name of the restored topic. Default: its old name.", "NAME");
-    private readonly Option<bool> takeOver = OptionOf.Flag("--take-over", "Take over tiering.url even if the cluster that owns it is running.");
+    private readonly Option<string?> from = BackupCommands.NonEmpty(
+        "--from",
+        "The location of the backup. Default: the nodes' tiering.url.",
+        "URL"
+    );
+    private readonly Option<string?> backup = BackupCommands.NonEmpty(
+        "--backup",
+        "A backup from `goqueue backup list`. Default: the newest.",
+        "ID"
+    );
+    private readonly Option<string?> at = BackupCommands.NonEmpty(
+        "--at",
+        "Use the newest backup at or before this time, such as -1d.",
+        "TIME"
+    );
+    private readonly Option<string?> topic = BackupCommands.NonEmpty(
+        "--topic",
+        "Restore only this topic, into a cluster that is in use.",
+        "TOPIC"
+    );
+    private readonly Option<string?> newName = BackupCommands.NonEmpty(
+        "--as",
+        "The name of the restored topic. Default: its old name.",
+        "NAME"
+    );
+    private readonly Option<bool> takeOver = OptionOf.Flag(
+        "--take-over",
+        "Take over tiering.url even if the cluster that owns it is running."
+    );
     private readonly Option<bool> partial = OptionOf.Flag("--allow-partial", "Restore the rest of a damaged backup, and exit with code 4.");
-    private readonly Option<bool> quick = OptionOf.Flag("--quick", "Check that the tiered objects exist, but do not verify their messages.");
+    private readonly Option<bool> quick = OptionOf.Flag(
+        "--quick",
+        "Check that the tiered objects exist, but do not verify their messages."
+    );
     private readonly Option<bool> dryRun = OptionOf.Flag("--dry-run", "Check the backup and the cluster, and change nothing.");
 
     public void AddTo(CommandTree tree, Command group) =>
@@ -35,7 +61,12 @@ internal sealed class BackupRestoreCommand
         );
 
     public void AddAliasTo(CommandTree tree, Command cluster) =>
-        Add(tree, cluster, "Rebuild a lost cluster from a backup in an object store.", new CommandText("The same as `goqueue backup restore`."));
+        Add(
+            tree,
+            cluster,
+            "Rebuild a lost cluster from a backup in an object store.",
+            new CommandText("The same as `goqueue backup restore`.")
+        );
 
     private void Add(CommandTree tree, Command parent, string summary, CommandText text) =>
         tree.Add(

@@ -137,7 +137,12 @@ internal sealed class NativeRestore(GoQueueClient client, Session session, strin
                     Entry = ByteString.CopyFrom(native.Entry),
                     Prefix = prefix,
                     Partitions = { plan.Partitions },
-                    Acls = { manifest.Entries.Where(static one => one.Kind == BackupEntryKind.Acl).Select(static one => ByteString.CopyFrom(one.Data)) },
+                    Acls =
+                    {
+                        manifest
+                            .Entries.Where(static one => one.Kind == BackupEntryKind.Acl)
+                            .Select(static one => ByteString.CopyFrom(one.Data)),
+                    },
                 }
             );
         }

@@ -151,7 +151,13 @@ public sealed class GoQueueBackups
     /// <summary>Returns the state of the object store and of the continuous backup.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Task<BackupsGetStatusResponse> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        caller.CallAsync(Service + "GetStatus", new BackupsGetStatusRequest(), BackupsGetStatusResponse.Parser, isRepeatable: true, cancellationToken);
+        caller.CallAsync(
+            Service + "GetStatus",
+            new BackupsGetStatusRequest(),
+            BackupsGetStatusResponse.Parser,
+            isRepeatable: true,
+            cancellationToken
+        );
 
     /// <summary>Returns one page of the keys of a backup's objects, or a chunk of one object.</summary>
     /// <param name="request">The backup or the key, and the position.</param>

@@ -33,7 +33,11 @@ public sealed record BackupState(Guid Owner)
     internal static BackupState? Merge(MetadataImage image, BackupState? imported) =>
         imported is not { RestoredCut.Length: > 0 }
             ? image.Backup is { } own && own.Owner == imported?.Owner
-                ? own with { HasClaimed = own.HasClaimed || imported.HasClaimed, Predecessor = Guid.Empty }
+                ? own with
+                {
+                    HasClaimed = own.HasClaimed || imported.HasClaimed,
+                    Predecessor = Guid.Empty,
+                }
                 : image.Backup ?? imported
             : imported with
             {

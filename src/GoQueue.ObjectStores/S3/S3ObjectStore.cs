@@ -139,7 +139,12 @@ internal sealed class S3ObjectStore : IObjectStore, IDisposable
     private async Task<Result<byte[]>> DownloadAsync(string key, int maxBytes, CancellationToken deadline)
     {
         // Without a range, the SDK compares the ETag with the MD5 of the body, although an ETag can be any text.
-        GetObjectRequest request = new() { BucketName = bucket, Key = root + key, ByteRange = new ByteRange(0, maxBytes) };
+        GetObjectRequest request = new()
+        {
+            BucketName = bucket,
+            Key = root + key,
+            ByteRange = new ByteRange(0, maxBytes),
+        };
         try
         {
             using GetObjectResponse response = await client.GetObjectAsync(request, deadline);

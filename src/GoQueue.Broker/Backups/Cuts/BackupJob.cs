@@ -22,7 +22,11 @@ internal sealed class BackupJob(
                 {
                     BackupJobKind.Create => CreateAsync(store),
                     BackupJobKind.Verify => VerifyAsync(store),
-                    BackupJobKind.Delete when store.IsTieringStore => continuous.DeleteAsync(store, () => DeleteAsync(store), cancellationToken),
+                    BackupJobKind.Delete when store.IsTieringStore => continuous.DeleteAsync(
+                        store,
+                        () => DeleteAsync(store),
+                        cancellationToken
+                    ),
                     BackupJobKind.Delete => DeleteAsync(store),
                     _ when request.Topic.Length > 0 => new TopicRestore(services, store, request, progress, cancellationToken).RunAsync(),
                     _ => new ClusterRestore(services, store, request, progress, cancellationToken).RunAsync(),
@@ -86,7 +90,9 @@ internal sealed class BackupJob(
             [
                 .. report.Warnings,
                 .. BackupReport.Shorten([.. audit.Newest?.DescribeOutdated(static _ => true) ?? []]),
-                .. BackupReport.Shorten([.. verifier.Repaired.Select(static key => $"object {key} was damaged and has been uploaded again")]),
+                .. BackupReport.Shorten([
+                    .. verifier.Repaired.Select(static key => $"object {key} was damaged and has been uploaded again"),
+                ]),
             ],
         };
     }

@@ -35,8 +35,7 @@ public sealed record BackupJobRequest(BackupJobKind Kind, string Url)
     /// <summary>Whether a restore checks only the footers of tiered ranges.</summary>
     public bool IsQuick { get; init; }
 
-    internal bool NeedsLevelThree =>
-        Kind > BackupJobKind.DryRun || this != new BackupJobRequest(Kind, Url) { Backup = Backup, Job = Job };
+    internal bool NeedsLevelThree => Kind > BackupJobKind.DryRun || this != new BackupJobRequest(Kind, Url) { Backup = Backup, Job = Job };
 
     internal SharedBuffer Encode()
     {

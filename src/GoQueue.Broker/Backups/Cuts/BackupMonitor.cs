@@ -30,7 +30,9 @@ public sealed class BackupMonitor
 
     /// <summary>The names of the topics whose messages continuous backups do not contain.</summary>
     public IEnumerable<string> OmittedTopics =>
-        services.Metadata.Image.Topics.Where(topic => Interval > TimeSpan.Zero && !services.Covers(topic)).Select(static topic => topic.Name);
+        services
+            .Metadata.Image.Topics.Where(topic => Interval > TimeSpan.Zero && !services.Covers(topic))
+            .Select(static topic => topic.Name);
 
     private BackupHealth Health => services.IsController ? continuous.Health : BackupHealth.Unknown;
 
@@ -134,11 +136,17 @@ public sealed class BackupMonitor
 
     private void RegisterMetrics(BrokerMetrics metrics)
     {
-        metrics.Observe("goqueue.backup.age", "s", "Age of the newest complete continuous backup. Only the controller reports more than 0.", () =>
-            AgeOf(Health.CompleteAt)
+        metrics.Observe(
+            "goqueue.backup.age",
+            "s",
+            "Age of the newest complete continuous backup. Only the controller reports more than 0.",
+            () => AgeOf(Health.CompleteAt)
         );
-        metrics.Observe("goqueue.backup.verified.age", "s", "Age of the newest verified backup. Only the controller reports more than 0.", () =>
-            services.Environment.Backup?.VerifyInterval > TimeSpan.Zero ? AgeOf(Health.VerifiedAt) : 0
+        metrics.Observe(
+            "goqueue.backup.verified.age",
+            "s",
+            "Age of the newest verified backup. Only the controller reports more than 0.",
+            () => services.Environment.Backup?.VerifyInterval > TimeSpan.Zero ? AgeOf(Health.VerifiedAt) : 0
         );
         metrics.Observe("goqueue.backup.damaged", null, "Listed continuous backups that are known to be damaged.", () =>
             Health.DamagedBackups.Length
@@ -147,8 +155,11 @@ public sealed class BackupMonitor
             (long)Math.Ceiling(Interval.TotalSeconds)
         );
         metrics.ObserveCount("goqueue.backup.failures", "Continuous backups that failed.", () => continuous.Failures);
-        metrics.Observe("goqueue.tiering.store.unusable", null, "1 if this node cannot reach the object store or may not write to it.", () =>
-            watch.Problem is null ? 0 : 1
+        metrics.Observe(
+            "goqueue.tiering.store.unusable",
+            null,
+            "1 if this node cannot reach the object store or may not write to it.",
+            () => watch.Problem is null ? 0 : 1
         );
     }
 }

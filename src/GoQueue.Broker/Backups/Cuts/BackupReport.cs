@@ -59,10 +59,7 @@ public sealed record BackupReport
             PartitionsDone = manifest.Partitions.Length,
             LocalBytes = manifest.Parts.Sum(static part => (long)part.Size),
             Warnings = manifest.EmptyTopics.Select(static topic => topic.Name).ToArray() is [_, ..] empty
-                ?
-                [
-                    $"the backup has no messages of these topics, so a restore leaves them empty: {string.Join(", ", empty)}",
-                ]
+                ? [$"the backup has no messages of these topics, so a restore leaves them empty: {string.Join(", ", empty)}"]
                 : [],
         };
 

@@ -126,7 +126,8 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
             .DistinctBy(static one => one.Key, StringComparer.Ordinal)
             .ToDictionary(static one => one.Key, static one => one.Size, StringComparer.Ordinal);
         return part =>
-            part.Cut < cut || (manifest.Locate(generation, part) is var at && sizes.GetValueOrDefault(at.Key, -1) >= at.Position + part.Size);
+            part.Cut < cut
+            || (manifest.Locate(generation, part) is var at && sizes.GetValueOrDefault(at.Key, -1) >= at.Position + part.Size);
     }
 
     public Task<byte[]> GetAsync(string key, int maxBytes, Func<byte[], bool> isIntact, CancellationToken cancellationToken) =>

@@ -58,7 +58,9 @@ internal sealed class BackupVerifier(BackupServices services, BackupStore store,
             .. from copy in copies from part in copy.Parts let key = cut.KeyOf(part) where selects(key) select (copy.Partition, key, part),
         ];
         await BackupSteps.ForEachAsync(
-            wanted.Where(one => !parts.ContainsKey((one.Key, one.Part))).GroupBy(static one => one.Key, static one => one.Part, StringComparer.Ordinal),
+            wanted
+                .Where(one => !parts.ContainsKey((one.Key, one.Part)))
+                .GroupBy(static one => one.Key, static one => one.Part, StringComparer.Ordinal),
             Concurrency,
             some => VerifyObjectAsync(cut, some.Key, [.. some.Distinct()])
         );

@@ -26,6 +26,7 @@ internal sealed class ClusterRestore(
     private const int ConcurrentRequests = 32;
 
     private IReadOnlySet<TopicId> lost = new HashSet<TopicId>();
+    private OwnerActivity? owner;
 
     private MetadataImage Image => services.Metadata.Image;
 
@@ -45,7 +46,11 @@ internal sealed class ClusterRestore(
             string detail = absent.Length == 0 ? string.Empty : $", and these topics are absent: {string.Join(", ", absent)}";
             return report with
             {
-                Warnings = [.. report.Warnings, $"backup {cut.Id} has already been restored into this cluster; nothing was changed{detail}"],
+                Warnings =
+                [
+                    .. report.Warnings,
+                    $"backup {cut.Id} has already been restored into this cluster; nothing was changed{detail}",
+                ],
             };
         }
 
@@ -54,9 +59,20 @@ internal sealed class ClusterRestore(
         BackupStore? own = source.IsTieringStore || HasTieredTopics(manifest) ? TieringStore() : null;
         string[] takeover = own is null ? [] : await CheckOwnerAsync(own, cut);
         BackupVerifier verifier = new(services, source, cancellationToken) { IsQuick = request.IsQuick };
-        RestoreCheck check = await RestoreCheck.RunAsync(verifier, stored, request, id => !Image.TryGetTopic(id, out _), source.IsTieringStore);
+        RestoreCheck check = await RestoreCheck.RunAsync(
+            verifier,
+            stored,
+            request,
+            id => !Image.TryGetTopic(id, out _),
+            source.IsTieringStore
+        );
         lost = check.Lost;
         AccessRule[] denials = await FindLaterDenialsAsync(stored);
+        if (own is not null && owner is not null && await owner.HasWrittenAsync())
+        {
+            throw InUse(own); // the owner came back while the backup was verified
+        }
+
         if (!IsDryRun)
         {
             await BackupSteps.RetryAsync(() => RestoreAsync(stored, own, denials), services.Time, cancellationToken);
@@ -100,14 +116,16 @@ internal sealed class ClusterRestore(
             return [$"the restore will take over {own.Url}; if the cluster that owns it still runs, the restore fails without --take-over"];
         }
 
-        return !request.TakesOver && await new OwnerActivity(services, own, cancellationToken).IsRunningAsync(newest)
-            ? throw new BackupException(
-                ErrorCode.PreconditionFailed,
-                $"a running cluster is using {own.Url}, and nothing was changed. For a drill, give this cluster another tiering.url and "
-                    + $"add {source.Url} to backup.locations. To replace the running cluster and stop its uploads and backups, add --take-over"
-            )
-            : [];
+        owner = new OwnerActivity(services, own, cancellationToken);
+        return !request.TakesOver && await owner.IsRunningAsync() ? throw InUse(own) : [];
     }
+
+    private BackupException InUse(BackupStore own) =>
+        new(
+            ErrorCode.PreconditionFailed,
+            $"a running cluster is using {own.Url}, and nothing was changed. For a drill, give this cluster another tiering.url and "
+                + $"add {source.Url} to backup.locations. To replace the running cluster and stop its uploads and backups, add --take-over"
+        );
 
     /// <summary>An older backup must not give back access that has been denied since.</summary>
     private async Task<AccessRule[]> FindLaterDenialsAsync(StoredCut restored)
@@ -197,7 +215,12 @@ internal sealed class ClusterRestore(
         }
 
         PlannedTopic[] topics = Plan(cut, manifest);
-        BackupState state = new(services.Environment.NewId()) { RestoredCut = cut.Key, IsRestoring = true, CoversAllTopics = true };
+        BackupState state = new(services.Environment.NewId())
+        {
+            RestoredCut = cut.Key,
+            IsRestoring = true,
+            CoversAllTopics = true,
+        };
         await services.ImportAsync([CutMetadata.ProgressEntry(manifest.Image, state)], cancellationToken);
         if (own is not null)
         {
@@ -215,7 +238,9 @@ internal sealed class ClusterRestore(
         {
             HashSet<TopicId> copied = [.. manifest.Partitions.Select(static copy => copy.Partition.Topic).Except(lost)];
             await services.ImportAsync(
-                CutMetadata.Entries(manifest.Image, copied.Contains, UnixMillis.From(services.Time)).Concat(denials.Select(BackupEntries.Of)),
+                CutMetadata
+                    .Entries(manifest.Image, copied.Contains, UnixMillis.From(services.Time))
+                    .Concat(denials.Select(BackupEntries.Of)),
                 cancellationToken
             );
         }
@@ -227,11 +252,14 @@ internal sealed class ClusterRestore(
 
         // A restore that needed no tiering store inherits the store later, if the original cluster has stopped.
         state = state with { IsRestoring = false, Predecessor = own is null ? cut.Generation.Owner : Guid.Empty };
-        await services.ImportAsync([
-            .. topics.Select(topic => EntryOf(topic, cut)),
-            .. manifest.Image.DeletedTopics.All.Select(static deleted => BackupEntries.OfCancelled(deleted.Topic.Id)), // frees their ranges
-            CutMetadata.ProgressEntry(manifest.Image, state),
-        ], cancellationToken);
+        await services.ImportAsync(
+            [
+                .. topics.Select(topic => EntryOf(topic, cut)),
+                .. manifest.Image.DeletedTopics.All.Select(static deleted => BackupEntries.OfCancelled(deleted.Topic.Id)), // frees their ranges
+                CutMetadata.ProgressEntry(manifest.Image, state),
+            ],
+            cancellationToken
+        );
         await services.Restores.FinishAsync(default, cancellationToken);
         return true;
     }

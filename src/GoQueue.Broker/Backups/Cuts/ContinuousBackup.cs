@@ -19,6 +19,7 @@ internal sealed class ContinuousBackup(BackupServices services)
     private bool listsReusedParts = true;
     private string sampledKey = string.Empty;
     private long failures;
+    private volatile bool isSuspect; // a backup has found damage, which earlier backups may share
 
     public BackupHealth Health { get; private set; } = BackupHealth.Unknown;
 
@@ -71,7 +72,8 @@ internal sealed class ContinuousBackup(BackupServices services)
         {
             BackupHealth health = Health;
             bool isDue =
-                health.Damage.Length > 0
+                isSuspect
+                || health.Damage.Length > 0
                 || UnixMillis.From(services.Time).Value - health.VerifiedAt.Value >= options.VerifyInterval.TotalMilliseconds;
             bool isWaiting = attempted is { } last && services.Time.GetElapsedTime(last) < RetryIntervals * services.Interval;
             if (!IsResponsible || health is not { Failure: null, CompleteAt.Value: > 0 } || !isDue || isWaiting)
@@ -79,6 +81,7 @@ internal sealed class ContinuousBackup(BackupServices services)
                 continue;
             }
 
+            isSuspect = false;
             BackupStore store = services.Locations.Resolve(string.Empty).OrThrow();
             BackupVerifier verifier = new(services, store, cancellationToken)
             {
@@ -126,12 +129,18 @@ internal sealed class ContinuousBackup(BackupServices services)
         {
             await LoadAsync(store, cancellationToken);
             string[] damaged = [];
-            CutWriter writer = new(services, store, progress, cancellationToken) { AllowsPartial = request.AllowsPartial, Pins = request.Pins };
+            CutWriter writer = new(services, store, progress, cancellationToken)
+            {
+                AllowsPartial = request.AllowsPartial,
+                Pins = request.Pins,
+            };
             StoredCut cut = await writer.WriteAsync(async previous =>
             {
                 await SampleAsync(previous, cancellationToken);
                 damaged = Health.DamagedParts;
-                return await FindDamageAsync(previous, damaged, cancellationToken);
+                TopicPartition[] affected = [.. await FindDamageAsync(previous, damaged, cancellationToken)];
+                isSuspect |= affected.Length > 0;
+                return affected;
             });
             string[] outdated = [.. BackupReport.Shorten([.. cut.DescribeOutdated(static _ => true)])];
             if (Health.Failure is not null)
@@ -194,7 +203,11 @@ internal sealed class ContinuousBackup(BackupServices services)
         }
     }
 
-    private async Task<IEnumerable<TopicPartition>> FindDamageAsync(StoredCut previous, string[] damaged, CancellationToken cancellationToken)
+    private async Task<IEnumerable<TopicPartition>> FindDamageAsync(
+        StoredCut previous,
+        string[] damaged,
+        CancellationToken cancellationToken
+    )
     {
         HashSet<string> keys = new(damaged, StringComparer.Ordinal);
         Func<BackupPart, bool> exists = listsReusedParts

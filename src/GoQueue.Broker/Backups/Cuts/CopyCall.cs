@@ -65,7 +65,9 @@ internal sealed record CopyCall(CopyStep Step, string Url, Generation Generation
         )
         {
             Commits = from.ReadList(static (ref FieldReader item) => (new Offset(item.ReadNumber()), item.ReadMarker())),
-            SmallParts = from.IsAtEnd ? null : from.ReadList(static (ref FieldReader item) => item.ReadBlob(PackSlot.MaxPartBytes).ToArray()),
+            SmallParts = from.IsAtEnd
+                ? null
+                : from.ReadList(static (ref FieldReader item) => item.ReadBlob(PackSlot.MaxPartBytes).ToArray()),
         };
         return from.IsAtEnd && call.Step is >= CopyStep.Begin and <= CopyStep.Repair
             ? call

@@ -58,10 +58,17 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
         if (!store.IsTieringStore)
         {
             // The partition leaders delete the ranges of the tiering store, which they also read.
-            await DeleteRangesAsync(RangeName.Root, (partition, range) => DeletionPolicy.MayDeleteRange(partition, range, range.Generation, needs));
+            await DeleteRangesAsync(RangeName.Root, (partition, range) =>
+                DeletionPolicy.MayDeleteRange(partition, range, range.Generation, needs)
+            );
         }
 
-        return new BackupReport { IsFinished = true, Url = store.Url, Backup = id };
+        return new BackupReport
+        {
+            IsFinished = true,
+            Url = store.Url,
+            Backup = id,
+        };
 
         static bool IsComplete(CutName cut) => !cut.IsIncomplete;
     }
@@ -113,10 +120,17 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
             warnings.Add($"the backups also have the dead-letter topic {DeadLetterTopic.Of(name)}; erase it separately");
         }
 
-        return new BackupReport { IsFinished = true, Url = store.Url, Topics = erased.Count, Warnings = warnings };
+        return new BackupReport
+        {
+            IsFinished = true,
+            Url = store.Url,
+            Topics = erased.Count,
+            Warnings = warnings,
+        };
     }
 
-    private static bool Exists(MetadataImage image, TopicId topic) => image.TryGetTopic(topic, out _) || image.DeletedTopics.Contains(topic);
+    private static bool Exists(MetadataImage image, TopicId topic) =>
+        image.TryGetTopic(topic, out _) || image.DeletedTopics.Contains(topic);
 
     private async Task RewriteAsync(CutName cut, CutManifest manifest, TopicId topic)
     {

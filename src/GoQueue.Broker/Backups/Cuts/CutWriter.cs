@@ -142,7 +142,9 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
         };
 
         PartitionCopy CopyOf(TopicPartition partition) =>
-            skipped.ContainsKey(partition) ? previousCopies.GetValueOrDefault(partition) ?? PartitionCopy.Empty(partition) : copies[partition];
+            skipped.ContainsKey(partition)
+                ? previousCopies.GetValueOrDefault(partition) ?? PartitionCopy.Empty(partition)
+                : copies[partition];
     }
 
     /// <summary>Runs a step for the partitions that are not skipped, and uploads the packs that fill up.</summary>

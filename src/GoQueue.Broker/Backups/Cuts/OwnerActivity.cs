@@ -13,18 +13,20 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
     /// <summary>The clocks of the two clusters may differ by this much.</summary>
     private static readonly TimeSpan MaxSkew = TimeSpan.FromMinutes(5);
 
+    private Signs? seen;
+
     public static async Task<Heartbeat?> ReadAsync(BackupStore store, Generation owner, CancellationToken cancellationToken) =>
         Heartbeat.Read((await store.InspectAsync(Generation.Root + owner, Heartbeat.MaxBytes, static _ => true, cancellationToken)).Bytes);
 
     /// <summary>Returns immediately if the owner has been silent for minutes. Otherwise waits until it writes or misses three heartbeats.</summary>
-    public async Task<bool> IsRunningAsync(Generation owner)
+    public async Task<bool> IsRunningAsync()
     {
-        (Heartbeat? heartbeat, CutName? cut) = await ObserveAsync(owner);
+        Signs signs = seen = await ObserveAsync();
 
         // An owner of an earlier release writes only backups, probably at the interval that this cluster has.
-        TimeSpan period = heartbeat?.Period ?? services.Interval;
+        TimeSpan period = signs.Heartbeat?.Period ?? services.Interval;
         TimeSpan window = (MissedHeartbeats * period) + Slack;
-        long lastWrite = Math.Max(heartbeat?.Time.Value ?? 0, cut?.Time.Value ?? 0);
+        long lastWrite = Math.Max(signs.Heartbeat?.Time.Value ?? 0, signs.Cut?.Time.Value ?? 0);
         if (UnixMillis.From(services.Time).Value - lastWrite > (window + MaxSkew).TotalMilliseconds)
         {
             return false;
@@ -33,7 +35,7 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
         for (long started = services.Time.GetTimestamp(); services.Time.GetElapsedTime(started) < window; )
         {
             await Task.Delay(Poll, services.Time, cancellationToken);
-            if (await ObserveAsync(owner) != (heartbeat, cut))
+            if (await HasWrittenAsync())
             {
                 return true;
             }
@@ -42,6 +44,15 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
         return false;
     }
 
-    private async Task<(Heartbeat?, CutName?)> ObserveAsync(Generation owner) =>
-        (await ReadAsync(store, owner, cancellationToken), (await store.ListCutsAsync(owner, cancellationToken)).LastOrDefault());
+    /// <summary>Returns whether any cluster has written since <see cref="IsRunningAsync"/> was called; false if it was not called.</summary>
+    public async Task<bool> HasWrittenAsync() => seen is not null && await ObserveAsync() != seen;
+
+    private async Task<Signs> ObserveAsync()
+    {
+        Generation owner = (await store.ListGenerationsAsync(cancellationToken)).LastOrDefault();
+        CutName[] cuts = await store.ListCutsAsync(owner, cancellationToken);
+        return new Signs(owner, await ReadAsync(store, owner, cancellationToken), cuts.LastOrDefault());
+    }
+
+    private sealed record Signs(Generation Owner, Heartbeat? Heartbeat, CutName? Cut);
 }

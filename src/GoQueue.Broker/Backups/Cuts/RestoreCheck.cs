@@ -23,7 +23,10 @@ internal sealed record RestoreCheck(string[] Damage, IReadOnlySet<TopicId> Lost)
         string[] problems = [.. damage.Select(one => one.Describe(cut.Manifest)), .. cut.DescribeOutdated(selects)];
         if (problems.Length > 0 && !request.AllowsPartial)
         {
-            IEnumerable<TopicId> affected = damage.Select(static one => one.Partition).Concat(cut.Manifest.Outdated).Select(static one => one.Topic);
+            IEnumerable<TopicId> affected = damage
+                .Select(static one => one.Partition)
+                .Concat(cut.Manifest.Outdated)
+                .Select(static one => one.Topic);
             throw new BackupException(
                 ErrorCode.PreconditionFailed,
                 $"backup {cut.Name.Id} cannot restore these topics in full: {NamesOf(cut, affected.Where(selects))} "
@@ -38,5 +41,8 @@ internal sealed record RestoreCheck(string[] Damage, IReadOnlySet<TopicId> Lost)
     }
 
     private static string NamesOf(StoredCut cut, IEnumerable<TopicId> ids) =>
-        string.Join(", ", cut.Manifest.Image.Topics.IntersectBy(ids, static (TopicImage topic) => topic.Id).Select(static topic => topic.Name));
+        string.Join(
+            ", ",
+            cut.Manifest.Image.Topics.IntersectBy(ids, static (TopicImage topic) => topic.Id).Select(static topic => topic.Name)
+        );
 }

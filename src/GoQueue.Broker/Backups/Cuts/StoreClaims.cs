@@ -12,7 +12,12 @@ namespace GoQueue.Broker.Backups.Cuts;
 /// Decides whether this cluster may write to a location. Claims have distinct keys, so the store needs no conditional writes. Thread-safe.
 /// </summary>
 /// <param name="hasRanges">Whether a replica on this node lists tiered ranges.</param>
-internal sealed class StoreClaims(BrokerEnvironment environment, IMetadataLog metadata, Func<bool> hasRanges, Func<TimeSpan> heartbeatPeriod)
+internal sealed class StoreClaims(
+    BrokerEnvironment environment,
+    IMetadataLog metadata,
+    Func<bool> hasRanges,
+    Func<TimeSpan> heartbeatPeriod
+)
 {
     /// <summary>A superseded cluster may upload for this long. It deletes only ranges that its newest backup does not need.</summary>
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(1);
@@ -48,7 +53,10 @@ internal sealed class StoreClaims(BrokerEnvironment environment, IMetadataLog me
 
         bool hasData =
             store.IsTieringStore
-            && (hasRanges() || (metadata.Image.Backup is { HasClaimed: true } && metadata.Image.Topics.Any(static one => one.Settings.Tiered)));
+            && (
+                hasRanges()
+                || (metadata.Image.Backup is { HasClaimed: true } && metadata.Image.Topics.Any(static one => one.Settings.Tiered))
+            );
 
         // The second listing rules out a claim that was written after the first.
         return !hasData ? null

@@ -134,13 +134,25 @@ public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment envir
             ),
         };
         PartitionLog.Delete(partitions, name + IncomingSuffix);
-        using (PartitionImport log = new(copy.Partition, partitions.Subdirectory(name + IncomingSuffix), import, environment.Time, environment.Logger))
+        using (
+            PartitionImport log = new(
+                copy.Partition,
+                partitions.Subdirectory(name + IncomingSuffix),
+                import,
+                environment.Time,
+                environment.Logger
+            )
+        )
         {
-            await new PartitionDownload(copy, part => cut.ReadAsync(part, cancellationToken), call =>
-            {
-                log.Write(call.Step == StagingStep.Write ? call.Data.Span : []);
-                return Task.FromResult<Result<long>>(log.Position);
-            }).RunAsync(import);
+            await new PartitionDownload(
+                copy,
+                part => cut.ReadAsync(part, cancellationToken),
+                call =>
+                {
+                    log.Write(call.Step == StagingStep.Write ? call.Data.Span : []);
+                    return Task.FromResult<Result<long>>(log.Position);
+                }
+            ).RunAsync(import);
         }
 
         if (partitions.Exists(name))

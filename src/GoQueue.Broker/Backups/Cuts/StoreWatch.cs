@@ -12,8 +12,7 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
     /// <summary>Why this node cannot use the store; null if it can, or if the cluster does not need the store.</summary>
     public string? Problem { get; private set; }
 
-    private bool IsNeeded =>
-        services.Interval > TimeSpan.Zero || services.Metadata.Image.Topics.Any(static topic => topic.Settings.Tiered);
+    private bool IsNeeded => services.Interval > TimeSpan.Zero || services.Metadata.Image.Topics.Any(static topic => topic.Settings.Tiered);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -77,8 +76,7 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
             return;
         }
 
-        bool hasStopped =
-            newest.Owner == predecessor && !await new OwnerActivity(services, store, cancellationToken).IsRunningAsync(newest);
+        bool hasStopped = newest.Owner == predecessor && !await new OwnerActivity(services, store, cancellationToken).IsRunningAsync();
         await (
             hasStopped
                 ? services.Claims.SeizeAsync(store, cancellationToken)

@@ -46,7 +46,9 @@ internal static class TopicGroups
         return
         [
             .. image.Groups.Where(group =>
-                ids.Contains(group.Id) || group.Declares(topic.Name) || image.Offsets.Of(group.Id).Any(one => one.Partition.Topic == topic.Id)
+                ids.Contains(group.Id)
+                || group.Declares(topic.Name)
+                || image.Offsets.Of(group.Id).Any(one => one.Partition.Topic == topic.Id)
             ),
         ];
     }

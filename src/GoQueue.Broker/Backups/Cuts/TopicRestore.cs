@@ -58,17 +58,32 @@ internal sealed class TopicRestore(
         RestoreCheck check = await RestoreCheck.RunAsync(verifier, cut, request, other => other == topic.Id, keepsRanges: false);
         if (check.Lost.Count > 0)
         {
-            throw new BackupException(ErrorCode.PreconditionFailed, $"{string.Join("; ", check.Damage)}; choose another backup with --backup");
+            throw new BackupException(
+                ErrorCode.PreconditionFailed,
+                $"{string.Join("; ", check.Damage)}; choose another backup with --backup"
+            );
         }
 
         GroupImage[] groups = await TopicGroups.FindAsync(cut, topic, copies, cancellationToken);
         WarnAbout(groups, cut, topic);
         if (request.Kind != BackupJobKind.DryRun)
         {
-            await BackupSteps.RetryAsync(() => RestoreAsync(cut, saved, plan, groups), services.Time, cancellationToken);
+            try
+            {
+                await BackupSteps.RetryAsync(() => RestoreAsync(cut, saved, plan, groups), services.Time, cancellationToken);
+            }
+            catch (BackupException) when (services.IsController)
+            {
+                await services.Restores.CancelAsync(plan.Id, cancellationToken); // frees the disks of a cluster that is in use
+                throw;
+            }
         }
 
-        return report with { Groups = groups.Length, Damage = check.Damage };
+        return report with
+        {
+            Groups = groups.Length,
+            Damage = check.Damage,
+        };
     }
 
     /// <summary>Without an id or a time, chooses the newest backup that has the topic, which may have been deleted since.</summary>
@@ -111,7 +126,9 @@ internal sealed class TopicRestore(
     private void WarnAbout(GroupImage[] groups, StoredCut cut, TopicImage topic)
     {
         warnings.AddRange(
-            RestoredAccess.MissingDenials(Image, cut.Manifest.Image.Access.Rules, topic.Name, Name).Select(static rule => $"ACL added: {rule}")
+            RestoredAccess
+                .MissingDenials(Image, cut.Manifest.Image.Access.Rules, topic.Name, Name)
+                .Select(static rule => $"ACL added: {rule}")
         );
         foreach (GroupImage group in groups)
         {
@@ -145,7 +162,10 @@ internal sealed class TopicRestore(
         await services.ImportAsync(
             from pair in pairs
             from some in cut.Manifest.Image.Offsets.Of(pair.Saved.Id).Where(offset => offset.Partition.Topic == saved.Topic.Id).Chunk(200)
-            select BackupEntries.Of(pair.Current, some.Select(offset => offset with { Partition = offset.Partition with { Topic = plan.Id } })),
+            select BackupEntries.Of(
+                pair.Current,
+                some.Select(offset => offset with { Partition = offset.Partition with { Topic = plan.Id } })
+            ),
             cancellationToken
         );
         BackupSteps.ThrowIfFailed(
@@ -193,7 +213,15 @@ internal sealed class TopicRestore(
                     PartitionDownload download = new(
                         copy,
                         part => cut.ReadAsync(part, cancellationToken),
-                        call => services.Restores.Nodes.CallAsync(nodes, call with { Partition = call.Partition with { Topic = plan.Id } }, cancellationToken)
+                        call =>
+                            services.Restores.Nodes.CallAsync(
+                                nodes,
+                                call with
+                                {
+                                    Partition = call.Partition with { Topic = plan.Id },
+                                },
+                                cancellationToken
+                            )
                     )
                     {
                         DownloadRange = async offset =>

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 

@@ -2,6 +2,7 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;

@@ -59,7 +59,8 @@ internal static class BackupDocs
 
     public static readonly EndpointDoc Verify = new(
         "Verify backups",
-        "Downloads every object of one backup or of all backups in a location. Missing and corrupt objects are listed in damage. " + Polling,
+        "Downloads every object of one backup or of all backups in a location. Missing and corrupt objects are listed in damage. "
+            + Polling,
         Tag,
         [new(200, typeof(V1.BackupJob), Job), Fails(400), Fails(403), Fails(412), Fails(503)]
     )

@@ -35,14 +35,17 @@ internal sealed class BackupJobService(BrokerPorts broker)
             ? new V1.BackupsListResponse
             {
                 Url = listing.Url,
-                Backups = { listing.Backups.Select(static backup => new V1.StoredBackup
+                Backups =
                 {
-                    Id = backup.Id,
-                    TimeMs = backup.Time.Value,
-                    Pinned = backup.IsPinned,
-                    Incomplete = backup.IsIncomplete,
-                    Damaged = backup.IsDamaged,
-                }) },
+                    listing.Backups.Select(static backup => new V1.StoredBackup
+                    {
+                        Id = backup.Id,
+                        TimeMs = backup.Time.Value,
+                        Pinned = backup.IsPinned,
+                        Incomplete = backup.IsIncomplete,
+                        Damaged = backup.IsDamaged,
+                    }),
+                },
                 Failure = listing.Failure ?? string.Empty,
             }
             : error;
@@ -80,14 +83,20 @@ internal sealed class BackupJobService(BrokerPorts broker)
         return job.IsOk ? new V1.BackupsRestoreResponse { Job = job.Value } : job.Error;
     }
 
-    public async ValueTask<Result<V1.BackupsVerifyResponse>> VerifyAsync(V1.BackupsVerifyRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.BackupsVerifyResponse>> VerifyAsync(
+        V1.BackupsVerifyRequest request,
+        CancellationToken cancellationToken
+    )
     {
         BackupJobRequest verify = new(BackupJobKind.Verify, request.Url) { Backup = request.BackupId };
         Result<V1.BackupJob> job = await RunAsync(verify, request.JobId, cancellationToken);
         return job.IsOk ? new V1.BackupsVerifyResponse { Job = job.Value } : job.Error;
     }
 
-    public async ValueTask<Result<V1.BackupsDeleteResponse>> DeleteAsync(V1.BackupsDeleteRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.BackupsDeleteResponse>> DeleteAsync(
+        V1.BackupsDeleteRequest request,
+        CancellationToken cancellationToken
+    )
     {
         if (request is { BackupId: "", Topic: "" } or { BackupId.Length: > 0, Topic.Length: > 0 })
         {

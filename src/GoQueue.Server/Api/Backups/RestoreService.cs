@@ -107,7 +107,16 @@ internal sealed class RestoreService(BrokerPorts broker)
             placement.Add(new RestoreReplicas(replicas, inSync));
         }
 
-        return await Restores.CommitAsync(id, request.Entry.Memory, request.Prefix, placement, request.Acls.Select(static acl => acl.Memory), cancellationToken) is { } failure
+        return
+            await Restores.CommitAsync(
+                id,
+                request.Entry.Memory,
+                request.Prefix,
+                placement,
+                request.Acls.Select(static acl => acl.Memory),
+                cancellationToken
+            )
+                is { } failure
             ? failure
             : new V1.BackupsCommitTopicResponse();
     }

@@ -97,7 +97,9 @@ internal sealed class PartitionStatsReader(BrokerPorts broker, IPartitionRoutes 
     }
 
     private bool MayEstimate(TopicPartition partition) =>
-        broker.Image.Level >= FormatLevel.Three && broker.Image.TryGetTopic(partition.Topic, out TopicImage? topic) && topic.Settings.Tiered;
+        broker.Image.Level >= FormatLevel.Three
+        && broker.Image.TryGetTopic(partition.Topic, out TopicImage? topic)
+        && topic.Settings.Tiered;
 
     /// <summary>Returns the timestamps of the batch that contains the offset.</summary>
     private async ValueTask<Result<(UnixMillis First, UnixMillis Last)>> TimesAsync(

@@ -51,7 +51,11 @@ public sealed class BackupSafetyTests
         }
 
         await using TestBroker broker = site.Open("teir", disk);
-        Assert.Contains("lacks this cluster's", (await RunAsync(broker, BackupJobKind.Create, string.Empty)).Error.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "lacks this cluster's",
+            (await RunAsync(broker, BackupJobKind.Create, string.Empty)).Error.Detail,
+            StringComparison.Ordinal
+        );
         await PassAsync(broker, TimeSpan.FromMinutes(2));
         BackupStatus status = await broker.Api.BackupJobs.Monitor.GetStatusAsync(default);
         Assert.Contains("lacks this cluster's", Assert.Single(status.Problems), StringComparison.Ordinal);
@@ -79,7 +83,10 @@ public sealed class BackupSafetyTests
         Assert.Single((await source.Api.BackupJobs.Monitor.GetStatusAsync(default)).Problems);
         Assert.Empty((await RunAsync(source, Verify with { Backup = (await BackUpAsync(source)).Backup })).Require().Damage);
         Assert.Empty((await source.Api.BackupJobs.Monitor.GetStatusAsync(default)).Problems);
-        Assert.Equal([false, true], (await source.Api.BackupJobs.ListAsync(Tier, default)).Require().Backups.Select(static one => one.IsDamaged));
+        Assert.Equal(
+            [false, true],
+            (await source.Api.BackupJobs.ListAsync(Tier, default)).Require().Backups.Select(static one => one.IsDamaged)
+        );
     }
 
     [Fact]
@@ -120,7 +127,11 @@ public sealed class BackupSafetyTests
         Assert.Empty(await site.FindAsync("tier/", "gone-secret"));
         Assert.Empty((await RunAsync(source, Verify)).Require().Damage);
         await using TestBroker target = site.Open();
-        Assert.Contains("empty: gone", (await RunAsync(target, BackupJobKind.Restore, Tier, "0-2")).Require().Warnings[0], StringComparison.Ordinal);
+        Assert.Contains(
+            "empty: gone",
+            (await RunAsync(target, BackupJobKind.Restore, Tier, "0-2")).Require().Warnings[0],
+            StringComparison.Ordinal
+        );
         Assert.Equal(["0=in the same pack"], await target.ReadAllAsync(kept));
     }
 

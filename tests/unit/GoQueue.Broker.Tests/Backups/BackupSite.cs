@@ -24,7 +24,12 @@ internal sealed class BackupSite : IObjectStore
     public TestBroker Open(string? tier = "tier", VirtualDisk? disk = null, BackupOptions? options = null, DateTimeOffset? now = null) =>
         TestBroker.Open(
             disk,
-            static broker => broker with { MaintenanceInterval = TimeSpan.FromSeconds(5), Tiering = new() { DeleteDelay = TimeSpan.FromSeconds(10) } },
+            static broker =>
+                broker with
+                {
+                    MaintenanceInterval = TimeSpan.FromSeconds(5),
+                    Tiering = new() { DeleteDelay = TimeSpan.FromSeconds(10) },
+                },
             now: now,
             store: tier is null ? null : new PrefixedStore(this, tier),
             backup: (options ?? new BackupOptions { Interval = TimeSpan.Zero }) with
@@ -55,7 +60,10 @@ internal sealed class BackupSite : IObjectStore
         List<string> keys = [];
         foreach (string key in Keys(prefix))
         {
-            if (await Bucket.GetAsync(key, int.MaxValue, default) is { IsOk: true } read && read.Value.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0)
+            if (
+                await Bucket.GetAsync(key, int.MaxValue, default) is { IsOk: true } read
+                && read.Value.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0
+            )
             {
                 keys.Add(key);
             }

@@ -56,7 +56,11 @@ public sealed class CutFormatTests
         };
         string written = Convert.ToHexStringLower(manifest.Encode().Span);
         Assert.StartsWith("47514202", written, StringComparison.Ordinal);
-        Assert.EndsWith(string.Concat($"00000001 {OnePart} {Id} 00000009 00000001 {Id} 00000001".Split(' ')), written, StringComparison.Ordinal);
+        Assert.EndsWith(
+            string.Concat($"00000001 {OnePart} {Id} 00000009 00000001 {Id} 00000001".Split(' ')),
+            written,
+            StringComparison.Ordinal
+        );
 
         CutName cut = new(new Generation(2, new Guid(Id)), 7, new UnixMillis(1000), 33, 0xabcd) { IsIncomplete = true, IsPinned = true };
         Assert.EndsWith("-0000abcd-incomplete-pinned", cut.Key, StringComparison.Ordinal);

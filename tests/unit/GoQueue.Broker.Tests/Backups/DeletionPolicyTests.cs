@@ -54,7 +54,9 @@ public sealed class DeletionPolicyTests
     {
         Generation next = new(1, Guid.Empty);
         CutName[] cuts = [.. Enumerable.Range(0, 30).Select(day => Cut(day + 1, day * Day) with { Generation = day < 5 ? First : next })];
-        Assert.All(DeletionPolicy.ExpiredBackups(cuts, BackupRetention.Default, default, ownsEarlier: false), cut => Assert.Equal(next, cut.Generation));
+        Assert.All(DeletionPolicy.ExpiredBackups(cuts, BackupRetention.Default, default, ownsEarlier: false), cut =>
+            Assert.Equal(next, cut.Generation)
+        );
         Assert.Contains(cuts[0], DeletionPolicy.ExpiredBackups(cuts, BackupRetention.Default, default, ownsEarlier: true));
 
         HashSet<string> used = [];

@@ -30,7 +30,13 @@ public sealed class OperatorModelTests
     private bool hasDamage;
 
     /// <summary>The environment variable OPERATOR_SEEDS selects a longer run.</summary>
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, int.TryParse(Environment.GetEnvironmentVariable("OPERATOR_SEEDS"), CultureInfo.InvariantCulture, out int count) ? count : 4)];
+    public static TheoryData<int> Seeds =>
+        [
+            .. Enumerable.Range(
+                1,
+                int.TryParse(Environment.GetEnvironmentVariable("OPERATOR_SEEDS"), CultureInfo.InvariantCulture, out int count) ? count : 4
+            ),
+        ];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -40,8 +46,20 @@ public sealed class OperatorModelTests
         active = site.Open(options: Options);
         Func<Task>[] actions =
         [
-            PublishAsync, PublishAsync, PublishAsync, CreateBackupAsync, CreateBackupAsync, WaitAsync, WaitAsync,
-            PurgeAsync, DeleteTopicAsync, DeleteBackupAsync, DrillAsync, TakeOverAsync, MistypeUrlAsync, DamageAsync,
+            PublishAsync,
+            PublishAsync,
+            PublishAsync,
+            CreateBackupAsync,
+            CreateBackupAsync,
+            WaitAsync,
+            WaitAsync,
+            PurgeAsync,
+            DeleteTopicAsync,
+            DeleteBackupAsync,
+            DrillAsync,
+            TakeOverAsync,
+            MistypeUrlAsync,
+            DamageAsync,
         ];
         try
         {
@@ -115,14 +133,19 @@ public sealed class OperatorModelTests
 
     /// <summary>Lets both clusters upload, evict and delete.</summary>
     private Task WaitAsync() =>
-        Task.WhenAll(PassAsync(active, TimeSpan.FromMinutes(3)), fenced is null ? Task.CompletedTask : PassAsync(fenced, TimeSpan.FromMinutes(3)));
+        Task.WhenAll(
+            PassAsync(active, TimeSpan.FromMinutes(3)),
+            fenced is null ? Task.CompletedTask : PassAsync(fenced, TimeSpan.FromMinutes(3))
+        );
 
     private async Task PurgeAsync()
     {
         if (AnyTopic() is var name && topics.ContainsKey(name))
         {
             TopicPartition partition = active.PartitionsOf(name)[0];
-            (await active.Partitions.DeleteMessagesAsync(partition, (await active.OffsetsAsync(partition)).HighWatermark, default)).Require();
+            (
+                await active.Partitions.DeleteMessagesAsync(partition, (await active.OffsetsAsync(partition)).HighWatermark, default)
+            ).Require();
             topics[name] = [];
         }
     }
@@ -188,7 +211,10 @@ public sealed class OperatorModelTests
     private async Task DamageAsync()
     {
         await CreateBackupAsync();
-        string[] keys = [.. (await active.Api.BackupJobs.Downloads.ListAsync(Tier, string.Empty, default)).Require().Keys.Skip(1).SkipLast(1)];
+        string[] keys =
+        [
+            .. (await active.Api.BackupJobs.Downloads.ListAsync(Tier, string.Empty, default)).Require().Keys.Skip(1).SkipLast(1),
+        ];
         if (keys.Length > 0)
         {
             string key = $"tier/{keys[random.Next(keys.Length)]}";

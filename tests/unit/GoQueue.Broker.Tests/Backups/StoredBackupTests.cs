@@ -157,7 +157,9 @@ public sealed class StoredBackupTests
         string denied = Assert.Single(site.Keys("saved/monday/parts/"));
         int reads = 0; // one for the verification, and then one for each partition
         site.Intercept = key =>
-            Task.FromResult<Error?>(key == denied && Interlocked.Increment(ref reads) > 4 ? new Error(ErrorCode.Internal, "interrupted") : null);
+            Task.FromResult<Error?>(
+                key == denied && Interlocked.Increment(ref reads) > 4 ? new Error(ErrorCode.Internal, "interrupted") : null
+            );
         await using (TestBroker interrupted = site.Open(tier: null, disk))
         {
             await FailsAsync(interrupted, BackupJobKind.Restore, OneOff, "interrupted");

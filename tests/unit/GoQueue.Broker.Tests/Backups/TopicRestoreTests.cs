@@ -42,9 +42,17 @@ public sealed class TopicRestoreTests
         Assert.Equal(expected, await broker.ReadAllAsync(broker.PartitionsOf("copy")[0]));
         Assert.Equal(["orders-secret", "waiting"], await new Worker(broker.Groups, "billing", "copy").ValuesAsync());
         Assert.Empty(await ReadRetainedAsync(broker, orders));
-        Assert.Contains("already been restored", (await RunAsync(broker, Copy with { At = before })).Require().Warnings[0], StringComparison.Ordinal);
+        Assert.Contains(
+            "already been restored",
+            (await RunAsync(broker, Copy with { At = before })).Require().Warnings[0],
+            StringComparison.Ordinal
+        );
         Assert.Equal(ErrorCode.TopicAlreadyExists, (await RunAsync(broker, Copy with { NewName = string.Empty })).Error.Code);
-        Assert.Contains("the oldest is", (await RunAsync(broker, Copy with { At = new UnixMillis(1) })).Error.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "the oldest is",
+            (await RunAsync(broker, Copy with { At = new UnixMillis(1) })).Error.Detail,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -77,7 +85,11 @@ public sealed class TopicRestoreTests
         await AddAsync(broker, Reading("bob", "public") with { IsPrefix = true });
         await BackUpAsync(broker);
 
-        Assert.Contains("would expose", (await RunAsync(broker, Copy with { NewName = "public.orders" })).Error.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "would expose",
+            (await RunAsync(broker, Copy with { NewName = "public.orders" })).Error.Detail,
+            StringComparison.Ordinal
+        );
         Assert.False((await RunAsync(broker, Copy with { NewName = "acme/orders" })).IsOk);
         (await RunAsync(broker, Copy with { Backup = "0-1" })).Require();
         await using TestBroker earlier = site.Open("other");
@@ -85,8 +97,12 @@ public sealed class TopicRestoreTests
         foreach ((TestBroker target, string topic) in ((TestBroker, string)[])[(broker, "copy"), (earlier, "orders")])
         {
             AccessPolicy policy = new(target.Metadata.Image.Access.Rules, target.Metadata.Image.Tenants);
-            Assert.False(policy.Decide("eve", [AccessRoles.Consumer], "default", AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed);
-            Assert.True(policy.Decide("ann", [AccessRoles.Consumer], "default", AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed);
+            Assert.False(
+                policy.Decide("eve", [AccessRoles.Consumer], "default", AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed
+            );
+            Assert.True(
+                policy.Decide("ann", [AccessRoles.Consumer], "default", AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed
+            );
         }
     }
 
@@ -107,8 +123,16 @@ public sealed class TopicRestoreTests
     }
 
     private static AccessRule Reading(string user, string topic) =>
-        new() { Subject = AccessSubject.User(user), Actions = AccessActions.Consume, Resource = ResourceKind.Topic, Name = topic };
+        new()
+        {
+            Subject = AccessSubject.User(user),
+            Actions = AccessActions.Consume,
+            Resource = ResourceKind.Topic,
+            Name = topic,
+        };
 
     private static async Task AddAsync(TestBroker broker, AccessRule rule) =>
-        (await broker.Metadata.ProposeAsync(new AlterAccessCommand([new AccessChange.AddRule(rule)], MayLeaveNoAdmin: true), default)).Require();
+        (
+            await broker.Metadata.ProposeAsync(new AlterAccessCommand([new AccessChange.AddRule(rule)], MayLeaveNoAdmin: true), default)
+        ).Require();
 }

@@ -54,7 +54,7 @@ public sealed class ColdBacklogTests
         {
             IReadOnlyList<Delivered> leased = await worker.PollAsync(max: perBatch, visibility: TimeSpan.FromHours(1));
             Assert.NotEmpty(leased);
-            await worker.SettleAsync(Settlement.Ack, leased);
+            await worker.AckAsync(leased);
             left -= leased.Count;
         }
 

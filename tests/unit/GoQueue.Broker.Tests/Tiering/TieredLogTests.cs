@@ -188,7 +188,9 @@ public sealed class TieredLogTests
         (await topic.Broker.Topics.AlterAsync(TieredTopic.Name, TieredTopic.Settings, null, default)).Require();
         await topic.UntilAsync(() => topic.Loop.FirstKept.Value >= 39, "the segments are evicted");
         Assert.Equal(published, await topic.Broker.ReadAllAsync(topic.Partition));
-        Assert.All(uploaded.Where(one => RangeName.FromKey(one.Key)?.End.Value <= 39), one => Assert.Equal(one.Value, topic.Store.Objects[one.Key]));
+        Assert.All(uploaded.Where(one => RangeName.FromKey(one.Key)?.End.Value <= 39), one =>
+            Assert.Equal(one.Value, topic.Store.Objects[one.Key])
+        );
     }
 
     [Fact]
