@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
@@ -11,9 +12,22 @@ public static class RestoredAccess
     /// <param name="saved">The ACLs in the backup. The source topic may have lost its ACLs since, or belong to another cluster.</param>
     public static AccessRule[] MissingDenials(MetadataImage image, IEnumerable<AccessRule> saved, string source, string target)
     {
-        HashSet<AccessRule> present = [.. DenialsOf(image.Access.Rules, target, target)];
-        return [.. DenialsOf(image.Access.Rules.Concat(saved), source, target).Where(present.Add)];
+        HashSet<AccessRule> present = [.. DenialsOf(image, image.Access.Rules, [target], target)];
+        HashSet<string> sources = image.DeadLetterSources.Upstream(source);
+        return [.. DenialsOf(image, image.Access.Rules.Concat(saved), sources, target).Where(present.Add)];
     }
+
+    /// <summary>Returns the deny ACLs that protect a topic, including those that a dead-letter topic inherits, as ACLs of that topic.</summary>
+    public static IEnumerable<AccessRule> DenialsOf(MetadataImage image, string topic) =>
+        DenialsOf(image, image.Access.Rules, image.DeadLetterSources.Upstream(topic), topic);
+
+    /// <summary>A restored cluster derives the sources of dead-letter topics from its groups. Returns the denials of all other sources.</summary>
+    public static IEnumerable<AccessRule> DenialsOfFormerSources(MetadataImage image) =>
+        from topic in image.Topics
+        from source in image.DeadLetterSources.Of(topic.Name)
+        where !image.Groups.Any(one => one.Settings?.DeadLetterTopic == topic.Name && one.Declares(source))
+        from rule in DenialsOf(image, image.Access.Rules, image.DeadLetterSources.Upstream(source), topic.Name)
+        select rule;
 
     /// <summary>Returns an error if the name of the restored topic gives it readers that the source topic does not have.</summary>
     public static Error? CheckName(MetadataImage image, string source, string target)
@@ -36,16 +50,22 @@ public static class RestoredAccess
             : null;
     }
 
-    private static IEnumerable<AccessRule> DenialsOf(IEnumerable<AccessRule> rules, string topic, string newName) =>
+    /// <param name="sources">Topic names and patterns.</param>
+    private static IEnumerable<AccessRule> DenialsOf(
+        MetadataImage image,
+        IEnumerable<AccessRule> rules,
+        HashSet<string> sources,
+        string name
+    ) =>
         rules
-            .Where(rule => rule.IsDenied && Covers(rule, topic))
-            .Select(rule => rule with { Id = 0, Resource = ResourceKind.Topic, Name = newName, IsPrefix = false });
+            .Where(rule => rule.IsDenied && sources.Any(source => Covers(image, rule, source)))
+            .Select(rule => rule with { Id = 0, Resource = ResourceKind.Topic, Name = name, IsPrefix = false });
 
     private static AccessRule? FindWider(MetadataImage image, string source, string target)
     {
-        AccessRule[] readers = [.. AccessRoles.Rules.Concat(image.Access.Rules).Where(rule => AllowsReading(rule, source))];
+        AccessRule[] readers = [.. AccessRoles.Rules.Concat(image.Access.Rules).Where(rule => AllowsReading(image, rule, source))];
         return image.Access.Rules.FirstOrDefault(rule =>
-            AllowsReading(rule, target) && !Array.Exists(readers, reader => Includes(image, reader, rule))
+            AllowsReading(image, rule, target) && !Array.Exists(readers, reader => Includes(image, reader, rule))
         );
     }
 
@@ -60,14 +80,19 @@ public static class RestoredAccess
             )
         );
 
-    private static bool AllowsReading(AccessRule rule, string topic) =>
-        !rule.IsDenied && (rule.Actions & AccessActions.Consume) != 0 && Covers(rule, topic);
+    private static bool AllowsReading(MetadataImage image, AccessRule rule, string topic) =>
+        !rule.IsDenied && (rule.Actions & AccessActions.Consume) != 0 && Covers(image, rule, topic);
 
-    private static bool Covers(AccessRule rule, string topic) =>
-        rule is { GrantedRole: null, Resource: ResourceKind.Topic or ResourceKind.Any }
-        && (
-            rule.IsPrefix
-                ? topic.StartsWith(rule.Name, StringComparison.Ordinal)
-                : rule.Name == topic || (rule.Name == DeadLetterTopic.SourceOf(topic) && (rule.IsDenied || !rule.IsKafka))
-        );
+    /// <summary>For a pattern, returns whether the ACL can cover a topic that matches it.</summary>
+    private static bool Covers(MetadataImage image, AccessRule rule, string topic)
+    {
+        string tenant = image.Tenants.OwnerOf(topic);
+        bool isInTenant =
+            (image.Level < FormatLevel.Three && rule.Name.Length == 0) || (TenantUsers.TenantOf(rule, image.Tenants) ?? tenant) == tenant;
+        bool isNamed =
+            (rule.IsPrefix ? topic.StartsWith(rule.Name, StringComparison.Ordinal) : rule.Name == topic)
+            || (rule.Name == DeadLetterTopic.SourceOf(topic) && (rule.IsDenied || !rule.IsKafka))
+            || (TopicPattern.IsPattern(topic) && rule.Name.StartsWith(topic.Split('*')[0], StringComparison.Ordinal));
+        return rule is { GrantedRole: null, Resource: ResourceKind.Topic or ResourceKind.Any } && isInTenant && isNamed;
+    }
 }

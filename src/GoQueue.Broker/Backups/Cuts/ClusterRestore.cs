@@ -67,7 +67,7 @@ internal sealed class ClusterRestore(
             source.IsTieringStore
         );
         lost = check.Lost;
-        AccessRule[] denials = await FindLaterDenialsAsync(stored);
+        AccessRule[] denials = [.. await FindLaterDenialsAsync(stored), .. RestoredAccess.DenialsOfFormerSources(manifest.Image)];
         if (own is not null && owner is not null && await owner.HasWrittenAsync())
         {
             throw InUse(own); // the owner came back while the backup was verified
@@ -86,7 +86,7 @@ internal sealed class ClusterRestore(
             [
                 .. report.Warnings,
                 .. takeover,
-                .. BackupReport.Shorten([.. denials.Select(static rule => $"this ACL of the newest backup is also restored: {rule}")]),
+                .. BackupReport.Shorten([.. denials.Select(static rule => $"ACL added, so that access stays denied: {rule}")]),
                 .. BackupReport.Shorten([.. topics.SelectMany(static topic => topic.Plan.Warnings)]),
             ],
         };

@@ -127,7 +127,7 @@ internal sealed class TopicRestore(
     {
         warnings.AddRange(
             RestoredAccess
-                .MissingDenials(Image, cut.Manifest.Image.Access.Rules, topic.Name, Name)
+                .MissingDenials(Image, RestoredAccess.DenialsOf(cut.Manifest.Image, topic.Name), topic.Name, Name)
                 .Select(static rule => $"ACL added: {rule}")
         );
         foreach (GroupImage group in groups)
@@ -169,7 +169,13 @@ internal sealed class TopicRestore(
             cancellationToken
         );
         BackupSteps.ThrowIfFailed(
-            await services.Restores.CommitAsync(plan.Id, saved, plan.Partitions, cut.Manifest.Image.Access.Rules, cancellationToken)
+            await services.Restores.CommitAsync(
+                plan.Id,
+                saved,
+                plan.Partitions,
+                RestoredAccess.DenialsOf(cut.Manifest.Image, saved.Topic.Name),
+                cancellationToken
+            )
         );
         return true;
     }

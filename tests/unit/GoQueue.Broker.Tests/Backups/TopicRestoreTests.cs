@@ -96,7 +96,7 @@ public sealed class TopicRestoreTests
         (await RunAsync(earlier, BackupJobKind.Restore, Tier, "0-1")).Require();
         foreach ((TestBroker target, string topic) in ((TestBroker, string)[])[(broker, "copy"), (earlier, "orders")])
         {
-            AccessPolicy policy = new(target.Metadata.Image.Access.Rules, target.Metadata.Image.Tenants);
+            AccessPolicy policy = AccessPolicy.Of(target.Metadata.Image);
             Assert.False(
                 policy.Decide("eve", [AccessRoles.Consumer], "default", AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed
             );
