@@ -187,6 +187,7 @@ internal sealed partial class PartitionTable
         TryRemove(id, out _);
         Log.BeginsAnew(environment.Logger, id, loop.DamagedAt, partition!.Leader!.Value, id + DamagedSuffix);
         await loop.CloseAsync();
+        await inventory.RemoveAsync(this, id);
         try
         {
             await (environment.Openers ?? environment.Readers).RunAsync(() =>

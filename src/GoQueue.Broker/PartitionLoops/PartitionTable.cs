@@ -227,7 +227,7 @@ internal sealed partial class PartitionTable(
         Offset first = snapshot.LogStart;
         TryRemove(id, out _);
         await loop.CloseAsync();
-        await inventory.StoreAsync(this); // without this replica, whose earlier start would count as missing after a crash
+
         await RemoveFilesAsync(id.ToString(), id);
         try
         {
@@ -362,7 +362,6 @@ internal sealed partial class PartitionTable(
             await loop.CloseAsync();
         }
 
-        inventory.Forget(partition);
         unopenable.TryRemove(partition, out _);
         kept.TryRemove(partition, out _);
         await RemoveFilesAsync(partition.ToString(), partition);
@@ -371,6 +370,7 @@ internal sealed partial class PartitionTable(
 
     private async Task RemoveFilesAsync(string name, TopicPartition partition)
     {
+        await inventory.RemoveAsync(this, partition);
         try
         {
             await (environment.Openers ?? environment.Readers).RunAsync(() =>

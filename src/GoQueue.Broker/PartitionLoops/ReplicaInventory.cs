@@ -54,7 +54,7 @@ internal sealed class ReplicaInventory
     public PartitionLoopOptions AddTo(PartitionLoopOptions options, TopicPartition partition) =>
         unopened.TryGetValue(partition, out InventoryEntry entry) ? options with { Inventory = entry } : options;
 
-    /// <summary>Call when the log has been opened or removed. Thread-safe.</summary>
+    /// <summary>Call when the log has been opened. Thread-safe.</summary>
     public void Forget(TopicPartition partition) => unopened.TryRemove(partition, out _);
 
     /// <summary>Runs until cancelled. A change in the set of replicas is stored within a second.</summary>
@@ -82,19 +82,28 @@ internal sealed class ReplicaInventory
     }
 
     /// <summary>Writes the file if it is out of date. Thread-safe.</summary>
-    public Task StoreAsync(PartitionTable table)
+    public Task StoreAsync(PartitionTable table) => Enqueue(table, null);
+
+    /// <summary>Call before the files of a closed replica are removed, so that they do not count as missing after a crash.</summary>
+    public Task RemoveAsync(PartitionTable table, TopicPartition partition)
+    {
+        Forget(partition);
+        return Enqueue(table, partition);
+    }
+
+    private Task Enqueue(PartitionTable table, TopicPartition? onlyIfListed)
     {
         lock (gate)
         {
-            return storing = StoreAfterAsync(storing, table);
+            return storing = StoreAfterAsync(storing, table, onlyIfListed);
         }
     }
 
-    private async Task StoreAfterAsync(Task earlier, PartitionTable table)
+    private async Task StoreAfterAsync(Task earlier, PartitionTable table, TopicPartition? onlyIfListed)
     {
         await earlier;
         MetadataImage image = metadata.Image;
-        if (image.Level < FormatLevel.Three)
+        if (image.Level < FormatLevel.Three || (onlyIfListed is { } removed && !stored.ContainsKey(removed)))
         {
             return;
         }
@@ -114,7 +123,8 @@ internal sealed class ReplicaInventory
             }
         }
 
-        foreach (PartitionLoop loop in table.InOrder())
+        // One write omits all replicas that are about to be removed.
+        foreach (PartitionLoop loop in table.InOrder().Where(loop => IsAssigned(image, loop.Partition)))
         {
             // A missing start stays recorded until the replica is rebuilt, or until it leads and has reported the loss.
             Offset start = loop.LostAtOpen is { } lost && loop.LeadingEpoch == LeaderEpoch.None ? lost.First : loop.FirstKept;

@@ -6,6 +6,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Topics;
+using GoQueue.Storage;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
 
@@ -56,6 +57,24 @@ public sealed class DamagedReplicaTests
         await node.StartAsync();
 
         await ComesBackWholeAsync(cluster, node);
+    }
+
+    [Fact]
+    public async Task A_replica_leaves_the_inventory_before_its_files_are_deleted()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        await broker.WhileTimePassesAsync(() =>
+            Eventually.TrueAsync(() => InventoryFile.TryLoad(broker.Disk.Root)?.Count == 1, "it is listed")
+        );
+
+        await broker.Metadata.ProposeAsync(new DeleteTopicCommand(partition.Topic), CancellationToken.None);
+
+        await Eventually.TrueAsync(
+            () => !broker.Disk.Root.Subdirectory("partitions").Exists(partition.ToString()),
+            "its files are deleted"
+        );
+        Assert.Empty(InventoryFile.TryLoad(broker.Disk.Root)!);
     }
 
     [Fact]

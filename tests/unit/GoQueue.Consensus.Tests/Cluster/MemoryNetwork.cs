@@ -16,6 +16,11 @@ internal sealed class MemoryNetwork
         MemoryTransport joined = new(this, node, incarnation);
         lock (gate)
         {
+            foreach (MemoryTransport other in nodes.Values.Where(other => other.Self != node))
+            {
+                other.Post(() => other.Tell(new PeerLinkChange(node, incarnation, PeerLinkState.Up)));
+            }
+
             nodes[node] = joined;
         }
 

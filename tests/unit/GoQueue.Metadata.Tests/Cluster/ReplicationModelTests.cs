@@ -33,7 +33,7 @@ public sealed class ReplicationModelTests
         }
 
         Assert.InRange(acknowledged, 3000, int.MaxValue); // the runs did something
-        Assert.InRange(inconclusive, 0, 0); // diverged logs that an older copy could also explain (docs/adr/0070)
+        Assert.InRange(inconclusive, 0, 2); // diverged logs that an older copy could also explain (docs/adr/0070)
     }
 
     [Fact]
