@@ -176,7 +176,7 @@ def restore(s3: Seaweed) -> None:
         goqueue(node, "backup create")
     with running(3, s3.node_options("restore")) as (node, *_):
         started = time.monotonic()
-        goqueue(node, f"cluster restore --from s3://{BUCKET}/restore")
+        goqueue(node, f"backup restore --take-over --from s3://{BUCKET}/restore")
         wait("every partition has its messages", lambda: sum(now >= before for now, before in zip(ends(node), expected)) == 1000)
         conditions = f"3 nodes, 3 replicas, {SIZE_MIB // 10} MiB; one run"
         row("a restored cluster serves 1,000 partitions", f"{time.monotonic() - started:.1f} s", "60 s", conditions)

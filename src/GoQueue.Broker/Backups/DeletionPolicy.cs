@@ -67,7 +67,9 @@ internal static class DeletionPolicy
         (range.Generation == generation || (range.Generation < generation && !needs.KeepsEarlierGenerations))
         && !needs.Overlaps(partition, new OffsetRange(range.First, range.End));
 
-    /// <summary>Ages count from the newest backup, and a long gap counts only in part, so that an outage or a clock jump expires little.</summary>
+    /// <summary>
+    /// Ages count from the newest backup, and a long gap counts only in part, so that an outage or a clock jump expires little.
+    /// </summary>
     private static TimeSpan[] AgesOf(CutName[] cuts, TimeSpan longestGap)
     {
         TimeSpan[] ages = new TimeSpan[cuts.Length];

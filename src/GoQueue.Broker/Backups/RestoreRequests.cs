@@ -290,7 +290,9 @@ public sealed class RestoreRequests
         return epochs.MaxBy(static epoch => epoch.IsOk ? epoch.Value : long.MaxValue);
     }
 
-    /// <summary>The ACLs and tenants of this cluster say nothing about a topic that it never had, so such a topic can get any name.</summary>
+    /// <summary>
+    /// The ACLs and tenants of this cluster say nothing about a topic that it never had, so such a topic can get any name.
+    /// </summary>
     private static Error? CheckName(MetadataImage image, SavedTopic saved) =>
         image.TryGetTopic(saved.Topic.Name, out _) || image.TryGetTopic(saved.Topic.Id, out _) || image.IsDeleted(saved.Topic.Id)
             ? RestoredAccess.CheckName(image, saved.Topic.Name, saved.Name)

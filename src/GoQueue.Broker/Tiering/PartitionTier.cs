@@ -20,7 +20,9 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
     /// <summary>How long eviction waits for a follower that restarts its log.</summary>
     private const long MaxHoldMillis = 60_000;
 
-    /// <summary>On a full disk, an active segment of this size is sealed. A smaller one would not pay for the files of its successor.</summary>
+    /// <summary>
+    /// On a full disk, an active segment of this size is sealed. A smaller one would not pay for the files of its successor.
+    /// </summary>
     private const int MinSealedBytes = 16 << 10;
 
     private readonly List<(Offset At, Offset TieredEnd)> snapshots = []; // the first snapshot with each tiered end

@@ -19,7 +19,9 @@ internal sealed class SliceReader(RangeCache cache, TopicPartition partition, Ti
     /// <summary>An offset that is further from a known position is read with its whole chunk.</summary>
     private const int MaxSlices = 3;
 
-    /// <summary>Returns verified batches that include the offset, or null if the whole chunk is needed. The caller releases the buffer.</summary>
+    /// <summary>
+    /// Returns verified batches that include the offset, or null if the whole chunk is needed. The caller releases the buffer.
+    /// </summary>
     public async Task<Result<BufferSlice?>> ReadAsync(Offset offset)
     {
         Offset first = footer.Chunks.LastOrDefault(earlier => earlier.Position < chunk.Position, chunk with { End = range.First }).End;

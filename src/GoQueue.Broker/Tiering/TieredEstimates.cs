@@ -6,7 +6,9 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Tiering;
 
-/// <summary>Estimates times and offsets of evicted messages from the footers of their ranges, so that statistics download no messages.</summary>
+/// <summary>
+/// Estimates times and offsets of evicted messages from the footers of their ranges, so that statistics download no messages.
+/// </summary>
 public static class TieredEstimates
 {
     /// <summary>Returns null if the message is on the leader's disk, or if there is no estimate.</summary>

@@ -60,8 +60,8 @@ internal static class BackupCommands
             group,
             new Command("create", "Write a consistent backup while the cluster is in use.") { url, pin, partial, takeOver },
             new CommandText(
-                "With a URL, the backup is a separate copy of all topics. The URL must be below one of the nodes' backup.locations, or below "
-                    + "the path backups in their tiering.url. Another backup to the same URL uploads only the changes.",
+                "With a URL, the backup is a separate copy of all topics. The URL must be below one of the nodes' backup.locations, "
+                    + "or below the path backups in their tiering.url. Another backup to the same URL uploads only the changes.",
                 ("goqueue backup create --pin", "take a backup now, and keep it"),
                 ("goqueue backup create s3://offsite/prod", "write a separate copy to another bucket")
             ),

@@ -17,11 +17,15 @@ public static class RestoredAccess
         return [.. DenialsOf(image, image.Access.Rules.Concat(saved), sources, target).Where(present.Add)];
     }
 
-    /// <summary>Returns the deny ACLs that protect a topic, including those that a dead-letter topic inherits, as ACLs of that topic.</summary>
+    /// <summary>
+    /// Returns the deny ACLs that protect a topic, including those that a dead-letter topic inherits, as ACLs of that topic.
+    /// </summary>
     public static IEnumerable<AccessRule> DenialsOf(MetadataImage image, string topic) =>
         DenialsOf(image, image.Access.Rules, image.DeadLetterSources.Upstream(topic), topic);
 
-    /// <summary>A restored cluster derives the sources of dead-letter topics from its groups. Returns the denials of all other sources.</summary>
+    /// <summary>
+    /// A restored cluster derives the sources of dead-letter topics from its groups. Returns the denials of all other sources.
+    /// </summary>
     public static IEnumerable<AccessRule> DenialsOfFormerSources(MetadataImage image) =>
         from topic in image.Topics
         from source in image.DeadLetterSources.Of(topic.Name)

@@ -20,7 +20,9 @@ public sealed record BackupState(Guid Owner)
     /// <summary>Whether this cluster issued producer ids before its restore. The restored logs may contain the same ids.</summary>
     public bool HadProducers { get; init; }
 
-    /// <summary>Whether the cluster has written to its tiering store, so that an empty store indicates a wrong URL. Needs level 3.</summary>
+    /// <summary>
+    /// Whether the cluster has written to its tiering store, so that an empty store indicates a wrong URL. Needs level 3.
+    /// </summary>
     public bool HasClaimed { get; init; }
 
     /// <summary>Whether continuous backups contain all topics unless they are configured otherwise. Needs level 3.</summary>

@@ -111,6 +111,7 @@ def run_cluster(s3: Seaweed) -> None:
     cluster = Cluster("cluster")
     for node in cluster.nodes:
         node.options += s3.node_options("main", "interval=1s", "delete-delay=1s", "request-timeout=10s")
+        node.options += ["--set", "backup.retention=1s:5s"]  # backups keep the objects of a deleted topic
     try:
         cluster.start()
         wait("all brokers are registered", lambda: len(cluster.nodes[0].ok("GET", "/v1/admin/brokers")["brokers"]) == 3)

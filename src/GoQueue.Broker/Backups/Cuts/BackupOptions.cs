@@ -8,7 +8,9 @@ public sealed record BackupOptions
     /// <summary>The time between continuous backups, capped at the tiering interval. Zero disables them.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Whether continuous backups also copy topics that are not tiered. With null, they do unless the cluster predates level 3.</summary>
+    /// <summary>
+    /// Whether continuous backups also copy topics that are not tiered. With null, they do unless the cluster predates level 3.
+    /// </summary>
     public bool? IncludesAllTopics { get; init; }
 
     public BackupRetention Retention { get; init; } = BackupRetention.Default;

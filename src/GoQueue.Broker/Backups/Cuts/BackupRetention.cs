@@ -13,7 +13,9 @@ public sealed record BackupRetention(IReadOnlyList<(TimeSpan Step, TimeSpan Peri
 
     public static BackupRetention Default { get; } = Parse(DefaultText)!;
 
-    /// <summary>Parses STEP:PERIOD pairs that are separated by commas. Returns null if the text is invalid or keeps too many backups.</summary>
+    /// <summary>
+    /// Parses STEP:PERIOD pairs that are separated by commas. Returns null if the text is invalid or keeps too many backups.
+    /// </summary>
     public static BackupRetention? Parse(string text)
     {
         List<(TimeSpan Step, TimeSpan Period)> rules = [];

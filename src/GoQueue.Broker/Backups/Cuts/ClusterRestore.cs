@@ -94,7 +94,9 @@ internal sealed class ClusterRestore(
 
     private bool IsComplete(CutName cut) => Image.Backup is { IsRestoring: false } state && state.RestoredCut == cut.Key;
 
-    /// <summary>Fails unless the cluster may take over its tiering store. A dry run does not wait for the owner, and returns a warning.</summary>
+    /// <summary>
+    /// Fails unless the cluster may take over its tiering store. A dry run does not wait for the owner, and returns a warning.
+    /// </summary>
     private async Task<string[]> CheckOwnerAsync(BackupStore own, CutName cut)
     {
         Generation[] generations = await own.ListGenerationsAsync(cancellationToken);

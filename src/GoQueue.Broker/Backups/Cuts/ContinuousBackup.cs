@@ -3,7 +3,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
-/// <summary>Backs up the cluster to the tiering store once per interval and verifies the backups, while this node is the controller.</summary>
+/// <summary>
+/// Backs up the cluster to the tiering store once per interval and verifies the backups, while this node is the controller.
+/// </summary>
 internal sealed class ContinuousBackup(BackupServices services)
 {
     /// <summary>Each backup reads this many of the objects that it reuses, in turn.</summary>

@@ -12,7 +12,9 @@ namespace GoQueue.Broker.Backups.Cuts;
 /// </summary>
 internal sealed class CutCollector(BackupServices services, BackupStore store, CancellationToken cancellationToken)
 {
-    /// <summary>Applies retention after a continuous backup. Returns false if too few backups have expired to justify listing all parts.</summary>
+    /// <summary>
+    /// Applies retention after a continuous backup. Returns false if too few backups have expired to justify listing all parts.
+    /// </summary>
     public async Task<bool> CollectAsync(CutName newest)
     {
         CutName[] cuts = await store.ListCutsAsync(cancellationToken);

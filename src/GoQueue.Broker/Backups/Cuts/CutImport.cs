@@ -7,7 +7,9 @@ namespace GoQueue.Broker.Backups.Cuts;
 
 /// <summary>The <see cref="ImportOptions"/> of a partition that is restored from a cut.</summary>
 /// <param name="Checksum">Identifies the cut, so that a restore never resumes with the upload of another.</param>
-/// <param name="Epoch">The leader epoch of the appended records. It shows clients that the log diverges from the original at the cut.</param>
+/// <param name="Epoch">
+/// The leader epoch of the appended records. It shows clients that the log diverges from the original at the cut.
+/// </param>
 /// <param name="Commits">The markers of the open transactions that are committed. All others are aborted.</param>
 internal sealed record CutImport(uint Checksum, Offset Mark, LeaderEpoch Epoch, bool ExpiresProducers, TransactionId[] Commits)
 {

@@ -2,7 +2,9 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
-/// <summary>Finds out whether the cluster that owns a location is still running, by watching its heartbeats and backups. Only reads.</summary>
+/// <summary>
+/// Finds out whether the cluster that owns a location is still running, by watching its heartbeats and backups. Only reads.
+/// </summary>
 internal sealed class OwnerActivity(BackupServices services, BackupStore store, CancellationToken cancellationToken)
 {
     private const int MissedHeartbeats = 3;
@@ -18,7 +20,9 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
     public static async Task<Heartbeat?> ReadAsync(BackupStore store, Generation owner, CancellationToken cancellationToken) =>
         Heartbeat.Read((await store.InspectAsync(Generation.Root + owner, Heartbeat.MaxBytes, static _ => true, cancellationToken)).Bytes);
 
-    /// <summary>Returns immediately if the owner has been silent for minutes. Otherwise waits until it writes or misses three heartbeats.</summary>
+    /// <summary>
+    /// Returns immediately if the owner has been silent for minutes. Otherwise waits until it writes or misses three heartbeats.
+    /// </summary>
     public async Task<bool> IsRunningAsync()
     {
         Signs signs = seen = await ObserveAsync();
@@ -44,7 +48,9 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
         return false;
     }
 
-    /// <summary>Returns whether any cluster has written since <see cref="IsRunningAsync"/> was called; false if it was not called.</summary>
+    /// <summary>
+    /// Returns whether any cluster has written since <see cref="IsRunningAsync"/> was called; false if it was not called.
+    /// </summary>
     public async Task<bool> HasWrittenAsync() => seen is not null && await ObserveAsync() != seen;
 
     private async Task<Signs> ObserveAsync()

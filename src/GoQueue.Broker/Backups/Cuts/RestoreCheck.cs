@@ -9,7 +9,9 @@ namespace GoQueue.Broker.Backups.Cuts;
 internal sealed record RestoreCheck(string[] Damage, IReadOnlySet<TopicId> Lost)
 {
     /// <summary>Fails if the selected topics are damaged or outdated, unless the request allows a partial restore.</summary>
-    /// <param name="keepsRanges">Whether the tiered ranges stay where they are. A topic can then be restored despite a damaged range.</param>
+    /// <param name="keepsRanges">
+    /// Whether the tiered ranges stay where they are. A topic can then be restored despite a damaged range.
+    /// </param>
     public static async Task<RestoreCheck> RunAsync(
         BackupVerifier verifier,
         StoredCut cut,

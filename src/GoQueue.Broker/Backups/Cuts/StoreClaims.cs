@@ -107,7 +107,9 @@ internal sealed class StoreClaims(
     public Task SettleAsync(bool hasClaimed, CancellationToken cancellationToken) =>
         ImportAsync(new BackupState(metadata.Image.Backup!.Owner) { HasClaimed = hasClaimed }, cancellationToken);
 
-    /// <summary>Starts a generation after the given one, which fences the previous owner. A fenced cluster cannot take over again.</summary>
+    /// <summary>
+    /// Starts a generation after the given one, which fences the previous owner. A fenced cluster cannot take over again.
+    /// </summary>
     public async Task<Generation> TakeOverAsync(BackupStore store, int after, CancellationToken cancellationToken)
     {
         Guid owner = await OwnerAsync(cancellationToken);
@@ -212,7 +214,7 @@ internal sealed class StoreClaims(
                     + "to take it back, stop that cluster and run `goqueue backup create --take-over`"
             : !store.IsTieringStore ? "belongs to another cluster; use a new path"
             : generations[^1].Owner == metadata.Image.Backup?.Predecessor
-                ? "belongs to the cluster that this one replaces; this cluster takes it over as soon as it has seen that cluster stay silent"
+                ? "belongs to the cluster that this one replaces; this cluster takes it over if that cluster stays silent"
             : "belongs to another cluster; set tiering.url to an unused prefix, replace that cluster with `goqueue backup restore`, "
                 + "or stop it and run `goqueue backup create --take-over`";
         throw new BackupException(ErrorCode.PreconditionFailed, $"{store.Url} {problem}");

@@ -46,8 +46,8 @@ internal static class BackupDocs
 
     public static readonly EndpointDoc Restore = new(
         "Restore the cluster or a topic from a backup",
-        "Verifies a backup, and restores it into a cluster without topics. The cluster takes over its tiering.url unless the owner is still "
-            + "running. With a topic, restores only that topic into a cluster that is in use. "
+        "Verifies a backup, and restores it into a cluster without topics. The cluster takes over its tiering.url unless the owner is "
+            + "still running. With a topic, restores only that topic into a cluster that is in use. "
             + Polling,
         Tag,
         [new(200, typeof(V1.BackupJob), Job), Fails(400), Fails(403), Fails(412), Fails(503)]
