@@ -15,11 +15,13 @@ export function expandConnectionString(options: ClientOptions): ClientOptions {
   if (typeof options.address !== 'string' || !options.address.includes('=')) return options;
 
   const values = pairsOf(options.address.trim());
-  const address = values.get('Address');
-  if (!address) throw new TypeError('the connection string needs the key Address, such as Address=localhost:9000');
+  const urls = values.get('Address')?.split(',').map((url) => url.trim());
+  if (!urls) throw new TypeError('the connection string needs the key Address, such as Address=localhost:9000');
 
   const apiKey = options.apiKey ?? (values.has('ApiKeyFile') ? keyFile(values) : values.get('ApiKey'));
-  const tls = options.tls ?? tlsOf(values);
+  const address = urls.map((url) => url.replace(/^https?:\/\/([^/]*)\/?$/i, '$1'));
+  const tls = options.tls || tlsOf(values) || urls.some((url) => /^https:/i.test(url));
+  if (tls && urls.some((url) => /^http:/i.test(url))) throw new TypeError('TLS is enabled, but an address starts with http://');
   const timeout = values.get('RequestTimeout');
   const requestTimeout = options.requestTimeout ?? (timeout === undefined ? undefined : millisOf(timeout));
   return { ...options, address, ...(apiKey && { apiKey }), ...(tls && { tls }), ...(requestTimeout !== undefined && { requestTimeout }) };

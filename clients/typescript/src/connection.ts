@@ -37,14 +37,11 @@ export class Connection {
   #outage: string | undefined;
 
   constructor(given: ClientOptions) {
-    const expanded = expandConnectionString(given);
-    const urls = [expanded.address].flat().flatMap((one) => one.split(',')).map((one) => one.trim());
-    const addresses = urls.map((one) => one.replace(/^https?:\/\/([^/]*)\/?$/i, '$1'));
+    const options = expandConnectionString(given);
+    const addresses = [options.address].flat().flatMap((one) => one.split(',')).map((one) => one.trim());
     // The error does not quote the address, because a mistyped one can contain a credential.
     const wrong = addresses.findIndex((one) => one.includes('gqk_') || !/^[^\s/:@;=?#]+(:\d+)?$|^\[[0-9a-fA-F:.]+\](:\d+)?$/.test(one));
     if (wrong >= 0 || addresses.length === 0) throw new TypeError(`address ${Math.max(wrong, 0) + 1} is not host:port; pass a credential as apiKey`);
-    const options = urls.some((one) => /^https:/i.test(one)) ? { ...expanded, tls: expanded.tls || true } : expanded;
-    if (options.tls && urls.some((one) => /^http:/i.test(one))) throw new TypeError('TLS is enabled, but an address starts with http://');
     this.#options = options;
     this.#requestTimeout = options.requestTimeout ?? 30_000;
     if (!(this.#requestTimeout > 0)) throw new RangeError(`requestTimeout is ${this.#requestTimeout}; it must be greater than 0`);

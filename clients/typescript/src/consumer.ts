@@ -233,6 +233,13 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     }
   }
 
+  /** A consumer must keep the key order of an ordered group even if its own options do not request it. */
+  async #learnGroup(): Promise<void> {
+    const group = await findGroup(this.#connection, this.#options.group, this.#stopping.signal);
+    this.#isOrdered ||= group?.order === 'GROUP_ORDER_KEY';
+    if (!this.#hasVisibility) this.#leases.setVisibility(Number(group?.settings?.visibilityMs) || this.#options.visibility);
+  }
+
   /** @param chainsKeys Whether the messages of one key form one entry of the queue, so that one handler slot processes them in order. */
   async #poll(freeSlots: number, chainsKeys: boolean): Promise<void> {
     const { group, topics, concurrency, maxInFlight, visibility, start, keepKeyOrder, name } = this.#options;
@@ -241,18 +248,17 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     const demand = this.#ready.demand(freeSlots, concurrency);
     const request = {
       group, topics: [topics].flat(), maxMessages: Math.min(demand.messages, maxInFlight - this.#leases.count), waitMs: demand.waits ? 20_000 : 0,
-      visibilityMs: this.#leases.visibility, consumer: name || this.#defaultName,
+      consumer: name || this.#defaultName,
       start: start === 'latest' ? 'GROUP_START_LATEST' : 'GROUP_START_EARLIEST',
       order: keepKeyOrder ? 'GROUP_ORDER_KEY' : 'GROUP_ORDER_UNSPECIFIED',
     };
     const { signal } = this.#stopping;
     try {
-      // A consumer must keep the key order of an ordered group even if its own options do not request it.
-      if (!this.#hasPolled) this.#isOrdered ||= (await findGroup(this.#connection, group, signal))?.order === 'GROUP_ORDER_KEY';
+      if (!this.#hasPolled) await this.#learnGroup();
       await this.#leases.awaitReleases();
 
       // Endless tries: a broker that is away comes back. What an answer that was lost had leased comes again when its lease is over.
-      const { messages, groupVisibilityMs } = await this.#connection.call<{ messages: WireLeased[]; groupVisibilityMs: string }>('Groups', 'Poll', request, { isRepeatable: true, timeout: 30_000, signal });
+      const { messages, groupVisibilityMs } = await this.#connection.call<{ messages: WireLeased[]; groupVisibilityMs: string }>('Groups', 'Poll', { ...request, visibilityMs: this.#leases.visibility }, { isRepeatable: true, timeout: 30_000, signal });
       this.#hasPolled = true;
       this.#ready.fill(chainsOf(this.#leases.add(messages, this.#isOrdered), chainsKeys && this.#isOrdered), request.maxMessages, concurrency);
       if (!this.#hasVisibility) this.#leases.setVisibility(Number(groupVisibilityMs) || visibility);

@@ -87,7 +87,7 @@ class LoadBalancer:
         self._listeners = {protocol: socket.create_server(("127.0.0.1", 0)) for protocol in ("grpc", "http")}
         self.ports = {protocol: listener.getsockname()[1] for protocol, listener in self._listeners.items()}
         for protocol, listener in self._listeners.items():
-            targets = cycle(ports[protocol] for ports in cluster.ports)
+            targets = cycle([ports[protocol] for ports in cluster.ports])
             threading.Thread(target=self._accept, args=(listener, targets), daemon=True).start()
 
     def __enter__(self):
