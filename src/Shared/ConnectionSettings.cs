@@ -50,10 +50,9 @@ internal static class ConnectionSettings
 
         foreach (string written in pairs.Keys)
         {
+            bool isWord = written.Length <= 30 && written.All(static c => char.IsAsciiLetter(c) || c is ' ' or '-' or '_');
             string key = Keys.FirstOrDefault(known => known.Equals(written.Replace(" ", ""), StringComparison.OrdinalIgnoreCase))
-                ?? throw new FormatException(
-                    $"unknown key '{(written.All(static c => char.IsAsciiLetter(c) || c is ' ' or '-' or '_') && written.Length <= 30 ? written : "***")}'; the keys are {string.Join(", ", Keys)}"
-                );
+                ?? throw new FormatException($"unknown key '{(isWord ? written : "***")}'; the keys are {string.Join(", ", Keys)}");
             try
             {
                 options = Apply(options, key, (string)pairs[written]);

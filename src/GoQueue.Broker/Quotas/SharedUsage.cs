@@ -77,7 +77,8 @@ public sealed class SharedUsage(TimeProvider time)
             if (100 * total >= WarningPercent * resource.Capacity)
             {
                 string effect = resource.Evicts ? "the oldest entries are evicted" : "requests fail";
-                yield return $"the cluster uses {total} of its {resource.Capacity} {resource.Name}, and {effect} at the limit; {resource.Remedy}";
+                yield return $"the cluster uses {total} of its {resource.Capacity} {resource.Name}, and {effect} at the limit; "
+                    + resource.Remedy;
             }
             else if (
                 !resource.Evicts

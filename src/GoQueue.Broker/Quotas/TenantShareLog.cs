@@ -15,7 +15,9 @@ namespace GoQueue.Broker.Quotas;
 /// </summary>
 internal sealed class TenantShareLog(IMetadataLog log, SharedUsage usage) : IMetadataLog
 {
-    /// <summary>Below the limit by two full commands, so that the state machine need not evict the idle id of an arbitrary tenant.</summary>
+    /// <summary>
+    /// Below the limit by two full commands, so that the state machine need not evict the idle id of an arbitrary tenant.
+    /// </summary>
     private const int MaxTransactionalIds = TransactionRegistry.MaxCount - (2 * AlterTransactionsCommand.MaxChanges);
 
     public MetadataImage Image => log.Image;

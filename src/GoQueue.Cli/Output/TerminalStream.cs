@@ -2,7 +2,9 @@ using System.Text;
 
 namespace GoQueue.Cli.Output;
 
-/// <summary>Standard output on a terminal. Everything passes through <see cref="TerminalText"/>; each write holds whole characters.</summary>
+/// <summary>
+/// Standard output on a terminal. Everything passes through <see cref="TerminalText"/>; each write holds whole characters.
+/// </summary>
 internal sealed class TerminalStream(Stream terminal) : Stream
 {
     public override bool CanRead => false;
@@ -19,7 +21,9 @@ internal sealed class TerminalStream(Stream terminal) : Stream
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Returns the stream for the CLI's own styles and for the literal text of a format, which may contain escape sequences.</summary>
+    /// <summary>
+    /// Returns the stream for the CLI's own styles and for the literal text of a format, which may contain escape sequences.
+    /// </summary>
     public static Stream Unfiltered(Stream output) => output is TerminalStream filtered ? filtered.Terminal : output;
 
     private Stream Terminal => terminal;

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace GoQueue.Cli.Output;
 
-/// <summary>Makes text safe for a terminal: names, keys and values must not move the cursor, start an escape sequence or reorder a line.</summary>
+/// <summary>
+/// Makes text safe for a terminal: names, keys and values must not move the cursor, start an escape sequence or reorder a line.
+/// </summary>
 internal static class TerminalText
 {
     private const char Replacement = '\uFFFD';

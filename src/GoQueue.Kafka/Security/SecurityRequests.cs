@@ -48,7 +48,9 @@ internal static class SecurityRequests
     public static bool MayManage(IKafkaBroker broker, IKafkaClient client, AccessRule rule) =>
         broker.Image.Tenants.Count == 0 || TenantUsers.TenantOf(rule, broker.Image.Tenants) == TenantName.Default || client.IsAdmin;
 
-    /// <summary>Only cluster admins can manage a quota that affects other tenants. A default applies to their users and clients too.</summary>
+    /// <summary>
+    /// Only cluster admins can manage a quota that affects other tenants. A default applies to their users and clients too.
+    /// </summary>
     public static bool MayManage(IKafkaBroker broker, IKafkaClient client, QuotaEntity entity)
     {
         string[] names = [.. new[] { entity.User, entity.Client }.OfType<string>().Where(static name => name.Length > 0)];

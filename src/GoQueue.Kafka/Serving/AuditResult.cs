@@ -4,7 +4,9 @@ using GoQueue.Kafka.Topics;
 
 namespace GoQueue.Kafka.Serving;
 
-/// <summary>Derives the result in the audit log from the error codes that the client receives, so that no handler has to report it.</summary>
+/// <summary>
+/// Derives the result in the audit log from the error codes that the client receives, so that no handler has to report it.
+/// </summary>
 internal static class AuditResult
 {
     public static string Of(KafkaRequest request, ResponseWriter response)

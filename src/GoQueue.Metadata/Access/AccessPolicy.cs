@@ -223,7 +223,9 @@ public sealed class AccessPolicy
 
     private readonly record struct Principal(string Tenant, TenantRules Own, IReadOnlyList<string> Roles);
 
-    /// <summary>The ACLs that apply to one subject in one tenant. Only one of the two parts can grant roles, depending on the level.</summary>
+    /// <summary>
+    /// The ACLs that apply to one subject in one tenant. Only one of the two parts can grant roles, depending on the level.
+    /// </summary>
     private readonly record struct TenantRules(SubjectRules? InTenant, SubjectRules? InEveryTenant)
     {
         public AccessRule? Admin => InTenant?.Admin ?? InEveryTenant?.Admin;

@@ -31,14 +31,18 @@ public sealed class DeadLetterSources
 
     private DeadLetterSources(ImmutableSortedDictionary<string, ImmutableSortedSet<string>> byTopic) => this.byTopic = byTopic;
 
-    /// <summary>Returns the recorded topic names and patterns. The source that a name such as <c>orders.dlq</c> implies is omitted.</summary>
+    /// <summary>
+    /// Returns the recorded topic names and patterns. The source that a name such as <c>orders.dlq</c> implies is omitted.
+    /// </summary>
     public IReadOnlyList<string> Of(string deadLetters) => byTopic.GetValueOrDefault(deadLetters, NoSources);
 
     /// <summary>Returns whether the broker moves, or has moved, messages of the source to the dead-letter topic.</summary>
     public bool Contains(string deadLetters, string source) =>
         DeadLetterTopic.SourceOf(deadLetters) == source || TopicPattern.Selects(Of(deadLetters), source);
 
-    /// <summary>Returns the topic or pattern, and all topics whose messages can reach it through any number of dead-letter topics.</summary>
+    /// <summary>
+    /// Returns the topic or pattern, and all topics whose messages can reach it through any number of dead-letter topics.
+    /// </summary>
     internal HashSet<string> Upstream(string name)
     {
         HashSet<string> found = new(StringComparer.Ordinal) { name };

@@ -3,7 +3,9 @@ namespace GoQueue.Metadata.Tenants;
 /// <summary>
 /// The user and client that created a topic or began a transaction. It is charged to both quotas, regardless of who uses it.
 /// </summary>
-/// <param name="User">The user, as <see cref="TenantUsers"/> names it. Empty without authentication and for resources that brokers create.</param>
+/// <param name="User">
+/// The user, as <see cref="TenantUsers"/> names it. Empty without authentication and for resources that brokers create.
+/// </param>
 /// <param name="Client">The client id with its tenant prefix. Empty if unknown and for resources that brokers create.</param>
 public sealed record Creator(string User, string Client)
 {

@@ -21,7 +21,7 @@ internal static class AccessCatalog
             + "use the key on any node."
     );
 
-    public static readonly Option<string> Issuer = Text(
+    public static readonly Option<string> Issuer = Location(
         "auth.jwt-issuer",
         ClusterTexts.None,
         "none, or the issuer as it appears in tokens (iss)",
@@ -30,7 +30,7 @@ internal static class AccessCatalog
 
     public static readonly Option<string> Audience = Text("auth.jwt-audience", "goqueue", "a text", "Required audience of tokens (aud).");
 
-    public static readonly Option<string> Keys = Text(
+    public static readonly Option<string> Keys = Location(
         "auth.jwt-keys",
         ClusterTexts.None,
         "none, a file, or an https address",
@@ -203,6 +203,16 @@ internal static class AccessCatalog
 
     private static Option<string> Text(string key, string fallback, string allowed, string summary) =>
         OptionKinds.Text(key, fallback, allowed, static text => text.Trim().Length > 0, summary);
+
+    /// <summary>Rejects credentials in a URL: the node would not send them, and the value appears in logs and health checks.</summary>
+    private static Option<string> Location(string key, string fallback, string allowed, string summary) =>
+        OptionKinds.Text(
+            key,
+            fallback,
+            $"{allowed}, without a user name or password",
+            static text => text.Trim().Length > 0 && !(Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && url.UserInfo.Length > 0),
+            summary
+        );
 
     private static Option<string> File(string key, string fallback, string summary) =>
         OptionKinds.Text(key, fallback, $"{fallback}, or the path of a file", static text => text.Trim().Length is > 0 and < 4096, summary);

@@ -74,9 +74,8 @@ internal static class ConfigurationLoader
         }
         else if (!option.Accepts(value.Text))
         {
-            problems.Add(
-                $"{value.Key} = '{(value.Text.Contains('@', StringComparison.Ordinal) ? Secrets.RedactAddress(value.Text) : value.Text)}' ({value.Source}): expected {option.Allowed}"
-            );
+            string shown = value.Text.Contains('@', StringComparison.Ordinal) ? Secrets.RedactAddress(value.Text) : value.Text;
+            problems.Add($"{value.Key} = '{shown}' ({value.Source}): expected {option.Allowed}");
         }
         else
         {

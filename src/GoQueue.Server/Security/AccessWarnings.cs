@@ -7,7 +7,9 @@ using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Security;
 
-/// <summary>Reports nearly exhausted cluster-wide limits, ineffective ACLs and exposed secret files, in health checks and metrics.</summary>
+/// <summary>
+/// Reports nearly exhausted cluster-wide limits, ineffective ACLs and exposed secret files, in health checks and metrics.
+/// </summary>
 internal sealed class AccessWarnings(BrokerPorts broker, ServerOptions options, IMeterFactory meters, TimeProvider time) : IHostedService
 {
     private const int MaxListedRules = 10;

@@ -92,7 +92,8 @@ internal sealed class Authorizer(
         return Policy.EscapesDenyRule(source, target)
             ? new Error(
                 ErrorCode.PermissionDenied,
-                $"a deny ACL protects the messages of {source}, but not the topic {target}; an admin must first add the same ACL for {target}"
+                $"a deny ACL protects the messages of {source}, but not the topic {target}; "
+                    + $"an admin must first add the same ACL for {target}"
             )
             : null;
     }

@@ -141,7 +141,9 @@ internal static partial class HiddenNames
             _ => null,
         };
 
-    /// <summary>The filters and errors of a redrive quote keys, reasons and topics, so they need the permission to read the messages.</summary>
+    /// <summary>
+    /// The filters and errors of a redrive quote keys, reasons and topics, so they need the permission to read the messages.
+    /// </summary>
     private static void HideDetails(Authorizer authorizer, HttpContext http, V1.Redrive redrive)
     {
         int targets = redrive.Targets.Count;

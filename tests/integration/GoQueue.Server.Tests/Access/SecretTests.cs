@@ -2,6 +2,7 @@ using System.Net;
 using GoQueue.Client;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
+using GoQueue.Server.Configuration;
 using GoQueue.Server.Security.Authentication;
 
 namespace GoQueue.Server.Tests.Access;
@@ -23,6 +24,21 @@ public sealed class SecretTests
         ];
 
         Assert.All(written, one => Assert.DoesNotContain(secret, one.ToString(), StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("auth.jwt-issuer")]
+    [InlineData("auth.jwt-keys")]
+    public void An_issuer_URL_with_a_password_is_rejected_and_not_quoted(string option)
+    {
+        ConfigurationOutcome outcome = ConfigurationLoader.Load(
+            ["--set", $"{option}=https://ada:hunter2@issuer.invalid/"],
+            new Dictionary<string, string>(StringComparer.Ordinal)
+        );
+
+        string problem = Assert.Single(outcome.Problems);
+        Assert.Contains("without a user name or password", problem, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", problem, StringComparison.Ordinal);
     }
 
     [Fact]
