@@ -9,7 +9,7 @@ internal static partial class DiskLog
     [LoggerMessage(2400, LogLevel.Warning, "The file {Path} is corrupt, truncated or missing")]
     public static partial void FileDamaged(ILogger logger, string path);
 
-    [LoggerMessage(2401, LogLevel.Error, "The directory {Path} has lost offsets {First} to {End}, which this node had stored")]
+    [LoggerMessage(2401, LogLevel.Error, "The directory {Path} has lost offsets [{First}, {End}), which this node had stored")]
     public static partial void RecordsMissing(ILogger logger, string path, Offset first, Offset end);
 
     [LoggerMessage(2402, LogLevel.Error, "The directory {Path} is missing, although this node had created it")]
@@ -24,7 +24,7 @@ internal static partial class DiskLog
     [LoggerMessage(
         2405,
         LogLevel.Error,
-        "Partition {Partition} has lost offsets {First} to {End}, which may have been acknowledged; see goqueue cluster events"
+        "Partition {Partition} has lost offsets [{First}, {End}), which may have been acknowledged; see goqueue cluster events"
     )]
     public static partial void RecordsLost(ILogger logger, TopicPartition partition, Offset first, Offset end);
 

@@ -93,7 +93,7 @@ internal static partial class Log
     [LoggerMessage(
         2066,
         LogLevel.Error,
-        "Partition {Partition} truncated offsets {First} to {End}, written before the unclean or unverified election of epoch {Epoch}; "
+        "Partition {Partition} truncated offsets [{First}, {End}), written before the unclean or unverified election of epoch {Epoch}; "
             + "acknowledged records in this range are lost"
     )]
     public static partial void LossFound(ILogger logger, TopicPartition partition, Offset first, Offset end, LeaderEpoch epoch);

@@ -65,11 +65,8 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
             return;
         }
 
-        using CancellationTokenSource any = CancellationTokenSource.CreateLinkedTokenSource([.. members.Select(static one => one.Token)]);
-        CancellationToken cancel = any.Token;
-        Task<Exception?> handling = Task.Run(() => InvokeInScopeAsync(members, cancel), CancellationToken.None);
-        await ((Task)handling.WaitAsync(cancel)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (members.Count > 1 && !cancel.IsCancellationRequested && await handling.ConfigureAwait(false) is not null)
+        (Task<Exception?> handling, bool isCancelled) = await HandleAsync(members).ConfigureAwait(false);
+        if (members.Count > 1 && !isCancelled && await handling.ConfigureAwait(false) is not null)
         {
             int half = members.Count / 2;
             await RunAsync(members[..half]).ConfigureAwait(false);
@@ -78,6 +75,16 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
         }
 
         _ = ReportAsync(members, handling);
+    }
+
+    /// <summary>Waits until the handler ends or a member is cancelled. A cancelled handler may still be running.</summary>
+    private async Task<(Task<Exception?> Handling, bool IsCancelled)> HandleAsync(List<Member> members)
+    {
+        using CancellationTokenSource any = CancellationTokenSource.CreateLinkedTokenSource([.. members.Select(static one => one.Token)]);
+        CancellationToken cancel = any.Token;
+        Task<Exception?> handling = Task.Run(() => InvokeInScopeAsync(members, cancel), CancellationToken.None);
+        await ((Task)handling.WaitAsync(cancel)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return (handling, cancel.IsCancellationRequested);
     }
 
     private static async Task ReportAsync(List<Member> members, Task<Exception?> handling)

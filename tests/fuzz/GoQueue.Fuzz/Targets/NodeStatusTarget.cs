@@ -2,8 +2,6 @@ using GoQueue.Broker.Controller;
 using GoQueue.Broker.Health;
 using GoQueue.Consensus;
 using GoQueue.Core;
-using GoQueue.Core.Buffers;
-using GoQueue.Metadata.Cluster;
 using GoQueue.Metadata.Policy;
 using GoQueue.Storage;
 

@@ -44,7 +44,7 @@ internal static class BrokerScenarios
             )
     );
 
-    /// <summary>The checker of replicas assumes that a disk keeps its data, so only the history judges these runs.</summary>
+    /// <summary>The checker of replicas assumes that a disk keeps its data, so these runs check only the history.</summary>
     public static readonly Scenario Damage = new(
         "damage",
         "three whole brokers, of which one has a disk that hangs or loses data during a stop of all nodes",
