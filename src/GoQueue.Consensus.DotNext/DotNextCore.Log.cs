@@ -1,6 +1,7 @@
 using GoQueue.Consensus.Core;
 using GoQueue.Core;
 using GoQueue.Metadata.Quorum;
+using static GoQueue.Consensus.DotNext.LogWaiters;
 
 namespace GoQueue.Consensus.DotNext;
 
@@ -303,19 +304,4 @@ internal sealed partial class DotNextCore
         moved = NewSignal();
         signal.SetResult();
     }
-
-    private static void Complete(List<(long Index, TaskCompletionSource<long> Answer)> waiters, long upTo)
-    {
-        foreach ((long index, TaskCompletionSource<long> response) in waiters)
-        {
-            if (index <= upTo)
-            {
-                response.TrySetResult(index);
-            }
-        }
-
-        waiters.RemoveAll(waiter => waiter.Answer.Task.IsCompleted || waiter.Index <= upTo);
-    }
-
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

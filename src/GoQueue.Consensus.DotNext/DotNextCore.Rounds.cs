@@ -1,6 +1,5 @@
 using System.Net;
 using DotNext.Net.Cluster.Consensus.Raft;
-using DotNext.Net.Cluster.Consensus.Raft.Membership;
 using DotNext.Threading;
 using GoQueue.Consensus.Core;
 
@@ -14,13 +13,13 @@ internal sealed partial class DotNextCore
     private static readonly TimeSpan MaxLoopStall = TimeSpan.FromSeconds(5);
 
     private readonly PeerStreams streams;
+    private readonly Abstention abstention = new();
     private readonly AsyncAutoResetEvent roundRequested = new(initialState: false);
     private readonly List<(long Ticket, long Round)> reads = [];
     private RaftCluster? cluster;
     private Task running = Task.CompletedTask;
     private long startedRound;
     private long steppedAt;
-    private volatile bool abstains;
 
     /// <summary>Until then only an <see cref="EarlyElection"/> can replace this leader. A sole voter's lease never expires.</summary>
     public TimeSpan LeaseUntil
@@ -34,31 +33,12 @@ internal sealed partial class DotNextCore
 
     public void Begin()
     {
-        // A leader steps down after a single round without a majority, so its requests must outlast a stall of a busy machine. A candidate
-        // waits for every response, so its requests must fail within the election timeout. A member withholds its vote until its own
-        // timeout expires, so the latest timeout matters, not the earliest. The timeouts are drawn from the upper half of the usual range.
-        TimeSpan lower = (options.ElectionTimeoutMin + options.ElectionTimeoutMax) / 2;
-        streams.ResponseTimeout = () => IsElected() ? System.Threading.Timeout.InfiniteTimeSpan : lower * 0.9;
-        RaftCluster.CustomTransportConfiguration configuration = new(MemberNames.EndPointOf(Self), streams, streams)
-        {
-            ConfigurationStorage = null!, // In memory only: the log stores the membership.
-            LowerElectionTimeout = (int)lower.TotalMilliseconds,
-            UpperElectionTimeout = (int)options.ElectionTimeoutMax.TotalMilliseconds,
-            RequestTimeout = options.ElectionTimeoutMax * 2,
-            ColdStart = false,
-            Standby = !mayVote,
-            IsLeaderLeaseEnabled = true,
-            LoggerFactory = new QuietLogging(environment.Logger),
-        };
-        InMemoryClusterConfigurationStorage<EndPoint> members =
-            (InMemoryClusterConfigurationStorage<EndPoint>)configuration.ConfigurationStorage;
+        streams.ResponseTimeout = () => IsElected() ? System.Threading.Timeout.InfiniteTimeSpan : DotNextSetup.VoteTimeout(options);
+        RaftCluster.CustomTransportConfiguration configuration = DotNextSetup.Configure(Self, streams, options, environment, mayVote);
         lock (gate)
         {
-            storage = members;
-            InMemoryClusterConfigurationStorage<EndPoint>.Builder first = members.CreateInitialConfigurationBuilder();
+            storage = DotNextSetup.StoreVoters(configuration, Active);
             activated = Active;
-            first.UnionWith(Active.Voters.Select(voter => MemberNames.EndPointOf(MemberId.Of(voter))));
-            first.Build();
             cluster = new RaftCluster(configuration) { AuditTrail = DotNextLogAdapter.For(this) };
         }
 
@@ -70,7 +50,7 @@ internal sealed partial class DotNextCore
 
     public void Abstain(bool abstains)
     {
-        this.abstains = abstains;
+        abstention.IsWanted = abstains;
         RequestRound();
     }
 
@@ -98,10 +78,10 @@ internal sealed partial class DotNextCore
         try
         {
             await raft.StartAsync(ended.Token);
-            bool isAbstaining = false;
+
             while (!ended.IsCancellationRequested)
             {
-                isAbstaining = await FollowAbstentionAsync(raft, isAbstaining);
+                await abstention.ApplyAsync(raft, mayVote, ended.Token);
                 await roundRequested.WaitAsync(options.HeartbeatInterval * 2, ended.Token);
                 _ = raft.ConsensusToken; // Throws once DotNext has failed permanently on this member.
                 await RoundAsync(raft);
@@ -118,22 +98,6 @@ internal sealed partial class DotNextCore
         }
 
         await raft.StopAsync(CancellationToken.None);
-    }
-
-    /// <summary>Keeps DotNext in standby while this member abstains. Returns whether the standby is due to an abstention.</summary>
-    private async Task<bool> FollowAbstentionAsync(RaftCluster raft, bool isAbstaining)
-    {
-        if (abstains && mayVote && raft.Members.Count > 1)
-        {
-            return (!raft.Standby && await raft.EnableStandbyModeAsync(ended.Token)) || isAbstaining;
-        }
-
-        if (isAbstaining)
-        {
-            await raft.RevertToNormalModeAsync(ended.Token);
-        }
-
-        return false;
     }
 
     /// <summary>Runs a new replication round. Either a majority responds or this member steps down.</summary>

@@ -30,7 +30,7 @@ internal sealed partial class DotNextCore
         {
             long next = hard.Term + 1;
             isCandidate = true;
-            isCandidacyVoid = abstains || !KnowsActiveMembers();
+            isCandidacyVoid = abstention.IsWanted || !KnowsActiveMembers();
             followed = null;
             Save(new HardState(next, Self), () => response.TrySetResult(next));
         });

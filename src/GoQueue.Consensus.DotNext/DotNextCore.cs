@@ -45,7 +45,7 @@ internal sealed partial class DotNextCore : IRaftEngine
         this.wake = wake;
         Self = start.Self;
         mayVote = start.MayVote;
-        abstains = start.Abstains;
+        abstention.IsWanted = start.Abstains;
         hard = start.HardState;
         durableTerm = hard.Term;
         Snapshot = start.Snapshot;

@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Quorum;
+using static GoQueue.Consensus.LeaderCalls;
 
 namespace GoQueue.Consensus;
 

@@ -3,6 +3,7 @@ using GoQueue.Consensus.Encoding;
 using GoQueue.Consensus.State;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using static GoQueue.Consensus.LeaderCalls;
 
 namespace GoQueue.Consensus;
 
@@ -160,34 +161,6 @@ public sealed partial class RaftMetadataLog
     {
         Result<long> response = await CallAsync(peers, leader, PeerMessageKind.Propose, payload, CallTimeout);
         Post(() => EndForward(batch, response));
-    }
-
-    private static async Task<Result<long>> CallAsync(
-        IPeerTransport peers,
-        NodeId leader,
-        PeerMessageKind kind,
-        SharedBuffer payload,
-        TimeSpan timeout
-    )
-    {
-        try
-        {
-            Result<SharedBuffer> reply = await peers.CallAsync(leader, kind, PeerChannel.Request, payload, timeout, CancellationToken.None);
-            if (!reply.TryGet(out SharedBuffer? bytes, out Error error))
-            {
-                return error;
-            }
-
-            using (bytes)
-            {
-                return PeerCalls.ReadResponse(bytes.Span);
-            }
-        }
-        catch (Exception failure)
-        {
-            // The transport should not throw. If it does, the leader may have handled the call, and the loop decides what to do.
-            return new Error(ErrorCode.OutcomeUnknown, failure.Message);
-        }
     }
 
     private void EndForward(List<(Proposal Proposal, int Attempt)> batch, Result<long> response)

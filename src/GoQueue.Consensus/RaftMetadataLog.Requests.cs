@@ -3,6 +3,7 @@ using GoQueue.Consensus.Encoding;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
+using static GoQueue.Consensus.LeaderCalls;
 
 namespace GoQueue.Consensus;
 

@@ -8,40 +8,13 @@ public sealed partial class RaftMetadataLog
 {
     private readonly Feed<StatusFacts> status;
 
-    public QuorumStatus Status
-    {
-        get
+    public QuorumStatus Status =>
+        QuorumView.StatusOf(status.Newest, Now()) with
         {
-            StatusFacts facts = status.Newest;
-            TimeSpan now = Now();
-            return new QuorumStatus
-            {
-                Sequence = facts.Sequence,
-                Leader = facts.Leader?.Node,
-                IsLeader = facts.MayAct && now < facts.LeaseUntil,
-                Term = facts.Term,
-                CommitIndex = facts.Commit,
-                AppliedIndex = facts.Applied,
-                IsUnconfirmed = restartGate.IsUnconfirmed,
-                MissedUnconfirmedStart = environment.MissedUnconfirmedStart,
-                Engine = core is IRaftEngine ? MetadataEngine.DotNext : MetadataEngine.Builtin,
-                Members =
-                [
-                    .. facts.Members.Select(member => new QuorumMemberStatus(
-                        member.Member,
-                        member.Role,
-                        member.Match,
-                        member.LastContact is { } at
-                            ? now > at
-                                ? now - at
-                                : TimeSpan.Zero
-                            : null,
-                        member.IsCaughtUp
-                    )),
-                ],
-            };
-        }
-    }
+            IsUnconfirmed = restartGate.IsUnconfirmed,
+            MissedUnconfirmedStart = environment.MissedUnconfirmedStart,
+            Engine = core is IRaftEngine ? MetadataEngine.DotNext : MetadataEngine.Builtin,
+        };
 
     /// <summary>The number of this node's proposals that are neither committed nor abandoned. Used only by the simulator.</summary>
     internal int OpenProposals
@@ -91,22 +64,7 @@ public sealed partial class RaftMetadataLog
             Applied = state.AppliedIndex,
             LastEntry = (core.Log.LastTerm, core.Log.LastIndex),
             Configuration = core.Configuration,
-            Members = [.. core.Configuration.Members.Select(member => FactsOf(member, at))],
+            Members = [.. core.Configuration.Members.Select(member => QuorumView.FactsOf(core, self, member, at))],
         };
-    }
-
-    private MemberFacts FactsOf(QuorumMember member, TimeSpan at)
-    {
-        MemberId id = MemberId.Of(member);
-        QuorumRole role = core.Configuration.IsVoter(id) ? QuorumRole.Voter : QuorumRole.Learner;
-        if (id == self)
-        {
-            bool isLeader = core.Role == RaftRole.Leader;
-            return new MemberFacts(member, role, core.Durable, isLeader ? at : null, isLeader);
-        }
-
-        return core.ProgressOf(id) is { } progress
-            ? new MemberFacts(member, role, progress.Match, progress.LastContact, core.IsCaughtUp(progress))
-            : new MemberFacts(member, role, null, null, false);
     }
 }

@@ -25,7 +25,7 @@ public sealed partial class MetadataState
             }
             else
             {
-                changed.Add(Next(topic!, change, version, events));
+                changed.Add(PartitionChanges.Apply(topic!, change, version, events));
             }
 
             bool isLastOfTopic = i + 1 == command.Changes.Count || command.Changes[i + 1].Partition.Topic != change.Partition.Topic;
@@ -42,48 +42,6 @@ public sealed partial class MetadataState
         }
 
         return new MetadataOutcome.PartitionsAltered(command.Changes.Count - rejections.Count, rejections);
-    }
-
-    private static PartitionImage Next(TopicImage topic, PartitionChange change, long version, List<ClusterEvent> events)
-    {
-        PartitionImage before = topic.Partitions[change.Partition.Partition.Value];
-        PartitionImage after = PartitionRules.Next(
-            before,
-            change.Leader,
-            change.InSync,
-            change.Assignment,
-            change.Distrusted,
-            change.Election,
-            topic.Settings.MinInSyncReplicas
-        );
-        if (change.SkipsEpochs)
-        {
-            after = after with { LeaderEpoch = new LeaderEpoch(checked(after.LeaderEpoch.Value + PartitionChange.EpochGap)) };
-        }
-
-        if (change.Election != ElectionKind.Clean || change.Verification == Verification.Inconclusive)
-        {
-            Invariant.Check(after.Leader is not null, "an election has a winner");
-            ClusterEventKind kind = change.Election switch
-            {
-                ElectionKind.Forced => ClusterEventKind.ForcedElection,
-                ElectionKind.Unclean => ClusterEventKind.UncleanElection,
-                _ => ClusterEventKind.UnverifiedElection,
-            };
-            events.Add(
-                new ClusterEvent(
-                    version,
-                    kind,
-                    change.Partition,
-                    after.Leader.Value,
-                    before.Leader ?? before.LastKnownLeader,
-                    after.LeaderEpoch,
-                    change.AtRisk
-                )
-            );
-        }
-
-        return after;
     }
 
     /// <summary>

@@ -13,14 +13,14 @@ internal sealed record BackupNeeds
     public bool KeepsEarlierGenerations { get; init; }
 
     /// <summary>The keys of the backups whose needs are included.</summary>
-    public ImmutableHashSet<string> Cuts { get; private init; } = [];
+    public ImmutableSortedSet<string> Cuts { get; private init; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
-    private ImmutableDictionary<TopicPartition, OffsetRange[]> Offsets { get; init; } =
-        ImmutableDictionary<TopicPartition, OffsetRange[]>.Empty;
+    private ImmutableSortedDictionary<TopicPartition, OffsetRange[]> Offsets { get; init; } =
+        ImmutableSortedDictionary<TopicPartition, OffsetRange[]>.Empty;
 
     public BackupNeeds With(CutName cut, CutManifest manifest)
     {
-        ImmutableDictionary<TopicPartition, OffsetRange[]>.Builder offsets = Offsets.ToBuilder();
+        ImmutableSortedDictionary<TopicPartition, OffsetRange[]>.Builder offsets = Offsets.ToBuilder();
         foreach (PartitionCopy copy in manifest.Partitions.Where(static copy => copy.LastRange is not null))
         {
             OffsetRange added = new(copy.Head.LogStart, copy.LastRange!.End);

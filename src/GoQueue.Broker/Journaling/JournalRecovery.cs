@@ -25,7 +25,7 @@ public static class JournalRecovery
     {
         foreach (LogDirectoryEntry entry in partitions.List())
         {
-            if (entry.IsDirectory && PartitionTable.TryParse(entry.Name, out TopicPartition id) && include(id))
+            if (entry.IsDirectory && PartitionDirectories.TryParse(entry.Name, out TopicPartition id) && include(id))
             {
                 yield return LogIdentity.Of(id);
             }

@@ -20,7 +20,7 @@ internal sealed class OrphanDirectories(ILogDirectory directory, ILogger logger)
         {
             if (
                 entry.IsDirectory
-                && PartitionTable.TryParse(entry.Name, out TopicPartition id)
+                && PartitionDirectories.TryParse(entry.Name, out TopicPartition id)
                 && !current.TryGetTopic(id.Topic, out _)
                 && !current.IsDeleted(id.Topic)
             )

@@ -4,6 +4,7 @@ using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
+using static GoQueue.Broker.PartitionLoops.PartitionDirectories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -62,7 +63,4 @@ internal sealed partial class PartitionTable
             kept[partition] = SizeOf(directory.Subdirectory(partition.ToString()));
         }
     }
-
-    private static long SizeOf(ILogDirectory directory) =>
-        directory.List().Sum(entry => entry.IsDirectory ? SizeOf(directory.Subdirectory(entry.Name)) : entry.Length);
 }

@@ -8,6 +8,7 @@ using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
+using static GoQueue.Broker.PartitionLoops.PartitionDirectories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -19,10 +20,6 @@ internal sealed partial class PartitionTable
 
     /// <summary>Interval between attempts to open a partition that lacked resources.</summary>
     private static readonly TimeSpan starvedRetryInterval = TimeSpan.FromSeconds(1);
-
-    /// <summary>Suffix of a quarantined corrupt directory. It is deleted with the partition or replaced by the next quarantine.</summary>
-    private const string DamagedSuffix = ".damaged";
-    private const string IncomingSuffix = ".incoming";
 
     private readonly ConcurrentQueue<(TopicPartition[] Partitions, TaskCompletionSource Done)> pendingRebuilds = new();
     private readonly PrunedMap<TopicPartition, TimeSpan> reported = new(
@@ -284,18 +281,5 @@ internal sealed partial class PartitionTable
             directory.Rename(partition + IncomingSuffix, partition.ToString());
             directory.Sync();
         }
-    }
-
-    public static bool TryParse(string name, out TopicPartition id)
-    {
-        int dash = name.LastIndexOf('-');
-        id = default;
-        if (dash < 0 || !TopicId.TryParse(name[..dash], out TopicId topic) || !int.TryParse(name[(dash + 1)..], out int index) || index < 0)
-        {
-            return false;
-        }
-
-        id = new TopicPartition(topic, new PartitionIndex(index));
-        return name == id.ToString();
     }
 }

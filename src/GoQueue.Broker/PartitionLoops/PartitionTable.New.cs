@@ -3,6 +3,7 @@ using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
+using static GoQueue.Broker.PartitionLoops.PartitionDirectories;
 
 namespace GoQueue.Broker.PartitionLoops;
 

@@ -8,6 +8,7 @@ using GoQueue.Replication;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
 using Microsoft.Extensions.Logging;
+using static GoQueue.Broker.PartitionLoops.PartitionDirectories;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -373,12 +374,7 @@ internal sealed partial class PartitionTable(
         await inventory.RemoveAsync(this, partition);
         try
         {
-            await (environment.Openers ?? environment.Readers).RunAsync(() =>
-            {
-                PartitionLog.Delete(directory, name);
-                PartitionLog.Delete(directory, name + DamagedSuffix);
-                return true;
-            });
+            await (environment.Openers ?? environment.Readers).RunAsync(() => Delete(directory, name));
         }
         catch (IOException failure)
         {

@@ -67,4 +67,11 @@ internal sealed class PublishLink(Uri address, GrpcChannel channel) : IDisposabl
         Frames.Dispose();
         channel.Dispose();
     }
+
+    /// <summary>A direct link is abandoned when the leader changes. A forwarding link must detect a frozen node itself.</summary>
+    public static PublishLink Open(Uri target, ProducerContext context)
+    {
+        bool failsFast = Transport.ForwardingAddress.Matches(target) && context.Nodes.HasAlternative;
+        return new PublishLink(target, new Transport.GrpcChannel(context.Client, target, failsFast));
+    }
 }

@@ -58,9 +58,7 @@ internal sealed partial class PublishLoop
 
         if (!links.TryGetValue(target, out PublishLink? link))
         {
-            // A direct link is abandoned when the leader changes. A forwarding link must detect a frozen node itself.
-            bool failsFast = Transport.ForwardingAddress.Matches(target) && context.Nodes.HasAlternative;
-            links[target] = link = new PublishLink(target, new Transport.GrpcChannel(context.Client, target, failsFast));
+            links[target] = link = PublishLink.Open(target, context);
         }
 
         partition.Link = link;

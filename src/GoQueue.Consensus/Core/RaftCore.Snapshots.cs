@@ -6,7 +6,7 @@ namespace GoQueue.Consensus.Core;
 internal sealed partial class RaftCore
 {
     /// <summary>The snapshot being received in chunks. It is used only when it is complete and verified.</summary>
-    private Assembly? assembling;
+    private SnapshotAssembly? assembling;
 
     /// <summary>A complete snapshot that is being written to disk.</summary>
     private RaftSnapshot? installing;
@@ -117,7 +117,7 @@ internal sealed partial class RaftCore
 
         if (chunk.Position == 0 && assembling?.IsOf(chunk) != true)
         {
-            assembling = new Assembly(chunk);
+            assembling = new SnapshotAssembly(chunk);
         }
 
         if (
@@ -137,7 +137,7 @@ internal sealed partial class RaftCore
         Send(from, new RaftMessage.SnapshotAck(Term, chunk.Index, assembling?.IsOf(chunk) == true ? assembling.Length : 0, 0, mayVote));
     }
 
-    private void Install(MemberId from, Assembly complete)
+    private void Install(MemberId from, SnapshotAssembly complete)
     {
         assembling = null;
         RaftSnapshot? snapshot = complete.Verify();
@@ -172,46 +172,4 @@ internal sealed partial class RaftCore
 
     /// <summary>Abandons the snapshot installation because the disk is full. The leader will resend the snapshot.</summary>
     private void OnSnapshotFailed() => installing = null;
-
-    /// <summary>Assembles the chunks of one snapshot in order.</summary>
-    private sealed class Assembly(RaftMessage.SnapshotChunk first)
-    {
-        private readonly long totalBytes = first.TotalBytes;
-        private readonly uint checksum = first.TotalChecksum;
-        private readonly long term = first.IndexTerm;
-        private readonly MemoryStream bytes = new();
-
-        public long Index { get; } = first.Index;
-
-        public long Length => bytes.Length;
-
-        public bool IsComplete => bytes.Length == totalBytes;
-
-        public bool IsOf(RaftMessage.SnapshotChunk chunk) =>
-            chunk.Index == Index && chunk.IndexTerm == term && chunk.TotalBytes == totalBytes && chunk.TotalChecksum == checksum;
-
-        public bool TryAdd(ReadOnlySpan<byte> piece)
-        {
-            if (piece.Length > totalBytes - bytes.Length)
-            {
-                return false;
-            }
-
-            bytes.Write(piece);
-            return true;
-        }
-
-        /// <summary>Returns the snapshot, or null if it does not have the announced checksum, index and term.</summary>
-        public RaftSnapshot? Verify()
-        {
-            byte[] whole = bytes.ToArray();
-            return
-                Crc32C.Compute(whole) == checksum
-                && RaftSnapshot.TryParse(whole) is { } parsed
-                && parsed.Index == Index
-                && parsed.Term == term
-                ? parsed
-                : null;
-        }
-    }
 }

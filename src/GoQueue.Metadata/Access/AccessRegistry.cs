@@ -18,20 +18,20 @@ public sealed class AccessRegistry
     public static readonly AccessRegistry Empty = new(
         ImmutableSortedDictionary.Create<string, AccessKey>(StringComparer.Ordinal),
         ImmutableSortedDictionary<long, AccessRule>.Empty,
-        [],
+        ImmutableSortedSet<AccessRule>.Empty.WithComparer(Comparer<AccessRule>.Create(CompareContents)),
         nextRule: 1
     );
 
     private readonly ImmutableSortedDictionary<string, AccessKey> keys;
     private readonly ImmutableSortedDictionary<long, AccessRule> rules;
 
-    /// <summary>The ACLs without their ids. Only for lookups: the order differs between processes.</summary>
-    private readonly ImmutableHashSet<AccessRule> contents;
+    /// <summary>The ACLs without their ids.</summary>
+    private readonly ImmutableSortedSet<AccessRule> contents;
 
     private AccessRegistry(
         ImmutableSortedDictionary<string, AccessKey> keys,
         ImmutableSortedDictionary<long, AccessRule> rules,
-        ImmutableHashSet<AccessRule> contents,
+        ImmutableSortedSet<AccessRule> contents,
         long nextRule
     )
     {
@@ -116,9 +116,21 @@ public sealed class AccessRegistry
             : new AccessRegistry(
                 Empty.keys.AddRange(keys.Select(static key => KeyValuePair.Create(key.Id, key))),
                 Empty.rules.AddRange(rules.Select(static rule => KeyValuePair.Create(rule.Id, rule))),
-                [.. rules.Select(static rule => rule with { Id = 0 })],
+                Empty.contents.Union(rules.Select(static rule => rule with { Id = 0 })),
                 nextRule
             );
+    }
+
+    private static int CompareContents(AccessRule one, AccessRule other)
+    {
+        int order = string.CompareOrdinal(one.Name, other.Name);
+        order = order != 0 ? order : string.CompareOrdinal(one.Subject.Name, other.Subject.Name);
+        order = order != 0 ? order : string.CompareOrdinal(one.GrantedRole, other.GrantedRole);
+        order = order != 0 ? order : string.CompareOrdinal(one.Host, other.Host);
+        return order != 0 ? order : Flags(one).CompareTo(Flags(other));
+
+        static (SubjectKind, bool, AccessActions, ResourceKind, bool, AclOperation) Flags(AccessRule rule) =>
+            (rule.Subject.Kind, rule.IsDenied, rule.Actions, rule.Resource, rule.IsPrefix, rule.KafkaOperation);
     }
 
     private AccessRegistry With(AccessKey key) => new(keys.SetItem(key.Id, key), rules, contents, NextRule);

@@ -34,7 +34,7 @@ public sealed class DeadLetterSources
     /// <summary>
     /// Returns the recorded topic names and patterns. The source that a name such as <c>orders.dlq</c> implies is omitted.
     /// </summary>
-    public IReadOnlyList<string> Of(string deadLetters) => byTopic.GetValueOrDefault(deadLetters, NoSources);
+    public IReadOnlyList<string> Of(string deadLetters) => SourcesOf(deadLetters);
 
     /// <summary>Returns whether the broker moves, or has moved, messages of the source to the dead-letter topic.</summary>
     public bool Contains(string deadLetters, string source) =>
@@ -170,6 +170,9 @@ public sealed class DeadLetterSources
     private static IEnumerable<GroupImage> GroupsThatName(MetadataImage image, string topic) =>
         DeadLetterTopic.IsDeadLetterTopic(topic) ? image.Groups.Where(group => group.Settings?.DeadLetterTopic == topic) : [];
 
+    private ImmutableSortedSet<string> SourcesOf(string deadLetters) =>
+        byTopic.TryGetValue(deadLetters, out ImmutableSortedSet<string>? sources) ? sources : NoSources;
+
     private IEnumerable<string> DirectSourcesOf(string name)
     {
         if (DeadLetterTopic.SourceOf(name) is not { } implied)
@@ -193,7 +196,7 @@ public sealed class DeadLetterSources
 
     private DeadLetterSources With(string deadLetters, IEnumerable<string> added)
     {
-        ImmutableSortedSet<string> known = byTopic.GetValueOrDefault(deadLetters, NoSources);
+        ImmutableSortedSet<string> known = SourcesOf(deadLetters);
         ImmutableSortedSet<string> all = known.Union(added.Where(source => source != DeadLetterTopic.SourceOf(deadLetters)));
         if (all.Count == known.Count)
         {

@@ -79,7 +79,7 @@ internal sealed class TopicRegistry
 
     public bool TryGet(TopicId id, [MaybeNullWhen(false)] out TopicImage topic) => ById.TryGetValue(id, out topic);
 
-    public string? SpellingOf(string name) => Spellings.GetValueOrDefault(name);
+    public string? SpellingOf(string name) => Spellings.TryGetValue(name, out string? spelling) ? spelling : null;
 
     /// <summary>Returns null if the topic can be added, or else the error.</summary>
     public Error? CheckAdd(string name, int partitions)

@@ -1,0 +1,54 @@
+using System.Net;
+using DotNext.Net.Cluster.Consensus.Raft;
+using DotNext.Net.Cluster.Consensus.Raft.Membership;
+using GoQueue.Consensus.Core;
+
+namespace GoQueue.Consensus.DotNext;
+
+/// <summary>Builds DotNext's configuration.</summary>
+internal static class DotNextSetup
+{
+    /// <summary>
+    /// A candidate waits for every response, so its requests must fail within the election timeout. A leader steps down after a single
+    /// round without a majority, so its requests must outlast a stall of a busy machine.
+    /// </summary>
+    public static TimeSpan VoteTimeout(RaftOptions options) => LowerTimeout(options) * 0.9;
+
+    public static RaftCluster.CustomTransportConfiguration Configure(
+        MemberId self,
+        PeerStreams streams,
+        RaftOptions options,
+        RaftEnvironment environment,
+        bool mayVote
+    ) =>
+        new(MemberNames.EndPointOf(self), streams, streams)
+        {
+            ConfigurationStorage = null!, // In memory only: the log stores the membership.
+            LowerElectionTimeout = (int)LowerTimeout(options).TotalMilliseconds,
+            UpperElectionTimeout = (int)options.ElectionTimeoutMax.TotalMilliseconds,
+            RequestTimeout = options.ElectionTimeoutMax * 2,
+            ColdStart = false,
+            Standby = !mayVote,
+            IsLeaderLeaseEnabled = true,
+            LoggerFactory = new QuietLogging(environment.Logger),
+        };
+
+    public static InMemoryClusterConfigurationStorage<EndPoint> StoreVoters(
+        RaftCluster.CustomTransportConfiguration configuration,
+        RaftConfiguration active
+    )
+    {
+        InMemoryClusterConfigurationStorage<EndPoint> members =
+            (InMemoryClusterConfigurationStorage<EndPoint>)configuration.ConfigurationStorage;
+        InMemoryClusterConfigurationStorage<EndPoint>.Builder first = members.CreateInitialConfigurationBuilder();
+        first.UnionWith(active.Voters.Select(voter => MemberNames.EndPointOf(MemberId.Of(voter))));
+        first.Build();
+        return members;
+    }
+
+    /// <summary>
+    /// A member withholds its vote until its own timeout expires, so the latest timeout matters, not the earliest. The timeouts are drawn
+    /// from the upper half of the usual range.
+    /// </summary>
+    private static TimeSpan LowerTimeout(RaftOptions options) => (options.ElectionTimeoutMin + options.ElectionTimeoutMax) / 2;
+}
