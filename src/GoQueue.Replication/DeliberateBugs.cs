@@ -92,4 +92,10 @@ public enum DeliberateBugs
 
     /// <summary>A node whose disk hangs keeps its partitions.</summary>
     IgnoreStalledDisk = 1 << 19,
+
+    /// <summary>A leader does not report a due redelivery to the nodes whose polls wait.</summary>
+    HideDueRetries = 1 << 29,
+
+    /// <summary>A lease whose response was lost is not released, and its expiry counts as a failed attempt.</summary>
+    ChargeLostLeases = 1 << 30,
 }

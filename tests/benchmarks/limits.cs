@@ -46,7 +46,7 @@ async Task<double> RateAsync(int perSecond, int seconds)
 async Task<double> ThrottleKeysAsync()
 {
     await PublishAsync(200_000, 10);
-    return (await ConsumeAsync(topic, new() { KeyRate = "1/h" }, 1, 99_990)).Length; // a few keys share a hash
+    return (await ConsumeAsync(topic, new() { KeyRate = "1/h" }, 1, 100_000)).Length;
 }
 
 async Task PublishAsync(int count, int bytes)

@@ -43,8 +43,8 @@ internal static class Usage
         Clients
           --interface NAME       native (the client library and REST; default), or kafka (a standard Kafka client runs the workloads
                                  log, idempotent, offsets, group and transaction)
-          --workloads A,B        log, idempotent, offsets, register, queue, group, delay, transaction, pipeline, repeat, priority;
-                                 default all
+          --workloads A,B        log, idempotent, offsets, register, queue, group, delay, transaction, pipeline, repeat, priority,
+                                 limits, idle; default all
           --rate N               total messages per second across all producers; default 200
           --bytes N              message size; default 200
           --topic NAME           default chaos

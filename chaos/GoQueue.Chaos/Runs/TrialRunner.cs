@@ -86,6 +86,7 @@ internal sealed class TrialRunner(
                     TieredRun.TopicSettings(one),
                     cancellationToken
                 );
+                await JobClients.DeclareAsync(bed.Cluster, one, cancellationToken);
             }
 
             await TopicsAsync(bed, bed.Cluster.Serving(), work, history, cancellationToken); // from now on the topic must not disappear
@@ -174,6 +175,8 @@ internal sealed class TrialRunner(
             await new DelayedDrain(bed, work, history).WaitAsync(cancellationToken);
             await groups.DrainAsync(cancellationToken);
             await new GroupDrain(bed, work.Priorities, history).DrainAsync(cancellationToken);
+            await new GroupDrain(bed, work.Limits, history).DrainAsync(cancellationToken);
+            await new GroupDrain(bed, work.Idle, history).DrainAsync(cancellationToken);
             await clients.StopAsync();
         }
 
@@ -329,6 +332,8 @@ internal sealed class TrialRunner(
                         MinInSyncReplicas = one.MinInSync,
                         Queues = one.Chosen.Contains("queue") ? [one.SharedGroup] : [],
                         HasPriorities = one.HasPriorities,
+                        Policy = one.Policy,
+                        HasDurableLeases = one.Policy?.Concurrency is not null,
                     }),
                 ],
                 Pipelines = work.Chosen.Contains("pipeline")

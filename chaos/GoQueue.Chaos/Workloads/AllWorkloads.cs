@@ -21,6 +21,8 @@ internal sealed class AllWorkloads : IAsyncDisposable
     private const int RegisterTopics = 4;
     private const int RegisterProcesses = 3;
     private const int Workers = 3;
+    private const int LimitedWorkers = 6;
+    private const int IdleWorkers = 100;
     private const int Members = 2;
     private const int Transferrers = 3;
     private const double TransfersPerSecond = 15;
@@ -136,6 +138,14 @@ internal sealed class AllWorkloads : IAsyncDisposable
             PriorityClients priorities = new(nodes, plan.Priorities, recorder, new Random(seeds.Next()));
             all.Run(priorities.SendAsync);
             all.Run(priorities.WorkAsync);
+        }
+
+        foreach ((WorkloadPlan jobs, int workers) in new[] { (plan.Limits, LimitedWorkers), (plan.Idle, IdleWorkers) })
+        {
+            if (jobs.Chosen.Count > 0)
+            {
+                all.Run(new JobClients(nodes, jobs, recorder, workers).RunAsync);
+            }
         }
 
         for (int i = 0; i < Repeaters && plan.Chosen.Contains("repeat"); i++)

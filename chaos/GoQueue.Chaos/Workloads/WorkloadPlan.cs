@@ -1,3 +1,6 @@
+using GoQueue.Chaos.Workloads.Groups;
+using GoQueue.History.Format;
+
 namespace GoQueue.Chaos.Workloads;
 
 /// <summary>What the clients do, and how much of it.</summary>
@@ -17,6 +20,8 @@ internal sealed record WorkloadPlan
         "pipeline",
         "repeat",
         "priority",
+        "limits",
+        "idle",
     ];
 
     private static readonly Dictionary<string, object> StrictPriorities = new() { ["priorityWeights"] = "strict" };
@@ -54,11 +59,21 @@ internal sealed record WorkloadPlan
             Settings = Patient,
         };
 
+    /// <summary>The plan of the topic whose group has a filter and limits.</summary>
+    public WorkloadPlan Limits => Jobs("limits", JobClients.Limited);
+
+    /// <summary>The plan of the topic that has many more workers than messages.</summary>
+    public WorkloadPlan Idle => Jobs("idle", JobClients.Unlimited);
+
     /// <summary>The plans of all topics that are there for the whole run.</summary>
-    public IReadOnlyList<WorkloadPlan> Topics => [this, .. new[] { Priorities, Inputs }.Where(static one => one.Chosen.Count > 0)];
+    public IReadOnlyList<WorkloadPlan> Topics =>
+        [this, .. new[] { Priorities, Inputs, Limits, Idle }.Where(static one => one.Chosen.Count > 0)];
 
     /// <summary>Topic settings other than replication.</summary>
     public IReadOnlyDictionary<string, object> Settings { get; init; } = new Dictionary<string, object>();
+
+    /// <summary>The declaration of the shared group; null leaves the group undeclared.</summary>
+    public QueuePolicy? Policy { get; init; }
 
     public bool HasPriorities => Settings == StrictPriorities;
 
@@ -87,4 +102,12 @@ internal sealed record WorkloadPlan
 
     /// <summary>Whether the topics are tiered, without local retention.</summary>
     public bool IsTiered { get; init; }
+
+    private WorkloadPlan Jobs(string workload, QueuePolicy policy) =>
+        this with
+        {
+            Topic = $"{Topic}-{workload}",
+            Chosen = Chosen.Contains(workload) ? ["queue"] : [],
+            Policy = policy,
+        };
 }

@@ -37,6 +37,7 @@ internal static class AllChecks
             new DelayCheck(context),
             new PurgeCheck(context),
             new PolicyCheck(context),
+            new DispatchCheck(context),
             new RegisterCheck(context),
             new LeaderCheck(context),
             new RaftCheck(context),

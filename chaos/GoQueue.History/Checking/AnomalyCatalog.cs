@@ -217,6 +217,18 @@ public static class AnomalyCatalog
         ),
         new("Q13", "filtered message delivered", Error, "A group received a message that does not match its filter."),
         new("Q14", "limit exceeded", Error, "A group, or one of its keys, exceeded its rate limit or its concurrency limit."),
+        new(
+            "Q15",
+            "message waits while workers poll",
+            Error,
+            "Polls returned nothing for longer than the time limit, although a message was deliverable and no fault was active."
+        ),
+        new(
+            "Q16",
+            "attempt without a delivery",
+            Error,
+            "A message was dead-lettered for failed attempts, although fewer responses can have contained it."
+        ),
         new("D1", "early", Error, "A delayed message became visible before its due time."),
         new("D2", "lost delayed message", Error, "A delayed message was accepted and is due, but was never delivered."),
         new(

@@ -1,6 +1,9 @@
 namespace GoQueue.History.Format;
 
-/// <summary>The filter and limits of every group that uses a topic as a queue (Q13, Q14). Null means no filter or no limit.</summary>
+/// <summary>
+/// The filter and limits of every group that uses a topic as a queue (Q13 to Q16). Null means no filter or no limit. A topic with a policy
+/// loses no unsettled message to retention, a purge or a TTL.
+/// </summary>
 public sealed record QueuePolicy
 {
     /// <summary>The keys that the filter matches.</summary>
@@ -13,4 +16,7 @@ public sealed record QueuePolicy
     public int? KeyRatePerSecond { get; init; }
 
     public int? KeyConcurrency { get; init; }
+
+    /// <summary>The number of failed attempts after which a message is dead-lettered. Null if unknown.</summary>
+    public int? MaxAttempts { get; init; }
 }

@@ -67,7 +67,7 @@ public sealed record Claim(string Api, string Words, string NotClaimed, IReadOnl
                 + "lettered.",
             "Exactly-once processing: a consumer can crash before it acknowledges, and leases are lost when the partition's leader "
                 + "fails.",
-            ["Q1", "Q2", "Q3", "Q4", "Q5", "Q6", "Q8", "Q9", "Q10", "Q12", "Q13", "Q14"],
+            ["Q1", "Q2", "Q3", "Q4", "Q5", "Q6", "Q8", "Q9", "Q10", "Q12", "Q13", "Q14", "Q15", "Q16"],
             static trial => Ok(trial, Operation.Ack)
         ),
         new(

@@ -59,7 +59,7 @@ internal sealed class BrokerServices
         (Membership, GroupRequests groups) = StartGroups();
         (Redrives, RedriveRequests redrives) = CreateRedrives(topics, groups);
         Quotas = CreateQuotas();
-        LocalReporter reporter = new(environment, partitions, metadata, Leader.CursorRoutes, Leader.Deliveries);
+        LocalReporter reporter = new(environment, partitions, metadata, Leader.Routes, Leader.Deliveries);
         Monitor = new ClusterMonitor(options.Node, environment, metadata, reporter, Leader.Deliveries.Activity);
         RestoreRequests restores = new(options, environment, metadata, partitions, staging);
         Api = new BrokerApi
@@ -72,7 +72,7 @@ internal sealed class BrokerServices
             Offsets = new OffsetRequests(environment, metadata, Leader.Offsets, Membership, groups, Leader.Routes),
             Producers = new ProducerRequests(metadata),
             Groups = groups,
-            Purges = new PurgeRequests(environment, metadata, Leader.CursorRoutes),
+            Purges = new PurgeRequests(environment, metadata, Leader.Routes, Leader.Positions),
             GroupAdmin = new GroupDeclarations(environment, metadata, Leader.Routes, SessionTime),
             Redrives = redrives,
             Delayed = new DelayedRequests(metadata, Leader.Routes, Leader.Clock),
@@ -125,8 +125,14 @@ internal sealed class BrokerServices
         background.Start("completing partition splits", new SplitEnds(environment, partitions, metadata).RunAsync);
         background.Start("removing deleted topics", new DeletedTopicLoop(options.Node, environment, partitions, metadata).RunAsync);
         background.Start("delivering delayed messages", Leader.Due.RunAsync);
-        background.Start("measuring consumer lag", new GroupLag(environment, partitions, metadata, Leader.CursorRoutes).RunAsync);
+        background.Start(
+            "measuring consumer lag",
+            new GroupLag(environment, partitions, metadata, Leader.Routes, Leader.Positions).RunAsync
+        );
         background.Start("removing orphaned cursors", new OrphanedCursors(environment, partitions, metadata).RunAsync);
+        background.Start("rechecking waiting polls", Leader.Dispatch.RunAsync);
+        background.Start("updating waiting polls", Leader.Dispatch.FollowAsync);
+        background.Start("sweeping backlogs", new BacklogSweeper(environment, partitions, metadata, Leader.Deliveries).RunAsync);
         Api.BackupJobs.Start(background);
         if (Tiering is { } tiering)
         {
@@ -148,13 +154,10 @@ internal sealed class BrokerServices
             metadata,
             options.Replication.Replica
         );
-        StoredOffsetRoutes routes = new(Leader.Routes, metadata, Leader.Offsets, environment.CatchUpAsync);
-        GroupRequests groups = new(membership, routes, metadata, environment.Time, environment.Traces, RankOf, Leader.Deliveries.Activity);
+        GroupPositions positions = new(Leader.Routes, metadata, Leader.Offsets, environment.CatchUpAsync);
+        GroupRequests groups = new(membership, Leader.Routes, positions, Leader.Dispatch, Leader.DeliveryServices, metadata);
         membership.OnIdleGroup(groups.WouldRedeliverAsync, groups.ForgetAsync);
         return (membership, groups);
-
-        int RankOf(TopicPartition partition, GroupId group) =>
-            partitions.TryGet(partition, out PartitionLoop? loop, out _) ? Leader.Deliveries.RankOf(loop, group) : LaneTable.UsualRank;
     }
 
     private (RedriveLoop Loop, RedriveRequests Requests) CreateRedrives(TopicRequests topics, GroupRequests groups)

@@ -1,9 +1,11 @@
 using GoQueue.Broker.Backups;
 using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Delivery.Polling;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
@@ -35,10 +37,15 @@ internal sealed class LeaderServices
 
         // The router depends on these services, so they look it up on use.
         DeadLetters = new DeadLetters(metadata, topics, Coordinator, () => Routes!, environment.Time);
-        SplitParents parents = new(metadata, () => CursorRoutes!);
+        SplitParents parents = new(metadata, () => Routes!, () => Positions!);
         PoisonIsolation poison = new(metadata, () => Routes!);
-        PermitCoordinator permits = new(metadata, environment, () => Routes);
-        Deliveries = new DeliveryTable(new DeliveryServices(metadata, environment, DeadLetters, parents, poison, permits, replica));
+        GroupTopics groupTopics = new(metadata, environment, partitions, (partition, group) =>
+            Deliveries?.IsLoaded(partition, group) is true
+        );
+        PermitCoordinator permits = new(metadata, environment, () => Routes, groupTopics);
+        DeliveryNotices notices = new(options.Node, environment.Peers);
+        DeliveryServices = new DeliveryServices(metadata, environment, DeadLetters, parents, poison, permits, notices, replica);
+        Deliveries = new DeliveryTable(DeliveryServices);
         Deliveries.AddOperations(Operations);
 
         Clock = new CorrectedTime(environment.Time, environment.Agreed);
@@ -63,7 +70,9 @@ internal sealed class LeaderServices
         FormatGate formats = new(metadata, environment.Peers);
         Partitions = new PartitionRequests(partitions, environment, Operations, Transactions, schemas, OverQuota, formats, movedIds);
         Routes = PartitionRouter.Start(options, environment, Partitions, metadata);
-        CursorRoutes = new StoredOffsetRoutes(Routes, metadata, Offsets, catchUp: null);
+        Positions = new GroupPositions(Routes, metadata, Offsets, catchUp: null);
+        ReadinessService readiness = new(partitions, Deliveries, DeliveryServices, environment.Peers);
+        Dispatch = new PollDispatch(environment, metadata, Routes, readiness, DeliveryServices);
         Coordinator.Start(options.Node, Routes);
     }
 
@@ -77,7 +86,11 @@ internal sealed class LeaderServices
 
     public DeadLetters DeadLetters { get; }
 
+    public DeliveryServices DeliveryServices { get; }
+
     public DeliveryTable Deliveries { get; }
+
+    public PollDispatch Dispatch { get; }
 
     public CorrectedTime Clock { get; }
 
@@ -89,8 +102,8 @@ internal sealed class LeaderServices
 
     public IPartitionRoutes Routes { get; }
 
-    /// <summary>The routes for background queries about groups. They include stored offsets, without a quorum read.</summary>
-    public IPartitionRoutes CursorRoutes { get; }
+    /// <summary>For background queries about groups, which need no quorum read.</summary>
+    public GroupPositions Positions { get; }
 
     public OffsetLog Offsets { get; }
 

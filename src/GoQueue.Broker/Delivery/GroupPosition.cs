@@ -1,4 +1,6 @@
 using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Positions;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
@@ -14,7 +16,7 @@ internal sealed record GroupPosition(Offset Start, long Lag)
 {
     public static GroupPosition Of(PartitionState state, GroupId group, Offset logStart, Offset end) =>
         state.Cursors.TryGet(group, out GroupCursor? cursor)
-            ? new GroupPosition(cursor.Start, state.Cursors.CountUnsettled(cursor, logStart, end))
+            ? new GroupPosition(cursor.Start, new GroupBacklog(state, cursor).Count(logStart, end))
             : new GroupPosition(Offset.None, 0);
 
     /// <summary>
@@ -68,6 +70,10 @@ internal sealed record GroupPosition(Offset Start, long Lag)
         ];
         GroupLeases leases = new(cursor.Start, cursor.Epoch, ahead) { IsOrdered = isOrdered };
         DurableLeases.Restore(leases, cursor, leased, now, wall);
+        foreach ((long key, UnixMillis until) in cursor.Rates.All.Where(rate => rate.Key != SpentRates.GroupKey && rate.Until > wall))
+        {
+            leases.RestoreRate(key, now + RateBucket.Remaining(until, wall));
+        }
         foreach (FailedMessages run in failures)
         {
             // clocks of leaders differ

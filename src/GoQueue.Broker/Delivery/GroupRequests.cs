@@ -1,15 +1,15 @@
-using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Delivery.Backlogs;
+using GoQueue.Broker.Delivery.Lanes;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Polling;
+using GoQueue.Broker.Delivery.Settling;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Monitoring;
-using GoQueue.Broker.Operations;
-using GoQueue.Broker.Tracing;
+using GoQueue.Broker.Positions;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
-using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery;
 
@@ -17,20 +17,100 @@ namespace GoQueue.Broker.Delivery;
 /// Implements the consumer group API. Membership requests go to the coordinator (<see cref="GroupMembership"/>); message and offset
 /// requests go to the partition leaders.
 /// </summary>
-/// <param name="traces">Null if tracing is disabled.</param>
-/// <param name="rankOf">Ranks partitions; polls visit lower ranks first.</param>
-internal sealed partial class GroupRequests(
-    GroupMembership membership,
-    IPartitionRoutes routes,
-    IMetadataLog metadata,
-    TimeProvider time,
-    TraceBuffer? traces,
-    Func<TopicPartition, GroupId, int> rankOf,
-    ActivityRegistry activity
-) : IGroupRequests
+internal sealed class GroupRequests : IGroupRequests
 {
-    /// <summary>Maximum concurrent queries when querying all partitions.</summary>
-    private const int MaxConcurrentQueries = 64;
+    private readonly GroupMembership membership;
+    private readonly GroupPositions positions;
+    private readonly IMetadataLog metadata;
+    private readonly GroupSubscriptions subscriptions;
+    private readonly SettleRouter settlements;
+    private readonly Poller poller;
+    private readonly GroupDescriptions descriptions;
+    private readonly OffsetCommits commits;
+    private readonly OffsetResets resets;
+    private readonly LaneQueries lanes;
+
+    public GroupRequests(
+        GroupMembership membership,
+        IPartitionRoutes routes,
+        GroupPositions positions,
+        PollDispatch dispatch,
+        DeliveryServices services,
+        IMetadataLog metadata
+    )
+    {
+        this.membership = membership;
+        this.positions = positions;
+        this.metadata = metadata;
+        subscriptions = new GroupSubscriptions(routes, metadata);
+        settlements = new SettleRouter(membership, routes);
+        PartitionWalker walker = new(routes, positions, dispatch, settlements, services);
+        poller = new Poller(membership, routes, subscriptions, dispatch, walker, services);
+        descriptions = new GroupDescriptions(membership, routes, positions, metadata, services.Time);
+        commits = new OffsetCommits(membership, routes, positions, metadata);
+        resets = new OffsetResets(membership, routes, positions, descriptions, metadata, services.Traces);
+        lanes = new LaneQueries(routes, metadata);
+    }
+
+    public ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken cancellationToken) =>
+        poller.PollAsync(request, cancellationToken);
+
+    public ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(SettleRequest request, CancellationToken cancellationToken) =>
+        settlements.SettleAsync(request, cancellationToken);
+
+    public ValueTask<Error> CommitAsync(CommitRequest request, CancellationToken cancellationToken) =>
+        commits.CommitAsync(request, cancellationToken);
+
+    public ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(
+        ResetOffsetsRequest request,
+        CancellationToken cancellationToken
+    ) => resets.ResetOffsetsAsync(request, cancellationToken);
+
+    public ValueTask<Result<GroupDescription>> DescribeAsync(string group, CancellationToken cancellationToken) =>
+        descriptions.DescribeAsync(group, cancellationToken);
+
+    public ValueTask<Result<IReadOnlyList<GroupPartition>>> DescribeAsync(
+        string group,
+        string topic,
+        CancellationToken cancellationToken
+    ) => descriptions.DescribeAsync(group, topic, cancellationToken);
+
+    public ValueTask<Result<IReadOnlyList<CommittedPosition>>> PositionsAsync(
+        string group,
+        IReadOnlyList<TopicPartition> partitions,
+        CancellationToken cancellationToken
+    ) => descriptions.PositionsAsync(group, partitions, cancellationToken);
+
+    public ValueTask<Result<IReadOnlyList<LaneStatistics>>> DescribeLanesAsync(
+        string? topic,
+        string? group,
+        CancellationToken cancellationToken
+    ) => lanes.DescribeLanesAsync(topic, group, cancellationToken);
+
+    public Task<bool> WouldRedeliverAsync(GroupImage group, CancellationToken cancellationToken) =>
+        descriptions.WouldRedeliverAsync(group, cancellationToken);
+
+    public ValueTask<Result<long>> CountMessagesAsync(TopicPartition partition, Offset before, CancellationToken cancellationToken) =>
+        positions.CountUnsettledAsync(default, partition, before, cancellationToken);
+
+    public async ValueTask<Result<GroupMessages>> DescribeMessagesAsync(
+        string group,
+        TopicPartition partition,
+        Offset from,
+        Offset upTo,
+        CancellationToken cancellationToken
+    )
+    {
+        Result<GroupImage> found = await membership.FindAsync(group, cancellationToken);
+        return found.IsOk
+            ? await positions.DescribeMessagesAsync(partition, new GroupMessagesQuery(found.Value.Id, from, upTo), cancellationToken)
+            : found.Error;
+    }
+
+    public async ValueTask<Result<GroupDescription>> DescribeMembersAsync(string group, CancellationToken cancellationToken) =>
+        (await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error error)
+            ? membership.Describe(image)
+            : error;
 
     public async ValueTask<Result<Membership>> JoinAsync(JoinRequest request, CancellationToken cancellationToken)
     {
@@ -60,6 +140,15 @@ internal sealed partial class GroupRequests(
 
     public async ValueTask<Error> DeleteAsync(string group, CancellationToken cancellationToken)
     {
+        // The quorum read in FindAsync finds a group that a redrive has just created.
+        if (
+            (await membership.FindAsync(group, cancellationToken)).IsOk
+            && RedriveGroups.CheckDeletion(metadata.Image, group) is { } protectedGroup
+        )
+        {
+            return protectedGroup;
+        }
+
         if (!(await membership.DeleteAsync(group, cancellationToken)).TryGet(out GroupImage? deleted, out Error error))
         {
             return error;
@@ -74,87 +163,13 @@ internal sealed partial class GroupRequests(
     /// </summary>
     public async Task ForgetAsync(GroupImage deleted, CancellationToken cancellationToken)
     {
-        foreach (GroupPartition read in (await PartitionsOfAsync(deleted, cancellationToken)).Where(static one => !one.Committed.IsNone))
+        foreach (
+            GroupPartition read in (await descriptions.PartitionsOfAsync(deleted, cancellationToken)).Where(static one =>
+                !one.Committed.IsNone
+            )
+        )
         {
-            using OperationReply reply = await routes.OperateAsync(read.Partition, GroupQuery.Forget(deleted.Id), cancellationToken);
+            await positions.ResetAsync(deleted.Id, 0, read.Partition, Offset.None, cancellationToken);
         }
     }
-
-    /// <summary>
-    /// Returns whether deleting the group would redeliver retained messages that it has settled. Returns true if a leader does not respond.
-    /// </summary>
-    public async Task<bool> WouldRedeliverAsync(GroupImage group, CancellationToken cancellationToken)
-    {
-        foreach (TopicPartition[] some in metadata.Image.Topics.SelectMany(Partitions).Chunk(MaxConcurrentQueries))
-        {
-            bool[] repeats = new bool[some.Length];
-            await TaskWaiting.AllAsync(
-                some.Select(async (partition, i) => repeats[i] = await WouldRedeliverAsync(group.Id, partition, cancellationToken))
-            );
-            if (repeats.Contains(true))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
-
-    private async Task<bool> WouldRedeliverAsync(GroupId group, TopicPartition partition, CancellationToken cancellationToken)
-    {
-        using OperationReply place = await routes.OperateAsync(partition, GroupQuery.Describe(group), cancellationToken);
-        if (place.Error.Code != ErrorCode.None || PositionReply.Read(place.Body.Span) is not { Committed.IsNone: false } stand)
-        {
-            return place.Error.Code != ErrorCode.None;
-        }
-
-        // the default group id lags by all messages
-        using OperationReply all = await routes.OperateAsync(partition, GroupQuery.Describe(default), cancellationToken);
-        return all.Error.Code != ErrorCode.None || PositionReply.Read(all.Body.Span) is not { } whole || whole.Lag > stand.Lag;
-    }
-
-    /// <summary>
-    /// The group's position in every partition of its topics. The metadata lists only the topics of current members. For a group without
-    /// members the leaders of all topics are asked, because the committed offsets are stored in the partitions.
-    /// </summary>
-    private async ValueTask<IReadOnlyList<GroupPartition>> PartitionsOfAsync(GroupImage group, CancellationToken cancellationToken)
-    {
-        MetadataImage image = metadata.Image;
-        bool hasMembers = group.Members.Count > 0;
-        IEnumerable<TopicPartition> asked = hasMembers
-            ? GroupSubscriptions.TopicsOf(image, group).SelectMany(Partitions)
-            : image.Topics.SelectMany(Partitions);
-        List<GroupPartition> all = [];
-        foreach (TopicPartition[] some in asked.Chunk(hasMembers ? int.MaxValue : MaxConcurrentQueries))
-        {
-            GroupPartition[] stands = new GroupPartition[some.Length];
-            await TaskWaiting.AllAsync(
-                some.Select(
-                    async (partition, i) =>
-                    {
-                        string topic = NameOf(partition.Topic);
-                        stands[i] = (await DescribePartitionAsync(group, topic, partition, cancellationToken)).TryGet(
-                            out GroupPartition? known,
-                            out Error reason
-                        )
-                            ? known
-                            : new GroupPartition(topic, partition, MemberOf(group, partition), Offset.None, Offset.None, 0, 0, 0, reason);
-                    }
-                )
-            );
-            all.AddRange(stands);
-        }
-
-        return hasMembers
-            ? all
-            :
-            [
-                .. all.GroupBy(static one => one.Topic)
-                    .Where(topic => GroupSubscriptions.MayRead(group, topic))
-                    .SelectMany(static one => one),
-            ];
-    }
-
-    private static IEnumerable<TopicPartition> Partitions(TopicImage topic) =>
-        topic.Partitions.Select(partition => new TopicPartition(topic.Id, partition.Index));
 }

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Polling;
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;

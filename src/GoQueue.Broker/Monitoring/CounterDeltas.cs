@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;

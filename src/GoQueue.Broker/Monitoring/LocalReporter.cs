@@ -109,7 +109,7 @@ internal sealed class LocalReporter(
     /// <summary>Runs on the partition loop, which serializes the updates of the partition's cache entry.</summary>
     private Measurement Measure(PartitionLoop loop, PartitionState state)
     {
-        CursorPart cursors = state.Cursors;
+        GroupBacklog all = GroupBacklog.OfAll(state);
         OffsetRegistry offsets = metadata.Image.Offsets;
         LogVersion version = VersionOf(loop);
         (Offset start, Offset end) = (version.Start, version.StableEnd);
@@ -119,8 +119,8 @@ internal sealed class LocalReporter(
                 static one => one.Key,
                 one => new Position(
                     one.Value.Start,
-                    cursors.CountMessages(Offset.Zero, one.Value.Start),
-                    cursors.CountUnsettled(one.Value, start, end)
+                    all.Count(Offset.Zero, one.Value.Start),
+                    new GroupBacklog(state, one.Value).Count(start, end)
                 )
             );
         if (cache.TryGetValue(loop, out Measurement? previous) && previous.Version.Epoch == version.Epoch)
@@ -150,8 +150,8 @@ internal sealed class LocalReporter(
             loop.Partition.Partition.Value,
             start.Value,
             version.HighWatermark.Value,
-            cursors.CountMessages(start, end),
-            cursors.CountMessages(Offset.Zero, end),
+            all.Count(start, end),
+            all.Count(Offset.Zero, end),
             version.SizeBytes
         );
         Measurement measured = new(loop.Partition, version, [.. offsets.In(loop.Partition)], statistics, positions);

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
@@ -9,13 +10,13 @@ namespace GoQueue.Broker.Monitoring;
 internal sealed class MonitoringHistory(UnixMillis started, int maxPoints)
 {
     public const int Steps = 360;
-    public const int StepsPerWindow = 6;
+    public const int StepsPerWindow = ActivityWindow.StepsPerWindow;
 
     /// <summary>The samples that <see cref="TrendOf"/> needs. They are kept regardless of the point limit.</summary>
     public const int MinSteps = (2 * StepsPerWindow) + 1;
 
-    public static readonly TimeSpan Step = TimeSpan.FromSeconds(10);
-    public static readonly TimeSpan Window = Step * StepsPerWindow;
+    public static readonly TimeSpan Step = ActivityWindow.Step;
+    public static readonly TimeSpan Window = ActivityWindow.Window;
 
     private const int MinLagGrowth = 10;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using GoQueue.Broker.Delivery.Activity;
 
 namespace GoQueue.Broker.Monitoring;
 
@@ -27,12 +28,6 @@ internal sealed record TopicReport(Guid Id, PartitionStatistics[] Partitions, Su
 
 /// <param name="Partitions">The node's partitions in which the group has a committed offset.</param>
 internal sealed record SubscriptionReport(Guid Id, int[] Partitions, long Lag, long InFlight, SettlementTotals Totals);
-
-/// <summary>Message counts since the node began counting.</summary>
-/// <param name="Committed">Messages that the committed offset has passed.</param>
-internal readonly record struct SettlementTotals(long Acknowledged, long Committed, long Failed, long DeadLettered);
-
-internal sealed record ConsumerReport(Guid Group, ConsumerStatistics Consumer);
 
 /// <summary>Byte counts and <see cref="LatencyHistogram"/> buckets since the node started.</summary>
 internal sealed record IoTotals(long BytesIn, long BytesOut, long[] PublishLatency, long[] FlushLatency);

@@ -45,6 +45,9 @@ public enum OperationKind
     /// <summary>Returns the keys of a group's unsettled messages, for the per-key limits of an added partition.</summary>
     FindUnsettledKeys = 14,
 
+    /// <summary>Releases the leases of requests whose responses never reached a client.</summary>
+    ReleaseDeliveries = 15,
+
     /// <summary>Returns a group's delivery state for individual messages.</summary>
     DescribeMessages = 85,
 

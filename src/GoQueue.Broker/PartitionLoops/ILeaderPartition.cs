@@ -30,6 +30,12 @@ internal interface ILeaderPartition
     /// <summary>The offset that the next record will get.</summary>
     Offset LogEnd { get; }
 
+    /// <summary>Only state records follow this offset.</summary>
+    Offset EndOfMessages { get; }
+
+    /// <summary>Changes whenever compaction has removed records.</summary>
+    int Compactions { get; }
+
     /// <summary>The index of readable messages by priority.</summary>
     LanePart Lanes { get; }
 

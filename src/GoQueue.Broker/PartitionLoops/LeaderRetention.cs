@@ -1,3 +1,4 @@
+using GoQueue.Broker.Positions;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
@@ -23,10 +24,21 @@ internal sealed class LeaderRetention(
     BrokerEnvironment environment
 )
 {
+    /// <summary>With retention by acknowledgement alone, messages that no group will receive are settled after this time.</summary>
+    private const long UnclaimedMillis = 3_600_000;
+
     private readonly TopicReaders readers = new(partition, metadata, environment.Time);
     private SettledOffsets? settled;
     private Offset firstUnsettled = Offset.Zero;
     private string? slowestGroup;
+    private long retriesBelow;
+    private volatile bool waitsForGroups;
+
+    /// <summary>Retention waits until the failed messages below this offset are dead-lettered. Thread-safe.</summary>
+    public Offset RetriesBelow => new(Volatile.Read(ref retriesBelow));
+
+    /// <summary>Whether retention would delete messages if the groups had settled them. Thread-safe.</summary>
+    public bool WaitsForGroups => waitsForGroups;
 
     private string NameOfTopic =>
         metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic) ? topic.Name : partition.Topic.ToString();
@@ -38,22 +50,35 @@ internal sealed class LeaderRetention(
         Offset start = status.PromisedStart;
         if (status.Role != ReplicaRole.Leader || !topic.CleanupPolicy.Deletes())
         {
+            Volatile.Write(ref retriesBelow, 0);
+            waitsForGroups = false;
             return start;
         }
 
-        Offset limit = status.HighWatermark;
+        Offset limit = LimitByRetries(topic, status, now);
+        bool waits = false;
         if (topic.KeepUnsettled || topic.DeleteSettledAfterMillis >= 0)
         {
             bool isDeclared = Measure(options, status);
             settled = settled is not null && settled.Epoch == status.Epoch ? settled : new SettledOffsets(status.Epoch);
             settled.Observe(firstUnsettled, log.EndOffset, status.HighWatermark);
-            limit = topic.KeepUnsettled ? Offset.Min(limit, settled.Committed) : limit;
+            if (topic.KeepUnsettled)
+            {
+                limit = Offset.Min(limit, settled.Committed);
+            }
+
+            long age =
+                topic.DeleteSettledAfterMillis >= 0 ? long.CreateSaturating((Int128)topic.DeleteSettledAfterMillis + UnclaimedMillis) : -1;
+            waits =
+                (topic.KeepUnsettled && FindExpired(topic.RetentionMillis, topic, status, now) > firstUnsettled)
+                || (age >= 0 && FindExpired(age, topic, status, now) > firstUnsettled);
             if (topic.DeleteSettledAfterMillis >= 0 && isDeclared)
             {
                 start = Offset.Max(start, settled.SettledFor(topic.DeleteSettledAfterMillis, environment.Time.GetElapsedTime(0)));
             }
         }
 
+        waitsForGroups = waits;
         start = Offset.Max(start, Offset.Min(limit, FindExpiredRanges(topic.RetentionMillis, topic, status, now)));
         if (UnlessFirstLocal(log.FindExpired(topic.RetentionMillis, topic.RetentionBytes, limit, now)) > start)
         {
@@ -64,25 +89,24 @@ internal sealed class LeaderRetention(
         return start;
     }
 
+    /// <inheritdoc cref="TopicReaders.Find"/>
+    public List<TopicReader> FindReaders() => readers.Find(fold.State, log.EndOffset);
+
     /// <summary>Logs and counts the unsettled messages in a deleted range. Returns the records that store the counts.</summary>
     public List<SharedBuffer> ReportLoss(Offset from, Offset to)
     {
         List<SharedBuffer> records = [];
-        CursorPart cursors = fold.State.Cursors;
         foreach ((GroupImage? group, GroupCursor cursor, _) in readers.Find(fold.State, log.EndOffset))
         {
-            if (
-                group is null
-                || cursors.FirstUnsettled(cursor, from, to) >= to
-                || cursors.CountUnsettled(cursor, from, to) is not (> 0 and long lost)
-            )
+            GroupBacklog backlog = new(fold.State, cursor);
+            if (group is null || backlog.First(from, to) >= to || backlog.Count(from, to) is not (> 0 and long lost))
             {
                 continue;
             }
 
             Log.UnsettledMessagesDeleted(environment.Logger, lost, NameOfTopic, partition.Partition, group.Name);
             environment.Metrics.Groups.Lost(group.Name, NameOfTopic, lost);
-            if (metadata.Image.Level >= FormatLevel.Two && cursors.TryGet(group.Id, out _))
+            if (metadata.Image.Level >= FormatLevel.Two && fold.State.Cursors.TryGet(group.Id, out _))
             {
                 records.Add(CursorRecords.Lost(group.Id, lost, UnixMillis.From(environment.Time)));
             }
@@ -104,16 +128,14 @@ internal sealed class LeaderRetention(
             return null;
         }
 
-        Offset excess = Offset.Max(
-            UnlessFirstLocal(log.FindExpired(-1, topic.RetentionBytes, status.HighWatermark, UnixMillis.None)),
-            FindExpiredRanges(-1, topic, status, UnixMillis.None)
-        );
+        Offset excess = FindExpired(-1, topic, status, UnixMillis.None);
         if (excess <= Offset.Max(firstUnsettled, status.PromisedStart))
         {
             return null;
         }
 
         Measure(options, status);
+        waitsForGroups |= excess > firstUnsettled;
         string cause = slowestGroup is null ? "no group has processed" : $"group {slowestGroup} has not processed";
         return excess <= firstUnsettled
             ? null
@@ -123,6 +145,46 @@ internal sealed class LeaderRetention(
                     + $"that {cause}: process or purge the backlog, or raise retentionBytes"
             );
     }
+
+    /// <summary>Returns whether retention waits for a group's failed messages in a topic, so that they can be dead-lettered.</summary>
+    public static bool ProtectsRetries(GroupImage group, TopicImage topic) =>
+        group.Protocol is null
+        && !DeadLetterTopic.IsDeadLetterTopic(topic.Name)
+        && (group.Settings ?? GroupSettings.Empty).DeadLettersIn(topic.Settings);
+
+    /// <summary>Returns the offset up to which retention may delete without removing a message that waits for a retry.</summary>
+    private Offset LimitByRetries(TopicSettings topic, in ReplicaStatus status, UnixMillis now)
+    {
+        bool mayHaveRetries = !topic.KeepUnsettled && fold.State.Cursors.Count > 0;
+        Offset expired = mayHaveRetries ? FindExpired(topic.RetentionMillis, topic, status, now) : Offset.Zero;
+        Offset first = expired;
+        if (expired > status.PromisedStart && metadata.Image.TryGetTopic(partition.Topic, out TopicImage? image))
+        {
+            foreach ((GroupImage? group, GroupCursor cursor, _) in readers.Find(fold.State, log.EndOffset))
+            {
+                if (group is not null && ProtectsRetries(group, image))
+                {
+                    first = new GroupBacklog(fold.State, cursor).FirstRetry(status.PromisedStart, first);
+                }
+            }
+        }
+
+        Volatile.Write(ref retriesBelow, first < expired ? expired.Value : 0);
+        return first < expired ? first : status.HighWatermark;
+    }
+
+    /// <summary>Returns the start that the log would have by age and size alone.</summary>
+    private Offset FindExpired(long retentionMillis, TopicSettings topic, in ReplicaStatus status, UnixMillis now) =>
+        Offset.Max(
+            UnlessFirstLocal(log.FindExpired(retentionMillis, topic.RetentionBytes, status.HighWatermark, now)),
+            FindExpiredRanges(retentionMillis, topic, status, now)
+        );
+
+    /// <summary>Such a group is deleted once the messages that it has settled are gone, so it must not keep those messages.</summary>
+    private bool IsAbandoned(GroupImage? group, TimeSpan idleRetention) =>
+        group is { Members.Count: 0, Settings: null or { ExpiresWhenIdle: true } }
+        && UnixMillis.From(environment.Sessions ?? environment.Time).Value - group.LastUsed.Value > idleRetention.TotalMilliseconds
+        && !RedriveGroups.Includes(metadata.Image, group.Name);
 
     private Offset FindExpiredRanges(long retentionMillis, TopicSettings topic, in ReplicaStatus status, UnixMillis now) =>
         new TieredRetention(fold.Tier, fold.Manifest, retentionMillis, topic.RetentionBytes, now).FindExpired(status.Epoch);
@@ -135,19 +197,19 @@ internal sealed class LeaderRetention(
     /// </summary>
     private bool Measure(PartitionLoopOptions options, ReplicaStatus status)
     {
-        CursorPart cursors = fold.State.Cursors;
         List<TopicReader> groups = readers.Find(fold.State, log.EndOffset);
 
         // A group that is declared with other topics only has left this one.
         groups.RemoveAll(static reader => reader is { IsDeclared: false, Group.Settings.Topics.Count: > 0 });
+        groups.RemoveAll(reader => IsAbandoned(reader.Group, options.GroupIdleRetention));
         Offset end = Offset.Max(status.StableEnd, status.PromisedStart);
-        firstUnsettled = groups.Count > 0 ? end : cursors.FirstUnsettled(GroupCursor.At(Offset.Zero), status.PromisedStart, end);
+        firstUnsettled = groups.Count > 0 ? end : GroupBacklog.OfAll(fold.State).First(status.PromisedStart, end);
         slowestGroup = null;
         foreach ((GroupImage? group, GroupCursor cursor, _) in groups)
         {
             Offset from =
                 options.Replica.Has(DeliberateBugs.DeleteUnsettled) && cursor.Settled is [.., var last] ? last.End : status.PromisedStart;
-            if (cursors.FirstUnsettled(cursor, from, end) is var first && first < firstUnsettled)
+            if (new GroupBacklog(fold.State, cursor).First(from, end) is var first && first < firstUnsettled)
             {
                 (firstUnsettled, slowestGroup) = (first, group?.Name);
             }

@@ -31,6 +31,8 @@ internal sealed partial class LogMaintenance(
     /// <summary>When compaction last replaced segments, or else when the partition was opened.</summary>
     public UnixMillis CompactedAt { get; private set; } = UnixMillis.From(environment.Time);
 
+    public int Compactions { get; private set; }
+
     public LeasedBatches Leased { get; } =
         new(log, environment.Readers, message =>
             new TieredFetches(partition, fold.Tier, environment).ReadBatchAsync(message, replica.Status.LogStart)
@@ -133,6 +135,7 @@ internal sealed partial class LogMaintenance(
             {
                 Leased.Preserve(replica.Status.StableEnd);
                 cleaner.Swap();
+                Compactions++;
             }
         }
         catch (DiskFullException full)

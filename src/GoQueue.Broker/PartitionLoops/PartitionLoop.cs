@@ -100,6 +100,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         this.fold = fold;
         disk = new PartitionDisk(partition, environment);
         LeaderRetention retention = new(partition, partitionLog, fold, replication.Metadata, environment);
+        Retention = retention;
         Synchronized = new SynchronizedReplica(partition, replica, new LogEpochs(partitionLog), end => fold.Transactions.Stable.At(end));
         inbox = new PartitionInbox(partition, this, environment.Committers, environment.Time);
         Reader = new Reader(partition, partitionLog, fold, Synchronized, Listeners, inbox, replication.Proofs, environment);
@@ -149,6 +150,12 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     public Reader Reader { get; }
 
     public LogMaintenance Maintenance { get; }
+
+    public LeaderRetention Retention { get; }
+
+    public Offset EndOfMessages => commit.EndOfMessages;
+
+    public int Compactions => Maintenance.Compactions;
 
     public PartitionTier Tier => fold.Tier;
 

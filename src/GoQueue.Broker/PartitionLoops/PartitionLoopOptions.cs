@@ -48,6 +48,9 @@ internal sealed record PartitionLoopOptions
 
     public required ReplicaOptions Replica { get; init; }
 
+    /// <summary>An undeclared group that is unused for this long no longer holds back retention.</summary>
+    public TimeSpan GroupIdleRetention { get; init; } = TimeSpan.MaxValue;
+
     /// <summary>The first offset of a newly created log: 0, or the leader's log start.</summary>
     public Offset FirstOffset { get; init; } = Offset.Zero;
 

@@ -421,6 +421,7 @@ internal sealed partial class PartitionTable(
             Producers = (options.ProducerIdle, options.KeptProducers),
             Replica = options.Replication.Replica,
             Pause = metadata.Image.DeletedTopics.PauseOf(topic.Id),
+            GroupIdleRetention = options.Groups.IdleRetention,
         };
 
     private Error MissingPartitionError(TopicPartition partition)

@@ -1,8 +1,8 @@
 using GoQueue.Broker.Controller;
-using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
@@ -15,7 +15,7 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Positions;
 
 /// <summary>Commits offsets to the metadata log. Where a group has no stored offset, its cursor in the partition applies.</summary>
-/// <param name="routes">The routes to the cursors, without <see cref="StoredOffsetRoutes"/>.</param>
+/// <param name="routes">The routes to the cursors.</param>
 internal sealed class OffsetRequests(
     BrokerEnvironment environment,
     IMetadataLog metadata,

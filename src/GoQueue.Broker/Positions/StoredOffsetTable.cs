@@ -1,10 +1,9 @@
 using System.Buffers;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delayed;
-using GoQueue.Broker.Delivery.Backlogs;
-using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Metadata;
@@ -56,14 +55,14 @@ internal sealed class StoredOffsetTable(BrokerEnvironment environment, IMetadata
         Offset committed = offset.IsNone ? Offset.None : Offset.Min(offset, range.HighWatermark);
         Offset first = Offset.Max(committed, range.LogStart);
         Result<(long Lag, Offset End)> counted = await partition.InspectAsync(state =>
-            (state.Cursors.CountMessages(first, Offset.Max(first, range.LastStable)), state.Cursors.EndOfMessages(range.LastStable))
+            (GroupBacklog.OfAll(state).Count(first, range.LastStable), state.Cursors.EndOfMessages(range.LastStable))
         );
         if (!counted.TryGet(out (long Lag, Offset End) found, out error))
         {
             return OperationReply.Refused(error);
         }
 
-        UnixMillis oldest = found.Lag > 0 ? await GroupInspection.TimeOfAsync(partition, first, cancellationToken) : UnixMillis.None;
+        UnixMillis oldest = found.Lag > 0 ? await partition.TimeOfAsync(first, cancellationToken) : UnixMillis.None;
         return new PositionReply(committed, range.LogStart, Offset.Max(first, found.End), found.Lag, oldest, 0).ToReply();
     }
 

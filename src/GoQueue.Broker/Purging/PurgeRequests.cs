@@ -3,6 +3,7 @@ using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
@@ -13,7 +14,8 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Purging;
 
 /// <summary>Validates a purge and sends it to the partition leaders.</summary>
-internal sealed class PurgeRequests(BrokerEnvironment environment, IMetadataLog metadata, IPartitionRoutes routes) : IPurgeRequests
+internal sealed class PurgeRequests(BrokerEnvironment environment, IMetadataLog metadata, IPartitionRoutes routes, GroupPositions positions)
+    : IPurgeRequests
 {
     private const int MaxConcurrentRequests = 64;
 
@@ -88,11 +90,10 @@ internal sealed class PurgeRequests(BrokerEnvironment environment, IMetadataLog 
                     async (target, i) =>
                     {
                         PartitionOperation request = (operation with { Before = target.Before }).ToOperation();
-                        using OperationReply reply = await routes.OperateAsync(
-                            new TopicPartition(topic, target.Partition),
-                            request,
-                            cancellationToken
-                        );
+                        TopicPartition partition = new(topic, target.Partition);
+                        using OperationReply reply = operation.IsDryRun
+                            ? await routes.OperateAsync(partition, request, cancellationToken)
+                            : await positions.ChangeCursorAsync(operation.Group, partition, request, cancellationToken);
                         results[i] = PurgeOperation.ReadReply(target.Partition, reply);
                     }
                 )

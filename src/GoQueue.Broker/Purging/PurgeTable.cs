@@ -4,6 +4,7 @@ using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Positions;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
@@ -53,7 +54,7 @@ internal sealed class PurgeTable(DeliveryTable deliveries, DelayedPurges delayed
     }
 
     private long Count(PartitionLoop partition, PartitionState state, GroupId group, Offset end) =>
-        state.Cursors.CountUnsettled(metadata.Image.Offsets.CursorOf(group, partition.Partition, state), partition.LogStart, end);
+        new GroupBacklog(state, metadata.Image.Offsets.CursorOf(group, partition.Partition, state)).Count(partition.LogStart, end);
 
     /// <summary>Returns the offset to purge up to, once no transaction below it is open.</summary>
     private async ValueTask<Result<Offset>> FindEndAsync(PartitionLoop partition, LeaderEpoch leadership, PurgeOperation purge)

@@ -201,7 +201,29 @@ internal sealed partial class TopicRequests(
         CancellationToken cancellationToken
     )
     {
-        if (!metadata.Image.TryGetTopic(DeadLetterTopic.Of(source.Name), out TopicImage? deadLetters) || PatchOf(deadLetters) is null)
+        IEnumerable<string> named = metadata
+            .Image.Groups.Where(group => group.Declares(source.Name))
+            .Select(static group => group.Settings!.DeadLetterTopic)
+            .OfType<string>();
+        foreach (string name in named.Prepend(DeadLetterTopic.Of(source.Name)).Distinct(StringComparer.Ordinal))
+        {
+            if (await AlterDeadLetterTopicAsync(before, source, name, cancellationToken) is { IsOk: false } failed)
+            {
+                return failed;
+            }
+        }
+
+        return source;
+    }
+
+    private async ValueTask<Result<TopicImage>> AlterDeadLetterTopicAsync(
+        TopicSettings before,
+        TopicImage source,
+        string name,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!metadata.Image.TryGetTopic(name, out TopicImage? deadLetters) || PatchOf(deadLetters) is null)
         {
             return source;
         }
@@ -222,7 +244,7 @@ internal sealed partial class TopicRequests(
         // Reads the source again, because a concurrent request may have changed it.
         TopicSettingsPatch? PatchOf(TopicImage topic) =>
             metadata.Image.TryGetTopic(source.Id, out TopicImage? current)
-                ? DeadLetterSettings.Follow(before, current.Settings, topic)
+                ? DeadLetterSettings.Follow(before, current.Settings, topic, DeadLetterSettings.IsShared(metadata.Image, name))
                 : null;
     }
 

@@ -1,4 +1,3 @@
-using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Quotas;
 using GoQueue.Core;
 using GoQueue.Metadata.Transactions;
@@ -26,6 +25,5 @@ internal sealed class TransactionStorageQuota(OverQuotaTopics overQuota, Transac
     public bool IsInternal(ProducerId producer) => coordinator.FindTransactionalId(producer) is { } id && TransactionName.IsInternal(id);
 
     private bool IsDeadLettering(ProducerId producer) =>
-        coordinator.FindTransactionalId(producer) is { } id
-        && id.StartsWith(DeadLetterBatcher.TransactionalIdPrefix, StringComparison.Ordinal);
+        coordinator.FindTransactionalId(producer) is { } id && id.StartsWith(TransactionName.DeadLettersPrefix, StringComparison.Ordinal);
 }

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
+using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delayed;
-using GoQueue.Broker.Delivery.Leasing;
-using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
@@ -20,7 +20,7 @@ namespace GoQueue.Broker.Transactions;
 internal sealed class TransactionTable(
     ITransactionRegistry registry,
     BrokerEnvironment environment,
-    DeliveryTable deliveries,
+    ITransactionalDeliveries deliveries,
     ScheduleTable schedules,
     ReplicaOptions options,
     TransactionStorageQuota quota

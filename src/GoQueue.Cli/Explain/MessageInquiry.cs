@@ -63,7 +63,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             );
     }
 
-    public async Task<IEnumerable<string>> GroupsAsync() => (await client.Groups.ListAsync(cancel)).Select(group => group.Name);
+    public async Task<IEnumerable<string>> GroupsAsync() => await GroupNames.ListAsync(client, [partitionName.Topic], cancel);
 
     /// <summary>Null when the group does not read the topic.</summary>
     public async Task<Finding?> AskGroupAsync(string name)
@@ -87,10 +87,18 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             );
         }
 
-        if (
-            group.Settings?.Filter is { } filter
-            && (await client.Groups.DescribeMessageAsync(name, partitionName, offset, cancel)).IsFiltered
-        )
+        ConsumerGroupMessage? state = group.Settings is null
+            ? null
+            : await client.Groups.DescribeMessageAsync(name, partitionName, offset, cancel);
+        if (state is { IsBeforeFilterChange: true, SkippedAt: null })
+        {
+            return new Finding(
+                "settled",
+                "the group's filter has changed since; the broker does not know whether the message was delivered or skipped"
+            );
+        }
+
+        if (group.Settings?.Filter is { } filter && state is { IsFiltered: true })
         {
             return new Finding("filtered", $"it does not match the group's current filter: {filter.ReplaceLineEndings(" ")}");
         }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
+using GoQueue.Cli.Groups;
 using GoQueue.Cli.Messages;
 using GoQueue.Cli.Transactions;
 using GoQueue.Client;
@@ -77,16 +78,16 @@ internal sealed class SnapshotWriter(
     private async Task<List<SnapshotGroup>> GroupsAsync(HashSet<string> topics)
     {
         List<SnapshotGroup> groups = [];
-        foreach (ConsumerGroup group in await client.Groups.ListAsync(cancel))
+        foreach (string name in await GroupNames.ListAsync(client, topics, cancel))
         {
-            ConsumerGroupDescription known = await client.Groups.DescribeAsync(group.Name, cancel);
+            ConsumerGroupDescription known = await client.Groups.DescribeAsync(name, cancel);
             if (
                 known.Positions.FirstOrDefault(position => position.Error is not null && topics.Contains(position.Partition.Topic)) is
                 { } missing
             )
             {
                 throw CommandFailure.Refused(
-                    $"the committed offset of group {group.Name} in {missing.Partition} is unavailable: {missing.Error}",
+                    $"the committed offset of group {name} in {missing.Partition} is unavailable: {missing.Error}",
                     "retry when the partition has a leader"
                 );
             }
@@ -103,7 +104,7 @@ internal sealed class SnapshotWriter(
             ];
             if (positions.Length > 0)
             {
-                groups.Add(new SnapshotGroup(group.Name, group.Type, positions));
+                groups.Add(new SnapshotGroup(name, known.Type, positions));
             }
         }
 

@@ -44,6 +44,9 @@ public sealed record ConsumerGroupMessage(
     /// <summary>Whether the message is not in flight and does not match the group's current filter.</summary>
     public bool IsFiltered { get; init; }
 
+    /// <summary>Whether the message is done and an earlier filter may have skipped it, so that its delivery is unknown.</summary>
+    public bool IsBeforeFilterChange { get; init; }
+
     /// <inheritdoc cref="ConsumerGroupPosition.ThrottledBy"/>
     public string? ThrottledBy { get; init; }
 }

@@ -58,6 +58,7 @@ internal static class GroupMapping
             SkippedAt = message.HasSkippedAtMs ? DateTimeOffset.FromUnixTimeMilliseconds(message.SkippedAtMs) : null,
             SkippedBy = message.SkippedBy.Length > 0 ? message.SkippedBy : null,
             IsFiltered = message.Filtered,
+            IsBeforeFilterChange = message.FilterChanged,
             ThrottledBy = message.HasThrottledBy ? message.ThrottledBy : null,
         };
 

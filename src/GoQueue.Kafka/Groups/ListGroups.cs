@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Kafka.Topics;
+using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Kafka.Groups;
 
@@ -19,7 +20,9 @@ internal sealed partial class ListGroupsRequest
     {
         Error? stale = await broker.Offsets.CatchUpAsync(gone);
         IEnumerable<ListGroupsResponse.Group> groups = broker
-            .Image.Groups.Where(group => IsMine(group.Name, nodes) && names.IsGroupVisible(group.Name))
+            .Image.Groups.Where(group =>
+                IsMine(group.Name, nodes) && names.IsGroupVisible(group.Name) && !RedriveGroups.IsHidden(broker.Image, group.Name)
+            )
             .Select(group => new ListGroupsResponse.Group
             {
                 Name = names.ToGroupId(group.Name),

@@ -11,6 +11,8 @@ public static class DeadLetterSettings
         RetentionOf(source) with
         {
             ReplicationFactor = source.ReplicationFactor,
+            FlushMode = source.FlushMode == TopicFlushMode.Flush ? TopicFlushMode.Flush : null,
+            UncleanLeaderElection = source.UncleanLeaderElection ? null : false,
             Tiered = source.Tiered,
             LocalRetentionMillis = source.LocalRetentionMillis,
             LocalRetentionBytes = source.LocalRetentionBytes,
@@ -21,18 +23,21 @@ public static class DeadLetterSettings
 
     /// <summary>Returns the change to a dead-letter topic after a change to its source, or null if none is needed.</summary>
     /// <param name="source">The settings of the source after the change.</param>
-    public static TopicSettingsPatch? Follow(TopicSettings before, TopicSettings source, TopicImage topic)
+    /// <param name="isShared">Whether the topic may hold the messages of other sources, so that its protection must never shrink.</param>
+    public static TopicSettingsPatch? Follow(TopicSettings before, TopicSettings source, TopicImage topic, bool isShared = false)
     {
         // A new replication factor needs a reassignment, which also sets the minimum.
         TopicSettings deadLetters = topic.Settings;
         bool followsMinimum =
-            source.MinInSyncReplicas != before.MinInSyncReplicas
+            (isShared ? source.MinInSyncReplicas > deadLetters.MinInSyncReplicas : source.MinInSyncReplicas != before.MinInSyncReplicas)
             && source.ReplicationFactor == deadLetters.ReplicationFactor
             && topic.Partitions.All(partition => partition.Target.Count >= source.MinInSyncReplicas);
 
         // The size limit never shrinks, because the source may still hold larger messages.
         int sizeLimit = Math.Max(SizeLimitOf(source), deadLetters.MaxMessageBytes);
-        TopicSettingsPatch patch = (deadLetters.InheritsRetention ? RetentionOf(source) : TopicSettingsPatch.Nothing) with
+        TopicSettingsPatch patch = (
+            deadLetters.InheritsRetention ? Inherited(source, deadLetters, isShared) : TopicSettingsPatch.Nothing
+        ) with
         {
             MinInSyncReplicas = followsMinimum ? source.MinInSyncReplicas : null,
             MaxMessageBytes = sizeLimit,
@@ -46,11 +51,32 @@ public static class DeadLetterSettings
         return patch.ApplyTo(deadLetters) == deadLetters ? null : patch;
     }
 
+    /// <summary>Returns whether a group names the topic as its own dead-letter topic.</summary>
+    public static bool IsShared(MetadataImage image, string topic) => image.Groups.Any(group => group.Settings?.DeadLetterTopic == topic);
+
+    /// <summary>Returns the change that gives a shared dead-letter topic as many replicas as a source, or null if none is needed.</summary>
+    public static TopicSettingsPatch? ReplicationFor(TopicSettings source, TopicImage topic) =>
+        topic.Settings.InheritsRetention && source.ReplicationFactor > topic.Settings.ReplicationFactor
+            ? new TopicSettingsPatch { ReplicationFactor = source.ReplicationFactor }
+            : null;
+
+    private static TopicSettingsPatch Inherited(TopicSettings source, TopicSettings deadLetters, bool isShared) =>
+        RetentionOf(source) with
+        {
+            RetentionMillis = isShared ? Longer(source.RetentionMillis, deadLetters.RetentionMillis) : source.RetentionMillis,
+            RetentionBytes = isShared ? Longer(source.RetentionBytes, deadLetters.RetentionBytes) : source.RetentionBytes,
+            KeepUnsettled = deadLetters.CleanupPolicy.Deletes() && (source.KeepUnsettled || (isShared && deadLetters.KeepUnsettled)),
+        };
+
+    /// <summary>A negative retention is unlimited.</summary>
+    private static long Longer(long one, long other) => one < 0 || other < 0 ? -1 : Math.Max(one, other);
+
     private static TopicSettingsPatch RetentionOf(TopicSettings source) =>
         new()
         {
             RetentionMillis = source.RetentionMillis,
             RetentionBytes = source.RetentionBytes,
+            KeepUnsettled = source.KeepUnsettled,
             InheritsRetention = true,
             UsesKafkaBounds = true, // a Kafka client may have configured the source
         };

@@ -112,7 +112,8 @@ public sealed record TopicSettingsPatch
         {
             RetentionMillis = RetentionMillis ?? settings.RetentionMillis,
             RetentionBytes = RetentionBytes ?? settings.RetentionBytes,
-            InheritsRetention = RetentionMillis is null && RetentionBytes is null ? settings.InheritsRetention : InheritsRetention,
+            InheritsRetention =
+                RetentionMillis is null && RetentionBytes is null && KeepUnsettled is null ? settings.InheritsRetention : InheritsRetention,
             SegmentBytes = SegmentBytes ?? settings.SegmentBytes,
             SegmentMillis = SegmentMillis ?? settings.SegmentMillis,
             CleanupPolicy = CleanupPolicy ?? settings.CleanupPolicy,

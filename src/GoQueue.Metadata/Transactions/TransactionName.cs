@@ -10,6 +10,9 @@ public static class TransactionName
     /// <summary>The prefix reserved for the brokers' internal transactions.</summary>
     public const string InternalPrefix = "goqueue.";
 
+    /// <summary>Begins the ids of the transactions in which the broker dead-letters messages.</summary>
+    public const string DeadLettersPrefix = InternalPrefix + "dead-letters/";
+
     public static bool IsInternal(string name) => name.StartsWith(InternalPrefix, StringComparison.Ordinal);
 
     /// <summary>Returns null if the id is valid, or else the error.</summary>

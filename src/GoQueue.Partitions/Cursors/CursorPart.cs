@@ -113,7 +113,11 @@ public sealed class CursorPart : IStatePart
     }
 
     bool IStatePart.Takes(short recordType) =>
-        recordType is (>= StateRecordTypes.CursorOpened and <= StateRecordTypes.MessagesLost) or StateRecordTypes.CursorRestored;
+        recordType
+            is (>= StateRecordTypes.CursorOpened and <= StateRecordTypes.MessagesLost)
+                or StateRecordTypes.CursorRestored
+                or StateRecordTypes.RatesSpent
+                or StateRecordTypes.FilterChanged;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
@@ -143,6 +147,8 @@ public sealed class CursorPart : IStatePart
             StateRecordTypes.MessagesLeased => Lease(DurableLease.Read(ref from), known),
             StateRecordTypes.DelayedPurged => Purge(DelayedPurge.Read(ref from), known),
             StateRecordTypes.MessagesLost => Lose(from.ReadNumber(), known),
+            StateRecordTypes.RatesSpent => Spend(SpentRates.Read(ref from), known, record.Time),
+            StateRecordTypes.FilterChanged => ChangeFilter(new AppliedFilter(from.ReadInt64(), new Offset(from.ReadNumber())), known),
             _ => null,
         };
         if (from.IsBroken)
@@ -209,6 +215,12 @@ public sealed class CursorPart : IStatePart
     private static GroupCursor? Lose(long messages, GroupCursor? cursor) =>
         cursor is null ? null : cursor with { Lost = Math.Min(cursor.Lost + messages, long.MaxValue / 4) };
 
+    private static GroupCursor? Spend(SpentRate[] changes, GroupCursor? cursor, UnixMillis now) =>
+        cursor is null ? null : cursor with { Rates = cursor.Rates.With(changes, now) };
+
+    private static GroupCursor? ChangeFilter(AppliedFilter filter, GroupCursor? cursor) =>
+        cursor is null ? null : cursor with { Filter = filter with { Since = Offset.Max(filter.Since, cursor.Filter.Since) } };
+
     private static GroupCursor Open(ref FieldReader from, GroupCursor? known)
     {
         Offset start = new(from.ReadNumber());
@@ -221,7 +233,12 @@ public sealed class CursorPart : IStatePart
         Offset next = new(from.ReadNumber());
         int epoch = Math.Max(ReadEpoch(ref from), known?.Epoch ?? 0);
         bool isReset = from.ReadBoolean();
-        return known is null || isReset ? new GroupCursor(next, epoch) : known.Commit(next, hidden) with { Epoch = epoch };
+        return known is null || isReset
+            ? new GroupCursor(next, epoch) { Rates = known?.Rates ?? SpentRates.None }
+            : known.Commit(next, hidden) with
+            {
+                Epoch = epoch,
+            };
     }
 
     private GroupCursor? Settle(ref FieldReader from, GroupCursor? cursor)

@@ -88,6 +88,24 @@ public static class CursorRecords
         return StateRecord.Write(StateRecordTypes.MessagesLost, now, value.WrittenSpan);
     }
 
+    /// <summary>Builds the record that replaces entries of <see cref="GroupCursor.Rates"/>. Requires format level 3.</summary>
+    /// <param name="changes">At most one entry per key.</param>
+    public static SharedBuffer RatesSpent(GroupId group, IReadOnlyCollection<SpentRate> changes, UnixMillis now)
+    {
+        ArrayBufferWriter<byte> value = Begin(group);
+        SpentRates.Write(value, changes.Count, changes.OrderBy(static change => change.Key));
+        return StateRecord.Write(StateRecordTypes.RatesSpent, now, value.WrittenSpan);
+    }
+
+    /// <summary>Builds the record that precedes the first use of another filter. Requires format level 3.</summary>
+    public static SharedBuffer FilterChanged(GroupId group, AppliedFilter filter, UnixMillis now)
+    {
+        ArrayBufferWriter<byte> value = Begin(group);
+        value.WriteInt64(filter.Id);
+        value.WriteInt64(filter.Since.Value);
+        return StateRecord.Write(StateRecordTypes.FilterChanged, now, value.WrittenSpan);
+    }
+
     /// <summary>Builds the record that removes a deleted group's cursor.</summary>
     public static SharedBuffer Closed(GroupId group, UnixMillis now) =>
         StateRecord.Write(StateRecordTypes.CursorClosed, now, Begin(group).WrittenSpan);

@@ -11,16 +11,15 @@ namespace GoQueue.Partitions.Cursors;
 /// </summary>
 internal static class CursorSection
 {
-    public const short Version = 2;
+    public const short Version = 3;
 
     private const int StretchSize = 8 + 8 + 8;
     private const int CursorSize = 16 + 8 + 4 + 4 + 4;
     private const int RangeSize = 8 + 8;
     private const int FailureSize = 8 + 8 + 4 + 8 + 4;
 
-    /// <summary>Returns 1, which format level 1 reads, unless a cursor has durable leases, a purge or lost messages.</summary>
-    public static short VersionOf(IEnumerable<GroupCursor> cursors) =>
-        cursors.Any(static cursor => !cursor.Leases.IsEmpty || cursor.Purge is not null || cursor.Lost > 0) ? Version : (short)1;
+    /// <summary>Returns the lowest version that holds the cursors, so that nodes at that format level can read the section.</summary>
+    public static short VersionOf(IEnumerable<GroupCursor> cursors) => cursors.Select(VersionOf).DefaultIfEmpty((short)1).Max();
 
     public static void Write(HiddenOffsets.Stretch[] hidden, KeyValuePair<GroupId, GroupCursor>[] cursors, IBufferWriter<byte> to)
     {
@@ -34,7 +33,7 @@ internal static class CursorSection
 
         Array.Sort(cursors, static (one, other) => one.Key.CompareTo(other.Key));
         to.WriteInt32(cursors.Length);
-        bool isExtended = VersionOf(cursors.Select(static one => one.Value)) > 1;
+        short version = VersionOf(cursors.Select(static one => one.Value));
         foreach ((GroupId group, GroupCursor cursor) in cursors)
         {
             to.WriteGuid(group.Value);
@@ -57,12 +56,19 @@ internal static class CursorSection
                 to.WriteInt32(run.BackoffMillis);
             }
 
-            if (isExtended)
+            if (version > 1)
             {
                 to.WriteInt64(cursor.Lost);
                 DurableLease.Write(to, cursor.Leases);
                 to.WriteBoolean(cursor.Purge is not null);
                 cursor.Purge?.Write(to);
+            }
+
+            if (version > 2)
+            {
+                SpentRates.Write(to, cursor.Rates.Count, cursor.Rates.All);
+                to.WriteInt64(cursor.Filter.Id);
+                to.WriteInt64(cursor.Filter.Since.Value);
             }
         }
     }
@@ -89,12 +95,29 @@ internal static class CursorSection
                 return false;
             }
 
-            cursors.Add(group, version > 1 ? ReadExtension(ref from, cursor) : cursor);
+            if (version > 1)
+            {
+                cursor = ReadExtension(ref from, cursor);
+            }
+
+            cursors.Add(group, version > 2 ? ReadRatesAndFilter(ref from, cursor) : cursor);
             previous = group;
         }
 
         return from.IsAtEnd && (version < 2 || version == VersionOf(cursors.Values));
     }
+
+    private static short VersionOf(GroupCursor cursor) =>
+        cursor.Rates.Count > 0 || cursor.Filter != default ? Version
+        : !cursor.Leases.IsEmpty || cursor.Purge is not null || cursor.Lost > 0 ? (short)2
+        : (short)1;
+
+    private static GroupCursor ReadRatesAndFilter(ref FieldReader from, GroupCursor cursor) =>
+        cursor with
+        {
+            Rates = SpentRates.None.With(SpentRates.Read(ref from), UnixMillis.None),
+            Filter = new AppliedFilter(from.ReadInt64(), new Offset(from.ReadNumber())),
+        };
 
     private static GroupCursor ReadExtension(ref FieldReader from, GroupCursor cursor) =>
         cursor with

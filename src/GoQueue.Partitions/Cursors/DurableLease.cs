@@ -11,7 +11,7 @@ namespace GoQueue.Partitions.Cursors;
 /// <param name="Delivery">The delivery id in the message's receipt.</param>
 /// <param name="ExpiresAt">By the clock of the leader that wrote the lease.</param>
 /// <param name="DurationMillis">Caps the remaining time under another leader's clock. In a record, 0 releases the lease.</param>
-/// <param name="KeyHash">Set if the group keeps the order of keys and the message has a key.</param>
+/// <param name="KeyHash">Identifies the key, if the group orders or limits keys. Has 32 bits below format level 3, otherwise 63.</param>
 public readonly record struct DurableLease(
     Offset Message,
     long Delivery,
@@ -19,7 +19,7 @@ public readonly record struct DurableLease(
     int DurationMillis,
     int Attempt,
     PriorityLane Lane,
-    uint? KeyHash,
+    long? KeyHash,
     string Consumer
 )
 {
@@ -73,14 +73,14 @@ public readonly record struct DurableLease(
                 lease.DurationMillis < 0
                 || lease.Attempt < 0
                 || !Enum.IsDefined(lease.Lane)
-                || key is < -1 or > uint.MaxValue
+                || key < -1
                 || (i > 0 && lease.Message <= leases[i - 1].Message)
             )
             {
                 from.Break();
             }
 
-            leases[i] = lease with { KeyHash = key < 0 ? null : unchecked((uint)key), Consumer = consumer };
+            leases[i] = lease with { KeyHash = key < 0 ? null : key, Consumer = consumer };
         }
 
         return from.IsBroken ? [] : leases;

@@ -27,7 +27,7 @@ internal static class DurableLeaseSet
     /// </summary>
     public static ImmutableSortedSet<DurableLease> Revoke(this ImmutableSortedSet<DurableLease> leases, List<DurableLease> ended)
     {
-        Dictionary<(long Delivery, uint? Key), Offset> firstOfKey = ended
+        Dictionary<(long Delivery, long? Key), Offset> firstOfKey = ended
             .Where(static lease => lease.KeyHash is not null)
             .GroupBy(static lease => (lease.Delivery, lease.KeyHash))
             .ToDictionary(static key => key.Key, static key => key.Min(static lease => lease.Message));

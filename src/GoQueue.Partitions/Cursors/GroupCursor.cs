@@ -37,6 +37,11 @@ public sealed record GroupCursor
     /// <summary>The number of messages that retention deleted before the group settled them, since its last offset reset.</summary>
     public long Lost { get; internal init; }
 
+    /// <summary>The exhausted rate limits with long periods. An offset reset keeps them.</summary>
+    public SpentRates Rates { get; internal init; } = SpentRates.None;
+
+    public AppliedFilter Filter { get; internal init; }
+
     /// <summary>Returns the cursor of a group that has settled exactly the messages below an offset.</summary>
     public static GroupCursor At(Offset start) => new(start, 0);
 

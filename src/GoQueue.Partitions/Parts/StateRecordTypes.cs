@@ -30,4 +30,6 @@ internal static class StateRecordTypes
 
     public const short IdMark = 140;
     public const short RangeUploaded = 150;
+    public const short RatesSpent = 160;
+    public const short FilterChanged = 161;
 }

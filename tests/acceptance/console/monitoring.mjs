@@ -1,10 +1,11 @@
 // Consumer activity, charts, partition statistics, settings with units, ACLs and similar dead-letter reasons.
 
 /** Leaves a backlog without a consumer. Called early, because a group counts as stalled only after a minute. */
-export async function abandonGroup({ topic, publish, rest }) {
+export async function abandonGroup({ topic, poll, publish, rest }) {
   await topic('exports');
-  await rest('POST', '/v1/groups', { group: 'exporters', settings: { topics: ['exports'] } });
   for (const value of ['a', 'b', 'c']) await publish('exports', { value });
+  const leased = await poll('exporters', 'exports', { waitMs: 30_000, consumer: 'exporter-1' });
+  await rest('POST', '/v1/groups/exporters/visibility', { receipts: leased.map((message) => message.receipt), visibilityMs: 0 });
 }
 
 export async function monitoring({ check, open, visit, see, shoot, publish, poll, until, topic, rest, page, assert }) {

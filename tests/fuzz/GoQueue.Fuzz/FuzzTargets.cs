@@ -44,6 +44,7 @@ public static class FuzzTargets
         new QuotaCallTarget(),
         new GroupFilterTarget(),
         new PermitRequestTarget(),
+        new DispatchTarget(),
         new KafkaRequestTarget(),
         new TraceTarget(),
         new HeaderBlockTarget(),

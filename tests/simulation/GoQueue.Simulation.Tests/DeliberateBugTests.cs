@@ -108,6 +108,8 @@ public sealed class DeliberateBugTests
             { "queues", "PurgeKeepsDelayed", 20, ["Q12"] },
             { "limits", "ForgetFilter", 20, ["Q13"] },
             { "limits", "SkipPermits", 20, ["Q14"] },
+            { "jobs", "HideDueRetries", 10, ["Q15"] },
+            { "jobs", "ChargeLostLeases", 60, ["Q16"] },
             { "transactions", "ReadAborted", 20, ["T2"] },
             { "transactions", "ReadOpen", 60, ["T2", "T5"] },
             { "transactions", "ForgetAborted", 60, ["T2"] },

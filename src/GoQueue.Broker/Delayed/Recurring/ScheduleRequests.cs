@@ -19,14 +19,27 @@ namespace GoQueue.Broker.Delayed.Recurring;
 internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate formats, TimeProvider time, string? producer = null)
     : IScheduleRequests
 {
+    /// <summary>The most rounds in which a request removes the copies of concurrent requests.</summary>
+    private const int MaxReconciliations = 50;
+
     public IScheduleRequests By(string? producer) => new ScheduleRequests(routes, formats, time, producer);
 
-    public async ValueTask<Result<ScheduleDescription>> CreateAsync(
+    public ValueTask<Result<ScheduleDescription>> CreateAsync(
         TopicImage topic,
         string name,
         ScheduleRule rule,
         PartitionIndex? partition,
         ReadOnlyMemory<byte> batch,
+        CancellationToken cancellationToken
+    ) => CreateAsync(topic, name, rule, partition, batch, isUpsert: false, cancellationToken);
+
+    private async ValueTask<Result<ScheduleDescription>> CreateAsync(
+        TopicImage topic,
+        string name,
+        ScheduleRule rule,
+        PartitionIndex? partition,
+        ReadOnlyMemory<byte> batch,
+        bool isUpsert,
         CancellationToken cancellationToken
     )
     {
@@ -66,7 +79,9 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
                 );
         }
 
-        return await StoreAsync(new TopicPartition(topic.Id, home), OperationOf(name, meant, batch.Span), cancellationToken);
+        RecurringOperation operation = OperationOf(name, meant, batch.Span);
+        Result<ScheduleDescription> stored = await StoreAsync(new TopicPartition(topic.Id, home), operation, cancellationToken);
+        return stored.IsOk ? await ReconcileAsync(topic, stored.Value, operation, isUpsert) : stored;
     }
 
     public async ValueTask<Result<ScheduleDescription>> UpsertAsync(
@@ -92,7 +107,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         Error? tooEarly = formats.Require(FormatLevel.Two);
         if (existing.Length == 0 || tooEarly is not null)
         {
-            Result<ScheduleDescription> created = await CreateAsync(topic, name, rule, partition, batch, cancellationToken);
+            Result<ScheduleDescription> created = await CreateAsync(topic, name, rule, partition, batch, isUpsert: true, cancellationToken);
             if (created.Error.Code != ErrorCode.ScheduleAlreadyExists)
             {
                 return created;
@@ -113,7 +128,8 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             ?? existing.FirstOrDefault(old => KeyOf(old.Batch.Span).AsSpan().SequenceEqual(key))?.Partition
             ?? ChoosePartition(topic, name, batch.Span);
         RecurringOperation operation = OperationOf(name, meant, batch.Span) with { Replaces = true };
-        return await ReplaceAsync(new TopicPartition(topic.Id, home), operation, existing, cancellationToken);
+        Result<ScheduleDescription> stored = await ReplaceAsync(new TopicPartition(topic.Id, home), operation, existing, cancellationToken);
+        return stored.IsOk ? await ReconcileAsync(topic, stored.Value, operation, isUpsert: true) : stored;
     }
 
     public async ValueTask<Result<ScheduleDescription[]>> ListAsync(TopicImage topic, CancellationToken cancellationToken)
@@ -187,7 +203,9 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         return meant;
     }
 
-    /// <summary>Stores the schedule before deleting it from other partitions, so that a failure never leaves the topic without it.</summary>
+    /// <summary>
+    /// Stores the schedule before deleting it from other partitions, so that a failure never leaves the topic without it.
+    /// </summary>
     private async Task<Result<ScheduleDescription>> ReplaceAsync(
         TopicPartition home,
         RecurringOperation operation,
@@ -213,6 +231,50 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
 
         // A concurrent upsert into another partition may have deleted this copy.
         return await StoreAsync(home, operation, CancellationToken.None);
+    }
+
+    /// <summary>
+    /// Leaves one schedule of the name when concurrent requests have stored it in different partitions: the copy in the lowest partition.
+    /// Each request checks again after each of its changes, so the last request to finish sees exactly one copy.
+    /// </summary>
+    private async Task<Result<ScheduleDescription>> ReconcileAsync(
+        TopicImage topic,
+        ScheduleDescription stored,
+        RecurringOperation operation,
+        bool isUpsert
+    )
+    {
+        for (int round = 0; round < MaxReconciliations; round++)
+        {
+            Result<ScheduleDescription[]> found = await QueryAsync(topic, stored.Name, OperationKind.ListSchedules, CancellationToken.None);
+            if (!found.TryGet(out ScheduleDescription[]? copies, out Error error))
+            {
+                return new Error(ErrorCode.OutcomeUnknown, $"schedule '{stored.Name}' was stored but not confirmed; retry: {error.Detail}");
+            }
+
+            if (copies is [var only])
+            {
+                return isUpsert || only.Partition == stored.Partition ? stored : RecurringTable.Exists(stored.Name);
+            }
+
+            // A failed step leaves its copy as it was, and the next round retries.
+            if (copies.Length == 0)
+            {
+                await StoreAsync(new TopicPartition(topic.Id, stored.Partition), operation, CancellationToken.None);
+            }
+
+            foreach (ScheduleDescription copy in copies.Skip(1))
+            {
+                await QueryAsync(
+                    new TopicPartition(topic.Id, copy.Partition),
+                    copy.Name,
+                    OperationKind.DeleteSchedule,
+                    CancellationToken.None
+                );
+            }
+        }
+
+        return new Error(ErrorCode.OutcomeUnknown, $"other requests keep changing schedule '{stored.Name}'; retry");
     }
 
     private async Task<Result<ScheduleDescription>> StoreAsync(

@@ -1,7 +1,6 @@
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
-using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
@@ -11,10 +10,10 @@ using GoQueue.Partitions.Cursors;
 namespace GoQueue.Broker.Delivery.Backlogs;
 
 /// <summary>
-/// Finds the messages in a group's backlog that match one filter, to count its lag. Each message is evaluated once, in the background and
-/// only while the lag is being queried. Thread-safe.
+/// Finds the messages in a group's backlog that match its filter and that compaction has kept, to count its lag. Each message is evaluated
+/// once, in the background and only while the lag is being queried. Thread-safe.
 /// </summary>
-internal sealed class BacklogScan(GroupId group, GroupFilter filter, ILeaderPartition partition, DeliveryServices services)
+internal sealed class BacklogScan(GroupId group, GroupFilter? filter, GroupView partition, DeliveryServices services)
 {
     /// <summary>One query starts a scan of at most 4 GiB.</summary>
     private const int MaxReads = 4096;
@@ -27,7 +26,10 @@ internal sealed class BacklogScan(GroupId group, GroupFilter filter, ILeaderPart
     private Offset next;
     private List<TaskCompletionSource>? waiters; // not null while a scan runs
 
-    public string Filter => filter.Text;
+    public string? Filter => filter?.Text;
+
+    /// <summary>The scan is outdated once compaction has removed further records.</summary>
+    public int Compactions { get; } = partition.Compactions;
 
     /// <summary>Counts the matching messages that are neither settled nor excluded. Waits briefly for the scan to reach the end.</summary>
     /// <returns>The counts by lane, the first counted message, and the offset up to which the counts are known.</returns>
@@ -90,7 +92,7 @@ internal sealed class BacklogScan(GroupId group, GroupFilter filter, ILeaderPart
         {
             for (int reads = 0; reads < MaxReads && NextRead(end) is { } from; reads++)
             {
-                using FetchResult read = await services.ReadAsync(partition, group, from, GroupReader.MaxScanBytes);
+                using FetchResult read = await partition.ReadAsync(from, GroupReader.MaxScanBytes);
                 if (!read.IsOk || read.NextOffset <= from)
                 {
                     break;
@@ -114,7 +116,7 @@ internal sealed class BacklogScan(GroupId group, GroupFilter filter, ILeaderPart
     {
         lock (gate)
         {
-            return next < end && !matches.IsFull && services.SettingsOf(group).Filter == filter.Text ? next : null;
+            return next < end && !matches.IsFull && services.SettingsOf(group).Filter == Filter ? next : null;
         }
     }
 
@@ -134,9 +136,10 @@ internal sealed class BacklogScan(GroupId group, GroupFilter filter, ILeaderPart
                 {
                     RecordBatchHeader header = new(batch);
                     using RecordBatchReader reader = header.IsControl ? default : RecordBatchReader.OpenStored(batch);
+                    GroupFilter? applied = GroupView.FilterOf(batch, filter);
                     foreach (Record record in reader)
                     {
-                        if (record.Offset >= from && filter.Matches(record, header.Lane))
+                        if (record.Offset >= from && applied?.Matches(record, header.Lane) is not false)
                         {
                             matches.Add(record.Offset, header.Lane);
                         }

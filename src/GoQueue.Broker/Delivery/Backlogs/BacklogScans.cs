@@ -3,29 +3,36 @@ using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Groups.Filters;
+using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery.Backlogs;
 
-/// <summary>Holds the <see cref="BacklogScan"/> of each filtered group in the partitions that this node leads. Thread-safe.</summary>
+/// <summary>Holds the <see cref="BacklogScan"/> of each group in the partitions that this node leads. Thread-safe.</summary>
 internal sealed class BacklogScans(DeliveryServices services)
 {
     private readonly PrunedMap<(ILeaderPartition Partition, LeaderEpoch Epoch, GroupId Group), BacklogScan> scans = new(
-        (key, scan) => key.Partition.LeadingEpoch != key.Epoch || services.SettingsOf(key.Group).Filter != scan.Filter
+        (key, scan) =>
+            key.Partition.LeadingEpoch != key.Epoch
+            || services.SettingsOf(key.Group).Filter != scan.Filter
+            || !services.Image.TryGetGroup(key.Group, out _)
     );
 
-    /// <summary>Returns null if the group has no filter.</summary>
+    /// <summary>Returns null if the group has no filter and the topic is not compacted.</summary>
     public BacklogScan? Of(ILeaderPartition partition, GroupId group)
     {
-        if (services.SettingsOf(group).Filter is not { } filter)
+        string? filter = services.SettingsOf(group).Filter;
+        if (filter is null && !(partition.Topic.CleanupPolicy.Compacts() && services.Image.Level >= FormatLevel.Two))
         {
             return null;
         }
 
         (ILeaderPartition, LeaderEpoch, GroupId) key = (partition, partition.LeadingEpoch, group);
-        if (!scans.TryGetValue(key, out BacklogScan? scan) || scan.Filter != filter)
+        if (!scans.TryGetValue(key, out BacklogScan? scan) || scan.Filter != filter || scan.Compactions != partition.Compactions)
         {
-            scan = new BacklogScan(group, GroupFilter.Parse(filter).Value, new GroupPartitionView(partition, group, services), services);
+            GroupFilter? parsed = filter is null ? null : GroupFilter.Parse(filter).Value;
+            scan = new BacklogScan(group, parsed, new GroupView(partition, group, services), services);
             scans.Set(key, scan);
         }
 

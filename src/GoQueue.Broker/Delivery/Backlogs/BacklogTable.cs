@@ -6,6 +6,7 @@ using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Positions;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
@@ -80,7 +81,7 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
         }
 
         BacklogScan? scan = deliveries.Scans.Of(partition, group);
-        if (metadata.Image.Offsets.Find(group, partition.Partition) is not null && scan is null)
+        if (metadata.Image.Offsets.Find(group, partition.Partition) is not null && scan?.Filter is null)
         {
             return default(Backlog).ToReply(); // the offset was committed by a Kafka consumer, which also receives expired messages
         }
@@ -89,7 +90,7 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
         Result<(GroupCursor Cursor, Offset First)> found = await partition.InspectAsync(state =>
         {
             GroupCursor cursor = metadata.Image.Offsets.CursorOf(group, partition.Partition, state);
-            return (cursor, state.Cursors.FirstUnsettled(cursor, Offset.Max(from, partition.LogStart), end));
+            return (cursor, new GroupBacklog(state, cursor).First(Offset.Max(from, partition.LogStart), end));
         });
         if (!found.IsOk)
         {
@@ -111,7 +112,7 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
                     .FindExpiredAsync(partition, first, UnixMillis.From(time));
         Backlog backlog = new(expired.Sum(position.CountUnsettledOffsets), position.Lost, UnixMillis.None)
         {
-            Limit = first < end ? deliveries.LimitOf(partition.Partition, group) : DeliveryLimit.None,
+            Limit = first < end ? await deliveries.LimitOfAsync(partition.Partition, group) : DeliveryLimit.None,
         };
         return scan is not null ? await DescribeMatchesAsync(partition, scan, position, new OffsetRange(first, end), expired, backlog)
             : expired.Length == 0 ? backlog.ToReply()
@@ -129,13 +130,13 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
     {
         (long[] matching, Offset first, Offset scanned) = await scan.CountAsync(position, range, expired);
         Result<long> beyond =
-            scanned < range.End ? await partition.InspectAsync(state => state.Cursors.CountUnsettled(position, scanned, range.End)) : 0L;
+            scanned < range.End ? await partition.InspectAsync(state => new GroupBacklog(state, position).Count(scanned, range.End)) : 0L;
         if (!beyond.TryGet(out long unscanned, out Error error))
         {
             return OperationReply.Refused(error);
         }
 
-        UnixMillis oldest = first.IsNone ? UnixMillis.None : await GroupInspection.TimeOfAsync(partition, first, CancellationToken.None);
+        UnixMillis oldest = first.IsNone ? UnixMillis.None : await partition.TimeOfAsync(first, CancellationToken.None);
         return (backlog with { Matching = matching.Sum() + unscanned, IsEstimate = unscanned > 0, OldestAt = oldest }).ToReply();
     }
 
@@ -150,9 +151,9 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
 
         Result<Offset> firstLive = await partition.InspectAsync(state =>
             expired.Aggregate(first, (next, run) =>
-                run.First <= next && next < run.End ? state.Cursors.FirstUnsettled(position, run.End, end) : next
+                run.First <= next && next < run.End ? new GroupBacklog(state, position).First(run.End, end) : next
             )
         );
-        return firstLive.IsOk ? await GroupInspection.TimeOfAsync(partition, firstLive.Value, CancellationToken.None) : UnixMillis.None;
+        return firstLive.IsOk ? await partition.TimeOfAsync(firstLive.Value, CancellationToken.None) : UnixMillis.None;
     }
 }

@@ -1,9 +1,12 @@
 using GoQueue.Broker.Delivery.Leasing;
-using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Groups.Filters;
@@ -14,8 +17,6 @@ namespace GoQueue.Broker.Delivery.Backlogs;
 /// <summary>Read-only queries about a group's messages in a partition that this node leads.</summary>
 internal static class GroupInspection
 {
-    private const int MaxReads = 16;
-
     /// <summary>Maximum ranges of each kind per response.</summary>
     public const int MaxRanges = 1000;
 
@@ -29,23 +30,34 @@ internal static class GroupInspection
         DeliveryServices services
     )
     {
-        Result<GroupMessages> seen = await partition.InspectAsync(state =>
-            state.Cursors.TryGet(query.Group, out GroupCursor? cursor)
-                ? Of(cursor, query)
-                : new GroupMessages(Offset.None, query.UpTo, [], [], [])
+        Result<GroupCursor?> seen = await partition.InspectAsync(state =>
+            state.Cursors.TryGet(query.Group, out GroupCursor? found) ? found : null
         );
-        if (!seen.TryGet(out GroupMessages? messages, out Error failed))
+        if (!seen.IsOk)
         {
-            return OperationReply.Refused(failed);
+            return OperationReply.Refused(seen.Error);
         }
+
+        GroupCursor? cursor = seen.Value;
+        GroupMessages messages = cursor is null ? new GroupMessages(Offset.None, query.UpTo, [], [], []) : Of(cursor, query);
 
         messages = messages with { InWork = delivery?.InFlightWithin(query.From, messages.Known) ?? Nothing };
         GroupSettings settings = services.SettingsOf(query.Group);
+        if (
+            query.UpTo == query.From.Next
+            && messages.IsDone(query.From)
+            && services.Image.Level >= FormatLevel.Three
+            && !cursor!.Filter.Decided(query.From, settings.Filter)
+        )
+        {
+            return GroupMessagesQuery.Reply(messages with { IsBeforeFilterChange = true });
+        }
+
         bool isLimited = (settings.HasGroupLimits() || settings.HasKeyLimits()) && !messages.IsDone(query.From);
         if (query.UpTo == query.From.Next && messages.InWork.Count == 0 && (isLimited || settings.Filter is not null))
         {
-            using FetchResult read = await services.ReadAsync(partition, query.Group, query.From, 1);
-            (bool? matches, uint? key) = Evaluate(read, query.From, settings.Filter);
+            using FetchResult read = await new GroupView(partition, query.Group, services).ReadAsync(query.From, 1);
+            (bool? matches, long? key) = Evaluate(read, query.From, settings.Filter);
             isLimited &= matches is true && delivery is not null;
             messages = messages with
             {
@@ -72,7 +84,7 @@ internal static class GroupInspection
         ];
 
     /// <summary>Returns whether the message matches the filter, and its key hash. Both are null if the offset has no message.</summary>
-    private static (bool? Matches, uint? Key) Evaluate(FetchResult read, Offset message, string? filter)
+    private static (bool? Matches, long? Key) Evaluate(FetchResult read, Offset message, string? filter)
     {
         foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(read.Slices.Count > 0 ? read.Slices[0].Span : default))
         {
@@ -82,8 +94,11 @@ internal static class GroupInspection
                 if (record.Offset == message && !reader.Header.IsControl)
                 {
                     return (
-                        filter is null || GroupFilter.Parse(filter).Value.Matches(record, reader.Header.Lane),
-                        record.KeyIsNull ? null : Murmur3.Hash(record.Key)
+                        GroupView
+                            .FilterOf(batch, filter is null ? null : GroupFilter.Parse(filter).Value)
+                            ?.Matches(record, reader.Header.Lane)
+                            is not false,
+                        record.KeyIsNull ? null : KeyId.Of(record.Key)
                     );
                 }
             }
@@ -107,36 +122,5 @@ internal static class GroupInspection
             Nothing,
             [.. failed.Select(static run => new MessagesToRetry(new OffsetRange(run.First, run.End), run.Failures, run.RetryAt))]
         );
-    }
-
-    /// <summary>Returns the timestamp of the first message at or after the offset, or None.</summary>
-    public static async ValueTask<UnixMillis> TimeOfAsync(ILeaderPartition partition, Offset offset, CancellationToken cancellationToken)
-    {
-        if (offset >= partition.LogStart && partition.Tiered.IsRemote(offset))
-        {
-            return await partition.Tiered.EstimateTimeAsync(offset);
-        }
-
-        for (int reads = 0; reads < MaxReads; reads++)
-        {
-            using FetchResult read = await partition.FetchAsync(
-                new FetchRequest(partition.Partition, offset, 1, TimeSpan.Zero),
-                cancellationToken
-            );
-            if (!read.IsOk || read.Slices.Count == 0)
-            {
-                return UnixMillis.None;
-            }
-
-            RecordBatchHeader header = new(read.Slices[0].Span);
-            if (!header.IsControl && header.RecordCount > 0)
-            {
-                return header.BaseTimestamp;
-            }
-
-            offset = read.NextOffset;
-        }
-
-        return UnixMillis.None;
     }
 }

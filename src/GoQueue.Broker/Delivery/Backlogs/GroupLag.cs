@@ -16,11 +16,17 @@ namespace GoQueue.Broker.Delivery.Backlogs;
 /// Measures consumer lag for the metrics, whether or not a group has consumers. The sum over all nodes is a group's lag. Each leader
 /// reports the partitions in which the group has a committed offset; <see cref="UnreadLag"/> adds the other partitions of those topics.
 /// </summary>
-internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable partitions, IMetadataLog metadata, IPartitionRoutes routes)
+internal sealed class GroupLag(
+    BrokerEnvironment environment,
+    PartitionTable partitions,
+    IMetadataLog metadata,
+    IPartitionRoutes routes,
+    GroupPositions positions
+)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
-    private readonly UnreadLag unread = new(routes);
+    private readonly UnreadLag unread = new(routes, positions);
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -54,7 +60,7 @@ internal sealed class GroupLag(BrokerEnvironment environment, PartitionTable par
                     counts[i] = await loop.InspectAsync(state =>
                         offsets
                             .CursorsIn(loop.Partition, state, loop.StableEnd)
-                            .Select(cursor => (cursor.Key, state.Cursors.CountUnsettled(cursor.Value, loop.LogStart, loop.StableEnd)))
+                            .Select(cursor => (cursor.Key, new GroupBacklog(state, cursor.Value).Count(loop.LogStart, loop.StableEnd)))
                             .ToArray()
                     )
             )

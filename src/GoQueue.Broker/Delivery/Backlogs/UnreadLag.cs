@@ -1,7 +1,8 @@
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Polling;
 using GoQueue.Broker.Forwarding;
-using GoQueue.Broker.Operations;
+using GoQueue.Broker.Positions;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
@@ -15,7 +16,7 @@ namespace GoQueue.Broker.Delivery.Backlogs;
 /// the topic, so exactly one other node reports it: the leader of partition 0 if members subscribe to the topic, otherwise the leader of
 /// the first partition that has a committed offset. Not thread-safe.
 /// </summary>
-internal sealed class UnreadLag(IPartitionRoutes routes)
+internal sealed class UnreadLag(IPartitionRoutes routes, GroupPositions positions)
 {
     private const int MaxConcurrentQueries = 64;
 
@@ -90,8 +91,8 @@ internal sealed class UnreadLag(IPartitionRoutes routes)
                     async (partition, i) =>
                     {
                         TopicPartition id = new(topic.Id, partition.Index);
-                        using OperationReply reply = await routes.OperateAsync(id, GroupQuery.Describe(group.Id), cancellationToken);
-                        replies[i] = reply.Error.Code == ErrorCode.None ? PositionReply.Read(reply.Body.Span) : null;
+                        Result<PositionReply> reply = await positions.DescribeAsync(group.Id, id, cancellationToken);
+                        replies[i] = reply.IsOk ? reply.Value : null;
                     }
                 )
             );

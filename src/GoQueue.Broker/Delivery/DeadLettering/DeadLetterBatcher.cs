@@ -20,14 +20,12 @@ internal sealed class DeadLetterBatcher(
     IMetadataLog metadata
 )
 {
-    public const string TransactionalIdPrefix = TransactionName.InternalPrefix + "dead-letters/";
-
     /// <summary>Short, so that a dead leader's transaction does not block consumers for long.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private const int MaxBatchSize = 100;
 
-    private readonly string name = $"{TransactionalIdPrefix}{partition.Topic}/{partition.Partition}";
+    private readonly string name = $"{TransactionName.DeadLettersPrefix}{partition.Topic}/{partition.Partition}";
     private readonly Lock gate = new();
     private readonly Queue<Move> waiting = new();
     private ProducerIdentity current; // the open transaction; guarded by gate

@@ -164,7 +164,7 @@ internal sealed class DeadLetters(
     /// </summary>
     internal async ValueTask<Result<TopicImage>> GetOrCreateTopicAsync(TopicImage source, string name)
     {
-        await FollowSourceAsync(name);
+        await FollowSourceAsync(source, name);
         Task<Result<TopicImage>>? made;
         lock (creating)
         {
@@ -193,20 +193,26 @@ internal sealed class DeadLetters(
     }
 
     /// <summary>
-    /// Updates a dead-letter topic whose source was re-created, or whose last update was interrupted. A failure does not block
+    /// Updates a dead-letter topic that has a new or re-created source, or whose last update was interrupted. A failure does not block
     /// dead-lettering; the next call retries.
     /// </summary>
-    private async ValueTask FollowSourceAsync(string name)
+    private async ValueTask FollowSourceAsync(TopicImage queued, string name)
     {
         MetadataImage image = metadata.Image;
-        if (
-            image.TryGetTopic(name, out TopicImage? target)
-            && DeadLetterTopic.SourceOf(name) is { } sourceName
-            && image.TryGetTopic(sourceName, out TopicImage? source)
-            && DeadLetterSettings.Follow(source.Settings, source.Settings, target) is { } patch
-        )
+        if (!image.TryGetTopic(name, out TopicImage? target) || !image.TryGetTopic(queued.Id, out TopicImage? source))
+        {
+            return;
+        }
+
+        bool isShared = name != DeadLetterTopic.Of(source.Name) || DeadLetterSettings.IsShared(image, name);
+        if (DeadLetterSettings.Follow(source.Settings, source.Settings, target, isShared) is { } patch)
         {
             await topics.AlterAsync(name, patch, target.Version, CancellationToken.None);
+        }
+
+        if (isShared && DeadLetterSettings.ReplicationFor(source.Settings, target) is { } replication)
+        {
+            await topics.AlterAsync(name, replication, null, CancellationToken.None);
         }
     }
 

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions.Lanes;
@@ -38,6 +39,9 @@ internal sealed class LaneQueues
 
     /// <summary>The lowest scan position of all lanes.</summary>
     public Offset Next => lanes.Min(static lane => lane.Next);
+
+    /// <summary>The highest scan position of all lanes.</summary>
+    public Offset ScannedEnd => lanes.Max(static lane => lane.Next);
 
     public bool IsEmpty => Array.TrueForAll(lanes, static lane => lane.IsEmpty);
 
@@ -102,13 +106,20 @@ internal sealed class LaneQueues
     /// </summary>
     /// <param name="bytes">The first message always fits.</param>
     /// <param name="end">The end of the range for further look-ahead; None if there will be none.</param>
-    public List<FoundRun> Choose(int messages, long bytes, in LaneShares shares, Offset end, TimeSpan now)
+    /// <param name="turn">The lane that the poll's node has chosen across partitions, if any.</param>
+    public List<FoundRun> Choose(int messages, long bytes, in LaneShares shares, Offset end, TimeSpan now, LeaseOrigin? turn = null)
     {
         List<FoundRun> chosen = [];
         bool isUsedUp = false;
         while (messages > 0 && bytes > 0 && !IsEmpty && !isUsedUp)
         {
-            FoundRun run = TakeNext(messages, bytes, shares, now);
+            LaneBacklog? preferred = turn?.Lane is { } wanted ? Of(wanted) : null;
+            if (preferred is { IsEmpty: true } && turn is { MayFill: false })
+            {
+                break;
+            }
+
+            FoundRun run = TakeNext(messages, bytes, shares, now, preferred);
             messages -= run.Count;
             bytes -= run.Count * Math.Max(1, run.Size);
             chosen.Add(run);
@@ -143,12 +154,17 @@ internal sealed class LaneQueues
     private static bool WantsMore(LaneBacklog lane) =>
         lane.Runs < (lane.IsShared ? MaxFairnessRuns : MaxRuns) && lane.KeyCount < MaxFairnessKeys;
 
-    private FoundRun TakeNext(int messages, long bytes, in LaneShares shares, TimeSpan now)
+    private FoundRun TakeNext(int messages, long bytes, in LaneShares shares, TimeSpan now, LaneBacklog? preferred)
     {
         isOldestNext = IsFarAhead && !isOldestNext;
         if (isOldestNext)
         {
             return lanes.Where(static lane => !lane.IsEmpty).MinBy(static lane => lane.Oldest)!.TakeOldest();
+        }
+
+        if (preferred is { IsEmpty: false })
+        {
+            return preferred.Take(IsFarAhead ? 1 : messages, bytes);
         }
 
         int waiting = 0;

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Core;
 using GoQueue.Core.Records;
@@ -123,7 +124,7 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
         settled?.Keys is { } keys
         && !record.KeyIsNull
         && !(settled.SettledFrom(record.Offset)?.First <= record.Offset)
-        && keys.TryPark(Murmur3.Hash(record.Key), new MessageRun(record.Offset, 1, attempts));
+        && keys.TryPark(settled.Resolve(KeyId.Of(record.Key)), new MessageRun(record.Offset, 1, attempts));
 
     private void AddHole(Offset first, Offset end)
     {

@@ -6,32 +6,20 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Positions;
 using GoQueue.Core;
-using GoQueue.Core.Records;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Lanes;
 
-/// <summary>Reports a partition's backlog per priority and its urgency, for groups with an offset there.</summary>
+/// <summary>Reports a partition's backlog per priority , for groups with an offset there.</summary>
 internal static class LaneTable
 {
     /// <summary>Settled ranges counted per turn. Bounded because counting blocks publishes.</summary>
     private const int RangesInTurn = 1000;
 
-    /// <summary>The rank of a partition without urgent messages.</summary>
+    /// <summary>The rank of a partition without urgent messages. Critical messages give it 0, and high-priority messages 1.</summary>
     public const int UsualRank = 2;
-
-    /// <summary>Returns 0 if the partition has critical messages, 1 if it has high-priority messages, otherwise 2.</summary>
-    /// <param name="nextOf">Returns a lane's first possibly pending offset.</param>
-    public static int RankOf(ILeaderPartition partition, Func<PriorityLane, Offset> nextOf)
-    {
-        Offset end = partition.StableEnd;
-        int urgent = partition.Lanes.IsUsed
-            ? Array.FindIndex(LaneShares.Order, 0, UsualRank, lane => partition.Lanes.NextOf(lane, nextOf(lane), end) < end)
-            : UsualRank;
-        return urgent < 0 ? UsualRank : urgent;
-    }
 
     /// <param name="deliveryOf">Returns the group's active delivery, if any.</param>
     public static async ValueTask<OperationReply> DescribeAsync(
@@ -118,7 +106,7 @@ internal static class LaneTable
     {
         long[] messages = new long[5];
         Array.ForEach(LaneShares.Order, lane =>
-            messages[(int)lane] = state.Lanes.Count(lane, range.First, range.End, state.Cursors.CountMessages)
+            messages[(int)lane] = state.Lanes.Count(lane, range.First, range.End, GroupBacklog.OfAll(state).Count)
         );
         return messages;
     }

@@ -48,6 +48,7 @@ internal sealed class ConsumerLeases
         {
             ref int count = ref CollectionsMarshal.GetValueRefOrAddDefault(stripe.Counts, (group, consumer), out _);
             count += change;
+            Invariant.Check(count >= 0, "a consumer has no negative number of leases", count, change);
             if (count == 0)
             {
                 stripe.Counts.Remove((group, consumer));

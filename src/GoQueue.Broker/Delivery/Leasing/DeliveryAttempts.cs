@@ -25,5 +25,8 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
 
     public DeliveryAttempts Delivered() => this with { Deliveries = Deliveries + 1 };
 
+    /// <summary>Undoes <see cref="Delivered"/>.</summary>
+    public DeliveryAttempts Withdrawn() => this with { Deliveries = Deliveries - 1 };
+
     public DeliveryAttempts Failed() => this with { Failures = Failures + 1, IsSuspect = false };
 }

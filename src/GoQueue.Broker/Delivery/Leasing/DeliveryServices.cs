@@ -1,9 +1,8 @@
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Settling;
-using GoQueue.Broker.Monitoring;
-using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
@@ -11,7 +10,6 @@ using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
-using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Replication;
@@ -26,16 +24,19 @@ internal sealed class DeliveryServices(
     SplitParents parents,
     PoisonIsolation poison,
     PermitCoordinator permits,
+    DeliveryNotices notices,
     ReplicaOptions options
 )
 {
-    /// <summary>Shorter than the timeout of the lease request that waits for the confirmation.</summary>
-    private static readonly TimeSpan ConfirmTimeout = TimeSpan.FromMilliseconds(400);
-
-    /// <summary>Half the timeout of a forwarded poll, so that messages are not leased after the caller has stopped waiting.</summary>
-    private static readonly TimeSpan StoreTimeout = TimeSpan.FromMilliseconds(500);
+    private long reports;
 
     public TimeProvider Time => environment.Time;
+
+    public MetadataImage Image => metadata.Image;
+
+    public DeliveryNotices Notices => notices;
+
+    public ReleasedDeliveries Released { get; } = new();
 
     public OffsetRegistry Offsets => metadata.Image.Offsets;
 
@@ -57,6 +58,11 @@ internal sealed class DeliveryServices(
 
     public SplitParents Parents => parents;
 
+    public bool Has(DeliberateBugs bug) => options.Has(bug);
+
+    /// <summary>The numbers are unique per node, because a delivery can be replaced within one leader epoch.</summary>
+    public long NextReport() => Interlocked.Increment(ref reports);
+
     public bool IgnoresFilters(LeaderEpoch epoch) => options.Has(DeliberateBugs.ForgetFilter) && epoch.Value > 0;
 
     public bool IgnoresGroupLimits(LeaderEpoch epoch) => options.Has(DeliberateBugs.SkipPermits) && epoch.Value > 0;
@@ -69,7 +75,7 @@ internal sealed class DeliveryServices(
             return await environment
                 .CatchUpAsync(CancellationToken.None)
                 .AsTask()
-                .WithinAsync(ConfirmTimeout, Time, CancellationToken.None);
+                .WithinAsync(PollBudget.Filter, Time, CancellationToken.None);
         }
         catch (TimeoutException)
         {
@@ -138,38 +144,6 @@ internal sealed class DeliveryServices(
         metadata.Image.TryGetTopic(topic, out TopicImage? deadLetters)
         && DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name)
         && (!metadata.Image.TryGetGroup(group, out GroupImage? image) || image.Name == deadLetters.Name);
-
-    /// <summary>Reads the messages that a group may receive, which excludes the messages that were redriven for other groups.</summary>
-    public async ValueTask<FetchResult> ReadAsync(ILeaderPartition partition, GroupId group, Offset from, int maxBytes)
-    {
-        FetchRequest request = new(partition.Partition, from, maxBytes, TimeSpan.Zero) { StoreTimeout = StoreTimeout };
-        FetchResult read = await partition.FetchAsync(request, CancellationToken.None);
-        if (read.Error.Code == ErrorCode.ObjectStoreUnavailable && !SettingsOf(group).ReadUncommitted)
-        {
-            // A group without a backlog may be positioned at evicted state records, which it can skip without the store.
-            Offset last = new(partition.StableEnd.Value - 1);
-            Result<Offset> next = await partition.InspectAsync(state => state.Cursors.FirstUnsettled(GroupCursor.At(from), from, last));
-            read =
-                next.IsOk && next.Value > from
-                    ? await partition.FetchAsync(request with { From = next.Value }, CancellationToken.None)
-                    : read;
-        }
-
-        if (!TargetedBatches.AreIn(read) || options.Has(DeliberateBugs.RedriveToAllGroups))
-        {
-            return read;
-        }
-
-        if (metadata.Image.TryGetGroup(group, out GroupImage? image))
-        {
-            return TargetedBatches.Hide(read, TenantName.Unqualified(image.Name));
-        }
-
-        using (read)
-        {
-            return read.With([], new Error(ErrorCode.MetadataUnavailable, "the partition leader does not know the group yet; retry"));
-        }
-    }
 
     /// <summary>Whether the group is exclusive and has no members.</summary>
     public bool IsVacant(GroupId group) =>

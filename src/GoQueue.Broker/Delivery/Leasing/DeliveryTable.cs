@@ -1,18 +1,23 @@
 using System.Collections.Concurrent;
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Replication;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Groups;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Replication;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
@@ -20,12 +25,10 @@ namespace GoQueue.Broker.Delivery.Leasing;
 /// Handles group operations and holds the active deliveries for the partitions that this node leads. A delivery lasts one leader epoch; the
 /// first request in a new epoch rebuilds it from the partition state.
 /// </summary>
-internal sealed class DeliveryTable(DeliveryServices services)
+internal sealed class DeliveryTable(DeliveryServices services) : ITransactionalDeliveries
 {
     /// <summary>How often a poll rechecks whether the group has finished the parents of an added partition.</summary>
     private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(250);
-
-    private static readonly Offset NeverReached = new(long.MaxValue);
 
     private readonly ConcurrentDictionary<(TopicPartition Partition, GroupId Group), GroupDelivery> deliveries = new();
 
@@ -42,7 +45,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
     public long Held => deliveries.Values.Sum(delivery => (long)delivery.Held);
 
     /// <summary>Whether expired leases are still being processed.</summary>
-    public bool IsExpiring => deliveries.Values.Any(static delivery => delivery.IsExpiring);
+    public bool IsExpiring => deliveries.Values.Any(static delivery => delivery.Settler.IsExpiring);
 
     /// <summary>Messages that wait for a per-key limit.</summary>
     public long Parked => deliveries.Values.Sum(static delivery => delivery.Keys?.Parked ?? 0);
@@ -53,11 +56,26 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
     public int InFlightOf(TopicPartition partition, GroupId group) => deliveries.GetValueOrDefault((partition, group))?.InFlight ?? 0;
 
+    public bool IsLoaded(TopicPartition partition, GroupId group) => deliveries.ContainsKey((partition, group));
+
     /// <summary>Returns the limit that holds back some of the group's messages in the partition.</summary>
-    public DeliveryLimit LimitOf(TopicPartition partition, GroupId group) =>
-        services.SettingsOf(group) is var settings && (settings.HasGroupLimits() || settings.HasKeyLimits())
-            ? deliveries.GetValueOrDefault((partition, group))?.Limiter.CurrentLimit() ?? DeliveryLimit.None
-            : DeliveryLimit.None;
+    public ValueTask<DeliveryLimit> LimitOfAsync(TopicPartition partition, GroupId group) =>
+        services.SettingsOf(group) is var settings
+        && (settings.HasGroupLimits() || settings.HasKeyLimits())
+        && deliveries.TryGetValue((partition, group), out GroupDelivery? delivery)
+            ? delivery.CurrentLimitAsync()
+            : new(DeliveryLimit.None);
+
+    /// <summary>
+    /// Returns what a poll could find in a partition, and subscribes the node to hints. Loads nothing, so it never waits.
+    /// </summary>
+    public Readiness Report(ILeaderPartition partition, GroupId group, NodeId node) =>
+        deliveries.TryGetValue((partition.Partition, group), out GroupDelivery? delivery)
+        && delivery.Leadership == partition.LeadingEpoch
+        && delivery.Before.Count == 0
+        && delivery.Usage.TryUse()
+            ? delivery.Report(node)
+            : ReadinessWatch.Guess(partition, services);
 
     public ConsumerReport[] ReportConsumers() => services.Activity.Report(services.Consumers.Counts());
 
@@ -88,7 +106,9 @@ internal sealed class DeliveryTable(DeliveryServices services)
             GroupQuery.Read(call.Body) is { } group ? ReturnAsync(call.Partition, group) : call.RejectAsync()
         );
         operations.Add(OperationKind.CountUnsettled, call =>
-            UnsettledQuery.Read(call.Body) is { } query ? CountAsync(call.Partition, query, call.Cancellation) : call.RejectAsync()
+            UnsettledQuery.Read(call.Body) is { } query
+                ? CursorQueries.CountAsync(call.Partition, query, call.Cancellation)
+                : call.RejectAsync()
         );
         operations.Add(OperationKind.DescribeMessages, call =>
             GroupMessagesQuery.Read(call.Body) is { } groupMessagesQuery
@@ -103,6 +123,11 @@ internal sealed class DeliveryTable(DeliveryServices services)
         operations.Add(OperationKind.ForgetGroup, call =>
             GroupQuery.Read(call.Body) is { } group ? ForgetAsync(call.Partition, group) : call.RejectAsync()
         );
+        operations.Add(OperationKind.ReleaseDeliveries, call =>
+            ReleaseOperation.Read(call.Body) is { } release ? ReleaseAsync(call.Partition, release) : call.RejectAsync()
+        );
+        services.Notices.OnConfirmation = (group, partition, delivery) =>
+            deliveries.GetValueOrDefault((partition, group))?.Confirm(delivery);
         AddCounts(operations);
     }
 
@@ -113,7 +138,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         );
         operations.Add(OperationKind.FindUnsettledKeys, call =>
             UnsettledKeysQuery.Read(call.Body) is { } query
-                ? query.RunAsync(new GroupPartitionView(call.Partition, query.Group, services), services)
+                ? query.RunAsync(new GroupView(call.Partition, query.Group, services), services)
                 : call.RejectAsync()
         );
         operations.Add(OperationKind.CountLeased, call =>
@@ -133,15 +158,8 @@ internal sealed class DeliveryTable(DeliveryServices services)
         );
     }
 
-    /// <summary>Returns the partition's urgency rank. Polls visit local leaders with lower ranks first.</summary>
-    public int RankOf(ILeaderPartition partition, GroupId group) =>
-        partition.LeadingEpoch == LeaderEpoch.None ? LaneTable.UsualRank
-        : deliveries.TryGetValue((partition.Partition, group), out GroupDelivery? delivery) ? delivery.Rank()
-        : LaneTable.RankOf(partition, _ => partition.LogStart);
-
-    /// <summary>Applies the outcome of a finished transaction that affected the group in this partition.</summary>
     public Task DecideAsync(TopicPartition partition, GroupId group) =>
-        deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? delivery.DecideAsync() : Task.CompletedTask;
+        deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? delivery.Ender.DecideAsync() : Task.CompletedTask;
 
     /// <summary>Drops deliveries that are idle or from past leader epochs, and ticks the others.</summary>
     public void Sweep(Func<TopicPartition, LeaderEpoch> leadershipOf)
@@ -209,7 +227,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         {
             if (await delivery.MustAwaitOthersAsync())
             {
-                return new LeaseReply(UnixMillis.None, []).ToReply([]);
+                return NotStarted(partition, request);
             }
 
             Drop((partition.Partition, request.Group), delivery); // it was loaded while transactions were still open
@@ -221,9 +239,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             delivery.MayBegin = await services.MayBeginAsync(partition.Partition, request.Group);
         }
 
-        return !request.KeepsOrder || delivery.MayBegin
-            ? await delivery.LeaseAsync(request)
-            : new LeaseReply(UnixMillis.None, []).ToReply([]);
+        return !request.KeepsOrder || delivery.MayBegin ? await delivery.LeaseAsync(request) : NotStarted(partition, request);
     }
 
     /// <summary>Loads the delivery if necessary, so that the count includes the durable leases of earlier leaders.</summary>
@@ -240,51 +256,56 @@ internal sealed class DeliveryTable(DeliveryServices services)
             return error.Code == ErrorCode.UnknownGroup ? PermitUsageQuery.Reply(none) : OperationReply.Refused(error);
         }
 
-        if (delivery.Before.Count == 0)
+        if (delivery.Before.Count == 0 && !RateBucket.IsSlow(services.SettingsOf(query.Group).Rate))
         {
             return PermitUsageQuery.Reply(delivery.Limiter.Count());
         }
 
-        // The leases are not restored until the open transactions have ended.
-        Result<int> stored = await partition.InspectAsync(state =>
-            state.Cursors.TryGet(query.Group, out GroupCursor? cursor) ? cursor.Leases.Count : 0
+        Result<GroupCursor> stored = await partition.InspectAsync(state =>
+            state.Cursors.TryGet(query.Group, out GroupCursor? cursor) ? cursor : GroupCursor.At(Offset.Zero)
         );
-        return stored.IsOk ? PermitUsageQuery.Reply(none with { Held = stored.Value }) : OperationReply.Refused(stored.Error);
+        if (!stored.TryGet(out GroupCursor? found, out error))
+        {
+            return OperationReply.Refused(error);
+        }
+
+        // The leases are not restored until the open transactions have ended.
+        PermitUsage usage = delivery.Before.Count == 0 ? delivery.Limiter.Count() : none with { Held = found.Leases.Count };
+        return PermitUsageQuery.Reply(
+            usage,
+            RateBucket.Remaining(found.Rates.UntilOf(SpentRates.GroupKey), UnixMillis.From(services.Time))
+        );
     }
 
-    /// <summary>
-    /// Counts unsettled messages from committed state only. A reported settlement that is later lost would let the group advance too early.
-    /// </summary>
-    private static async ValueTask<OperationReply> CountAsync(
-        PartitionLoop partition,
-        UnsettledQuery query,
-        CancellationToken cancellationToken
-    )
+    private OperationReply NotStarted(ILeaderPartition partition, LeaseRequest request) =>
+        new LeaseReply(UnixMillis.None, [])
+        {
+            Readiness = request.Origin is null ? null : new Readiness(partition.LeadingEpoch, services.NextReport(), 0, IsThrottled: false),
+            Obstacle = LeaseObstacle.NotStarted,
+        }.ToReply([]);
+
+    /// <summary>Succeeds once no leader can hold or restore the leases of the deliveries.</summary>
+    private async ValueTask<OperationReply> ReleaseAsync(PartitionLoop partition, ReleaseOperation release)
     {
+        if (services.Has(DeliberateBugs.ChargeLostLeases))
+        {
+            return OperationReply.Of(default);
+        }
+
+        services.Released.Add(release.Deliveries); // first, so that a request that is not admitted yet leases nothing
         LeaderEpoch leadership = partition.LeadingEpoch;
-        Offset start = partition.LogStart;
-        Result<long> counted = await partition.InspectAsync(state =>
-            state.Cursors.TryGet(query.Group, out GroupCursor? cursor)
-                ? state.Cursors.CountUnsettled(cursor, start, query.Before)
-                : state.Cursors.CountMessages(start, Offset.Max(start, query.Before))
-        );
-        if (!counted.TryGet(out long messages, out Error failed))
+        Result<GroupDelivery> opened = await OpenAsync(partition, release.Group, null, 0);
+        if (opened.TryGet(out GroupDelivery? delivery, out Error error))
         {
-            return OperationReply.Refused(failed);
+            error = await delivery.ReleaseAsync(release.Deliveries);
         }
 
-        Offset folded = partition.LogEnd;
-        if (messages == 0 && partition.HighWatermark < folded)
+        if (error.Code is ErrorCode.None or ErrorCode.UnknownGroup)
         {
-            await partition.WaitForCommitAsync(new Offset(folded.Value - 1), RecheckInterval, cancellationToken);
+            error = await partition.ConfirmStateAsync(leadership);
         }
 
-        return messages == 0 && (partition.HighWatermark < folded || !await partition.ProveLeadershipAsync(leadership))
-            ? OperationReply.Refused(
-                ErrorCode.OffsetNotAvailable,
-                $"the latest group offsets in partition {partition.Partition} are not replicated yet"
-            )
-            : UnsettledQuery.Reply(messages);
+        return error.Code == ErrorCode.None ? OperationReply.Of(default) : OperationReply.Refused(error);
     }
 
     private async ValueTask<OperationReply> SettleAsync(PartitionLoop partition, SettleOperation operation, ProducerIdentity? transaction)
@@ -307,7 +328,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
                 return await SettleAsync(partition, operation, transaction);
             }
 
-            outcomes = await delivery.SettleAsync(operation, transaction);
+            outcomes = await delivery.Settler.SettleAsync(operation, transaction);
         }
 
         // Nothing was settled. Confirm leadership, because a stale leader does not know its successor's leases.
@@ -353,31 +374,13 @@ internal sealed class DeliveryTable(DeliveryServices services)
         LeaderEpoch leadership = partition.LeadingEpoch;
         Result<GroupDelivery> opened = await OpenAsync(partition, group, null, 0);
         OperationReply reply =
-            opened.TryGet(out GroupDelivery? delivery, out Error error) ? await delivery.DescribeAsync(cancellationToken)
-            : error.Code == ErrorCode.UnknownGroup ? await DescribeUnreadAsync(partition, cancellationToken)
+            opened.TryGet(out GroupDelivery? delivery, out Error error)
+                ? await CursorQueries.DescribeAsync(new GroupView(partition, group, services), group, delivery, cancellationToken)
+            : error.Code == ErrorCode.UnknownGroup ? await CursorQueries.DescribeUnreadAsync(partition, cancellationToken)
             : OperationReply.Refused(error);
         return await partition.ProveLeadershipAsync(leadership)
             ? reply
             : OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
-    }
-
-    /// <summary>
-    /// Describes a group with no offset here, counting all messages as lag. The caller adjusts for groups that start at the latest offset.
-    /// </summary>
-    private static async ValueTask<OperationReply> DescribeUnreadAsync(PartitionLoop partition, CancellationToken cancellationToken)
-    {
-        Offset start = partition.LogStart;
-        Offset end = partition.StableEnd;
-        Result<(long Messages, Offset End)> counted = await partition.InspectAsync(state =>
-            (state.Cursors.CountMessages(start, end), state.Cursors.EndOfMessages(end))
-        );
-        if (!counted.TryGet(out (long Messages, Offset End) found, out Error failed))
-        {
-            return OperationReply.Refused(failed);
-        }
-
-        UnixMillis oldest = found.Messages > 0 ? await GroupInspection.TimeOfAsync(partition, start, cancellationToken) : UnixMillis.None;
-        return new PositionReply(Offset.None, start, Offset.Max(start, found.End), found.Messages, oldest, 0).ToReply();
     }
 
     private async ValueTask<OperationReply> AwaitAsync(
@@ -402,7 +405,11 @@ internal sealed class DeliveryTable(DeliveryServices services)
 
         if (delivery.Before.Count > 0 || (request.KeepsOrder && !delivery.MayBegin))
         {
-            await partition.WaitForMessagesAsync(NeverReached, maxWait < RecheckInterval ? maxWait : RecheckInterval, cancellationToken);
+            await partition.WaitForMessagesAsync(
+                DeliveryState.NeverReached,
+                maxWait < RecheckInterval ? maxWait : RecheckInterval,
+                cancellationToken
+            );
             return OperationReply.Of(default);
         }
 
@@ -458,7 +465,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         }
 
         isOrdered = (order ?? services.OrderOf(group)) == GroupOrder.Key; // restored leases must not be loaded twice
-        Result<(GroupLeases Leases, ProducerIdentity[] Before)> leases = await LoadAsync(
+        Result<(GroupLeases Leases, GroupCursor Cursor, ProducerIdentity[] Before)> leases = await LoadAsync(
             partition,
             group,
             start,
@@ -466,7 +473,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             leadership,
             isOrdered
         );
-        if (!leases.TryGet(out (GroupLeases Leases, ProducerIdentity[] Before) found, out Error error))
+        if (!leases.TryGet(out (GroupLeases Leases, GroupCursor Cursor, ProducerIdentity[] Before) found, out Error error))
         {
             return error;
         }
@@ -475,7 +482,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         found.Leases.StartCounting((consumer, change) => services.Consumers.Add(group, consumer, change));
         found.Leases.SuspectsCounted = (consumer, change) => services.Poison.Held.Add(group, consumer, change);
         // no parent check once the group has started
-        GroupDelivery fresh = new(group, found.Leases, new GroupPartitionView(partition, group, services), leadership, services)
+        GroupDelivery fresh = new(group, found.Leases, found.Cursor, partition, leadership, services)
         {
             Before = found.Before,
             MayBegin = found.Leases.Next > partition.LogStart,
@@ -497,7 +504,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
             delivery.Leadership == leadership && (order is null || delivery.IsOrdered == isOrdered) && delivery.Usage.TryUse();
     }
 
-    private async ValueTask<Result<(GroupLeases Leases, ProducerIdentity[] Before)>> LoadAsync(
+    private async ValueTask<Result<(GroupLeases Leases, GroupCursor Cursor, ProducerIdentity[] Before)>> LoadAsync(
         ILeaderPartition partition,
         GroupId group,
         GroupStart? start,
@@ -527,7 +534,7 @@ internal sealed class DeliveryTable(DeliveryServices services)
         {
             // Open transactions may settle leased messages, so the leases are restored by the reload that follows them.
             DurableLease[] leased = known.Value.Before.Length == 0 ? services.LeasesOf(place) : [];
-            return (GroupPosition.Load(place, services.SettledOf(place), leased, now, wall, isOrdered), known.Value.Before);
+            return (GroupPosition.Load(place, services.SettledOf(place), leased, now, wall, isOrdered), place, known.Value.Before);
         }
 
         if (start is null)

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Leasing;
@@ -8,23 +9,24 @@ namespace GoQueue.Broker.Delivery.Leasing;
 internal static class DurableLeases
 {
     /// <summary>Builds the record for the leases of one poll.</summary>
-    public static SharedBuffer Granted(GroupId group, GroupLeases leases, long delivery, TimeProvider time) =>
-        CursorRecords.Leased(group, Export(leases, delivery, time), UnixMillis.From(time));
+    public static SharedBuffer Granted(GroupId group, GroupLeases leases, Poll poll, DeliveryServices services) =>
+        CursorRecords.Leased(group, Export(leases, poll.Delivery, services, poll.Visibility), UnixMillis.From(services.Time));
 
     /// <summary>Builds the record for receipts that were just extended or released.</summary>
-    public static SharedBuffer Changed(GroupId group, GroupLeases leases, IEnumerable<Receipt> receipts, TimeProvider time)
+    public static SharedBuffer Changed(GroupId group, GroupLeases leases, IEnumerable<Receipt> receipts, DeliveryServices services)
     {
         List<DurableLease> changes = [];
         foreach (IGrouping<long, Receipt> delivery in receipts.GroupBy(static receipt => receipt.Delivery))
         {
-            Dictionary<Offset, DurableLease> held = Export(leases, delivery.Key, time).ToDictionary(static lease => lease.Message);
+            Dictionary<Offset, DurableLease> held = Export(leases, delivery.Key, services, null)
+                .ToDictionary(static lease => lease.Message);
             IEnumerable<Offset> messages = delivery.SelectMany(static receipt =>
                 Enumerable.Range(0, receipt.Count).Select(i => receipt.First + i)
             );
             changes.AddRange(messages.Select(message => held.GetValueOrDefault(message, DurableLease.Release(message, delivery.Key))));
         }
 
-        return CursorRecords.Leased(group, changes, UnixMillis.From(time));
+        return CursorRecords.Leased(group, changes, UnixMillis.From(services.Time));
     }
 
     /// <summary>Restores the leases under their original receipts. Neighbours are merged, because a receipt can cover a range.</summary>
@@ -85,12 +87,15 @@ internal static class DurableLeases
         }
     }
 
-    private static IEnumerable<DurableLease> Export(GroupLeases leases, long delivery, TimeProvider time)
+    /// <param name="duration">Set for leases whose time has not started yet.</param>
+    private static IEnumerable<DurableLease> Export(GroupLeases leases, long delivery, DeliveryServices services, TimeSpan? duration)
     {
-        (TimeSpan now, UnixMillis wall) = (time.GetElapsedTime(0), UnixMillis.From(time));
+        TimeSpan now = services.Time.GetElapsedTime(0);
+        UnixMillis wall = UnixMillis.From(services.Time);
+        long keyMask = services.Image.Level >= FormatLevel.Three ? long.MaxValue : uint.MaxValue;
         foreach (Lease lease in leases.Of(delivery))
         {
-            int left = (int)Math.Clamp(Math.Ceiling((lease.ExpiresAt - now).TotalMilliseconds), 0, int.MaxValue);
+            int left = (int)Math.Clamp(Math.Ceiling((duration ?? (lease.ExpiresAt - now)).TotalMilliseconds), 0, int.MaxValue);
             for (Offset message = lease.First; message < lease.End; message = message.Next)
             {
                 yield return new DurableLease(
@@ -100,7 +105,7 @@ internal static class DurableLeases
                     left,
                     lease.History.Deliveries,
                     lease.History.Lane,
-                    leases.KeyOf(message),
+                    leases.KeyOf(message) & keyMask,
                     lease.Consumer
                 );
             }

@@ -1,4 +1,6 @@
-using GoQueue.Broker.Delivery.DeadLettering;
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delivery.Activity;
+using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Settling;
@@ -6,47 +8,96 @@ using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Replication;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
 /// <summary>
-/// Delivers one partition to one group during one leader epoch. Decides under a lock, appends durable changes to the log as state records,
-/// and responds once they are committed.
+/// Delivers one partition to one group during one leader epoch. Decides under one lock, appends durable changes to the log as state
+/// records, and responds once they are committed. <see cref="RunAsync"/> shows the stages of a lease request.
 /// </summary>
-internal sealed partial class GroupDelivery(
-    GroupId group,
-    GroupLeases leases,
-    ILeaderPartition partition,
-    LeaderEpoch leadership,
-    DeliveryServices services
-)
+internal sealed class GroupDelivery
 {
-    /// <summary>Maximum reads per poll, so that a poll that skips many settled messages still returns.</summary>
-    private const int MaxReads = 16;
+    /// <summary>A group that was polled this recently passes its unwanted messages itself.</summary>
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
-    private static readonly Offset NeverReached = new(long.MaxValue);
-
-    private readonly Lock gate = new();
-    private readonly List<TaskCompletionSource> listeners = []; // guarded by gate; one per waiter, so that cancelled waits do not leak
-
-    private readonly GroupReader reader = new(group, partition, services);
-    private readonly SettlementWriter settlements = new(group, partition, leadership, services);
-    private readonly DeadLetterCircuitBreaker circuitBreaker = new();
-    private readonly DeliveryTracer tracer = new(group, partition, services);
-    private StateRecordSettler? stateRecords; // used only by ticks
+    private readonly DeliveryState state;
+    private readonly Lock gate;
+    private readonly GroupLeases leases;
+    private readonly GroupView partition;
+    private readonly DeliveryServices services;
+    private readonly GroupReader reader;
+    private readonly LeaseGranter granter;
+    private readonly LaneSelector byLane;
+    private readonly MessageSelector selector;
+    private readonly DurableState durable;
+    private readonly OpenSettlements open;
+    private readonly OffsetCommitter committer;
+    private readonly ReadinessWatch watch;
     private readonly SemaphoreSlim owner = new(1, 1); // serializes an exclusive group's polls
+    private readonly HashSet<long> running = []; // the deliveries of the requests in progress; guarded by gate
+    private StateRecordSettler? stateRecords; // used only by ticks
     private long newest; // id of the latest delivery to the owner; guarded by gate
-    private DeliveryLimiter? limiter; // null until the group has a limit
+    private TimeSpan nextSweep = TimeSpan.MinValue; // guarded by gate
+    private volatile bool wasPolled; // set on the first lease request, which makes this the only active delivery
 
-    public LeaderEpoch Leadership => leadership;
+    /// <param name="loaded">The cursor from which the leases were built.</param>
+    public GroupDelivery(
+        GroupId group,
+        GroupLeases leases,
+        GroupCursor loaded,
+        ILeaderPartition partition,
+        LeaderEpoch leadership,
+        DeliveryServices services
+    )
+    {
+        this.leases = leases;
+        this.partition = new GroupView(partition, group, services);
+        this.services = services;
+        state = new DeliveryState(group, leases, this.partition, leadership, services);
+        gate = state.Gate;
+        reader = new GroupReader(group, this.partition, services);
+        granter = new LeaseGranter(state);
+        byLane = new LaneSelector(state, reader, granter);
+        selector = new MessageSelector(state, reader, granter, byLane);
+        durable = new DurableState(state, loaded);
+        open = new OpenSettlements(state, durable);
+        committer = new OffsetCommitter(state, open);
+        DeliveryActivity activity = new(services.Activity, group, partition.Partition.Topic);
+        Ender = new MessageEnder(state, durable, open, activity);
+        Settler = new LeaseSettler(state, durable, open, Ender, activity);
+        watch = new ReadinessWatch(state, open, Advance);
+        state.Changed = watch.Update;
+    }
 
-    public DeliveryUsage Usage { get; } = new();
+    public LeaseSettler Settler { get; }
+
+    public MessageEnder Ender { get; }
+
+    public LeaderEpoch Leadership => state.Leadership;
+
+    public DeliveryUsage Usage => state.Usage;
+
+    public DeliveryLimiter Limiter => state.EnsureLimiter();
+
+    /// <summary>Whether the order of each key is kept.</summary>
+    public bool IsOrdered => leases.IsOrdered;
+
+    /// <summary>
+    /// The group's transactions that were open when this delivery was loaded. Nothing is leased until they end; the state is then reloaded.
+    /// </summary>
+    public required IReadOnlyList<ProducerIdentity> Before { get; init; }
+
+    /// <summary>For ordered groups, whether the parent partitions are finished so that delivery may start.</summary>
+    public bool MayBegin { get; set; }
 
     public int InFlight
     {
@@ -58,12 +109,6 @@ internal sealed partial class GroupDelivery(
             }
         }
     }
-
-    /// <summary>For ordered groups, whether the parent partitions are finished so that delivery may start.</summary>
-    public bool MayBegin { get; set; }
-
-    /// <summary>Whether the order of each key is kept.</summary>
-    public bool IsOrdered => leases.IsOrdered;
 
     /// <summary>Messages that wait for an earlier one of their key.</summary>
     public int Held
@@ -80,12 +125,40 @@ internal sealed partial class GroupDelivery(
     /// <summary>The per-key limits, for statistics; null without such limits.</summary>
     public KeyThrottle? Keys => leases.Keys;
 
-    public DeliveryLimiter Limiter =>
-        limiter ?? LazyInitializer.EnsureInitialized(ref limiter, () => new(group, leases, partition, leadership, services, gate, Wake));
+    public int InFlightIn(PriorityLane lane)
+    {
+        lock (gate)
+        {
+            return leases.InFlightIn(lane);
+        }
+    }
 
-    private TimeSpan Now => services.Time.GetElapsedTime(0);
+    /// <param name="unsettled">The number of unsettled messages in the lane.</param>
+    public LaneStats StatsOf(PriorityLane lane, long unsettled)
+    {
+        lock (gate)
+        {
+            int inFlight = leases.InFlightIn(lane);
+            return new LaneStats(lane, Math.Max(0, unsettled - inFlight), inFlight, granter.Rates.Of(lane, state.Now));
+        }
+    }
 
-    private UnixMillis Wall => UnixMillis.From(services.Time);
+    public InFlightMessages[] InFlightWithin(Offset from, Offset upTo)
+    {
+        lock (gate)
+        {
+            return GroupInspection.InFlightWithin(leases, from, upTo, state.Now);
+        }
+    }
+
+    /// <summary>Returns whether any transaction in <c>Before</c> is still open.</summary>
+    public async ValueTask<bool> MustAwaitOthersAsync()
+    {
+        Result<bool> isOpen = await partition.InspectAsync(stored =>
+            Before.Any(transaction => stored.Transactions.IsOpen(transaction.Id, transaction.Epoch))
+        );
+        return !isOpen.IsOk || isOpen.Value;
+    }
 
     /// <summary>Leases messages awaiting redelivery first, then new messages.</summary>
     /// <remarks>Not cancellable: messages being read would be neither queued nor leased.</remarks>
@@ -93,13 +166,13 @@ internal sealed partial class GroupDelivery(
     {
         if (request.Visibility != LeaseRequest.Forever)
         {
-            return await LeaseNowAsync(request);
+            return await BeginAsync(request);
         }
 
         await owner.WaitAsync();
         try
         {
-            return await LeaseNowAsync(request);
+            return await BeginAsync(request);
         }
         finally
         {
@@ -107,85 +180,56 @@ internal sealed partial class GroupDelivery(
         }
     }
 
-    private async ValueTask<OperationReply> LeaseNowAsync(LeaseRequest request)
+    /// <summary>Returns what a poll could find, and subscribes the node to hints.</summary>
+    public Readiness Report(NodeId node)
     {
-        if (await TakeEpochAsync(request.Epoch) is { Code: not ErrorCode.None } fenced)
-        {
-            return OperationReply.Refused(fenced);
-        }
-
-        Expire();
-        mayDeadLetter = true;
-        DeadLetterRejected();
-        lock (gate)
-        {
-            if (MustAwaitDecision())
-            {
-                return new LeaseReply(UnixMillis.None, []).ToReply([]);
-            }
-        }
-
-        TakeBackUnreceived(request);
-        GroupSettings settings = services.SettingsOf(group);
-        TimeSpan visibility = request.Visibility
-            ?? TimeSpan.FromMilliseconds(settings.VisibilityMillis ?? partition.Topic.VisibilityMillis);
-        Poll poll = new(request, services.Ids.Next(), visibility, partition.Topic.CleanupPolicy.Compacts());
-        (Error error, bool isByLane) = await FillAsync(poll, settings);
-
-        if (poll.Leases.Count == 0)
-        {
-            poll.Dispose();
-            return error.Code == ErrorCode.None ? new LeaseReply(UnixMillis.None, []).ToReply([]) : OperationReply.Refused(error);
-        }
-
-        if (!await partition.ProveLeadershipAsync(leadership))
-        {
-            GiveBack(poll);
-            return OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership));
-        }
-
-        if (settings.DurableLeases && await ReplicateAsync(poll.Delivery, null) is { Code: not ErrorCode.None } failed)
-        {
-            GiveBack(poll);
-            return OperationReply.Refused(failed);
-        }
-
-        RecordResult(poll);
-        TimeSpan now = Now;
-        UnixMillis expiresAt =
-            visibility == LeaseRequest.Forever
-                ? UnixMillis.None
-                : new UnixMillis(Wall.Value + (long)(poll.ExpiresAt(now) - now).TotalMilliseconds);
-        tracer.Leased(poll, expiresAt);
-        services.Metrics.Delivered(
-            poll.Leases.Sum(lease => lease.Count),
-            poll.Leases.Sum(lease => lease.Attempt > 1 ? lease.Count : 0),
-            poll.ByLane
-        );
-        return poll.ToReply(expiresAt, isByLane);
+        Advance();
+        Readiness current = watch.Report(node);
+        return wasPolled || current.Lanes != 0 ? current : current with { Lanes = Readiness.Unknown };
     }
 
-    /// <summary>Commits the leases of a new delivery, or else those of the changed receipts.</summary>
-    private async ValueTask<Error> ReplicateAsync(long delivery, Receipt[]? changed)
+    /// <inheritdoc cref="ReadinessWatch.AwaitAsync"/>
+    public ValueTask AwaitAsync(LeaseRequest request, TimeSpan maxWait, CancellationToken cancellationToken) =>
+        watch.AwaitAsync(request, maxWait, cancellationToken);
+
+    /// <inheritdoc cref="DeliveryState.Confirm"/>
+    public void Confirm(long delivery)
     {
-        SharedBuffer record;
         lock (gate)
         {
-            record = changed is null
-                ? DurableLeases.Granted(group, leases, delivery, services.Time)
-                : DurableLeases.Changed(group, leases, changed, services.Time);
+            state.Confirm(delivery);
         }
-
-        return (await partition.AppendStateAsync(record, leadership)).Error;
     }
 
-    /// <summary>Returns whether redeliveries must go first. Required for exclusive members, which commit by offset.</summary>
-    private bool MustWait(TimeSpan? visibility)
+    /// <summary>Releases deliveries that no client has received. Fails while one of their requests is still in progress.</summary>
+    public async ValueTask<Error> ReleaseAsync(IReadOnlyList<long> deliveries)
     {
+        long[] ended;
         lock (gate)
         {
-            return visibility == LeaseRequest.Forever && leases.HasWaiting(Now);
+            ended = [.. deliveries.Where(delivery => !running.Contains(delivery))];
         }
+
+        Error error = await AbortAsync(ended, isSweep: false);
+        return error.Code == ErrorCode.None && ended.Length < deliveries.Count
+            ? new Error(ErrorCode.OffsetNotAvailable, "the lease request is still in progress")
+            : error;
+    }
+
+    /// <inheritdoc cref="OffsetCommitter.CommitAsync"/>
+    public ValueTask<Error> CommitAsync(PositionOperation operation, ProducerIdentity? transaction) =>
+        committer.CommitAsync(operation, transaction);
+
+    /// <summary>Returns the limit that holds back some of the partition's messages.</summary>
+    public ValueTask<DeliveryLimit> CurrentLimitAsync()
+    {
+        bool hasMessages;
+        lock (gate)
+        {
+            hasMessages = watch.ReadyLanes() != 0;
+        }
+
+        return Limiter.CurrentLimitAsync(hasMessages);
     }
 
     /// <summary>Requeues all leased messages without counting a failure, because the poll response may have been lost.</summary>
@@ -198,156 +242,7 @@ internal sealed partial class GroupDelivery(
                 leases.GiveBack(run);
             }
 
-            Wake();
-        }
-    }
-
-    /// <summary>Runs periodic work such as lease expiry.</summary>
-    public void Tick()
-    {
-        Expire();
-        DeadLetterRejected();
-        MeasureSettledAhead();
-        settlements.Flush();
-        limiter?.Update();
-        (stateRecords ??= new StateRecordSettler(partition, group, leadership, services.Time)).Tick();
-        _ = DecideAsync(); // in case a transaction's end was missed or written by the previous leader
-    }
-
-    /// <summary>Waits until messages may be available or the timeout elapses.</summary>
-    public async ValueTask AwaitAsync(LeaseRequest request, TimeSpan maxWait, CancellationToken cancellationToken)
-    {
-        Expire();
-        TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Offset next;
-        TimeSpan wait;
-        lock (gate)
-        {
-            // until the consumer settles a message in any partition
-            bool isFull = services.Consumers.MustWait(group, request.Consumer, request.MaxInFlight, changed);
-            bool hasRoom = !isFull && !MustAwaitDecision() && limiter is not { IsBlocked: true };
-            bool hasMore = leases.Next < partition.StableEnd && leases.MayLookFurther;
-            TimeSpan untilEvent =
-                lanes is { IsEmpty: false } ? TimeSpan.Zero
-                : leases.NextEvent is { } at ? at - Now
-                : TimeSpan.MaxValue;
-            if (hasRoom && (untilEvent <= TimeSpan.Zero || hasMore))
-            {
-                return;
-            }
-
-            wait = untilEvent < maxWait && untilEvent > TimeSpan.Zero ? untilEvent : maxWait;
-            wait = leases.HasSuspects(Now) && wait > PoisonIsolation.RecheckInterval ? PoisonIsolation.RecheckInterval : wait;
-            next = hasRoom && leases.MayLookFurther ? leases.Next : NeverReached;
-            if (!isFull)
-            {
-                listeners.Add(changed);
-            }
-        }
-
-        limiter?.WatchPermits(Rank());
-        using CancellationTokenSource enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task committed = partition.WaitForMessagesAsync(next, wait, enough.Token).AsTask();
-        await TaskWaiting.EitherAsync(committed, changed.Task);
-        enough.Cancel();
-        await committed;
-        lock (gate)
-        {
-            listeners.Remove(changed);
-        }
-
-        services.Consumers.Forget(group, request.Consumer, changed);
-    }
-
-    /// <summary>
-    /// Requeues all leases if the owner did not receive the latest delivery. This happens when a response is lost or an abandoned poll
-    /// arrives late.
-    /// </summary>
-    private void TakeBackUnreceived(LeaseRequest request)
-    {
-        bool hasMissed;
-        lock (gate)
-        {
-            hasMissed = request.Received is { } received && received != newest;
-        }
-
-        if (hasMissed)
-        {
-            ReturnLeases();
-        }
-    }
-
-    private void RecordResult(Poll poll)
-    {
-        lock (gate)
-        {
-            newest = poll.Delivery;
-        }
-    }
-
-    /// <summary>A newer assignment takes the partition over; an older one is fenced (G6).</summary>
-    private async ValueTask<Error> TakeEpochAsync(int epoch)
-    {
-        lock (gate)
-        {
-            if (epoch == leases.Epoch)
-            {
-                return default;
-            }
-
-            if (epoch < leases.Epoch)
-            {
-                return Fenced(epoch);
-            }
-        }
-
-        // Commit the epoch before delivering under it, so that every leader rejects offset commits from older epochs.
-        PublishReceipt opened = await partition.AppendStateAsync(CursorRecords.Opened(group, partition.LogStart, epoch, Wall), leadership);
-        if (!opened.IsOk)
-        {
-            return opened.Error;
-        }
-
-        Task[] older;
-        lock (gate)
-        {
-            if (epoch > leases.Epoch)
-            {
-                foreach (MessageRun run in leases.Reassign(epoch))
-                {
-                    leases.GiveBack(run);
-                }
-            }
-
-            older = [.. commits];
-        }
-
-        await TaskWaiting.AllAsync(older); // they determine the new owner's start offset
-        return default;
-    }
-
-    private Error Fenced(int epoch) =>
-        new(
-            ErrorCode.FencedMember,
-            $"partition {partition.Partition} was reassigned in epoch {leases.Epoch}; the caller's assignment is from epoch {epoch}"
-        );
-
-    /// <summary>Wakes waiting polls. The caller holds <c>gate</c>.</summary>
-    private void Wake()
-    {
-        listeners.ForEach(static listener => listener.TrySetResult());
-        listeners.Clear();
-    }
-
-    /// <summary>Releases the lease counts when this delivery is replaced. Requests may still be in flight.</summary>
-    public void Abandon()
-    {
-        partition.Leased.RemoveHolder(Unsettled);
-        _ = settlements.CloseAsync();
-        lock (gate)
-        {
-            leases.Abandon();
-            limiter?.Abandon();
+            state.Wake();
         }
     }
 
@@ -356,7 +251,314 @@ internal sealed partial class GroupDelivery(
     {
         lock (gate)
         {
-            return [.. leases.Unsettled(), .. undecided.SelectMany(one => one.Runs, (_, run) => new OffsetRange(run.First, run.End))];
+            return [.. leases.Unsettled(), .. open.Withheld];
         }
     }
+
+    /// <summary>Runs periodic work such as lease expiry.</summary>
+    public void Tick()
+    {
+        Advance();
+        if (wasPolled)
+        {
+            Settler.DeadLetterRejected();
+        }
+
+        byLane.MeasureSettledAhead();
+        state.Settlements.Flush();
+        (stateRecords ??= new StateRecordSettler(partition, state.Group, state.Leadership, services.Time)).Tick();
+        _ = Ender.DecideAsync(); // in case a transaction's end was missed or written by the previous leader
+        lock (gate)
+        {
+            foreach (long delivery in state.Unconfirmed.Keys)
+            {
+                if (leases.Of(delivery).Count == 0)
+                {
+                    state.Unconfirmed.Remove(delivery); // a commit or a purge has ended it
+                }
+            }
+        }
+    }
+
+    /// <summary>Releases the lease counts when this delivery is replaced. Requests may still be in flight.</summary>
+    public void Abandon()
+    {
+        partition.Leased.RemoveHolder(Unsettled);
+        _ = state.Settlements.CloseAsync();
+        lock (gate)
+        {
+            leases.Abandon();
+            state.Limiter?.Abandon();
+            watch.Close();
+        }
+    }
+
+    private void Advance()
+    {
+        Settler.Expire();
+        state.Limiter?.Update();
+    }
+
+    /// <summary>Admits a request, and owns its delivery id until it has a response.</summary>
+    private async ValueTask<OperationReply> BeginAsync(LeaseRequest request)
+    {
+        if (!request.IsSweep && await committer.TakeEpochAsync(request.Epoch) is { Code: not ErrorCode.None } fenced)
+        {
+            return OperationReply.Refused(fenced);
+        }
+
+        Settler.Expire();
+        wasPolled = true;
+        Settler.DeadLetterRejected();
+        GroupSettings settings = services.SettingsOf(state.Group);
+        TimeSpan visibility = request.Visibility
+            ?? TimeSpan.FromMilliseconds(settings.VisibilityMillis ?? partition.Topic.VisibilityMillis);
+        Poll poll = new(
+            request,
+            request.Origin?.Delivery ?? services.Ids.Next(),
+            visibility,
+            partition.Topic.CleanupPolicy.Compacts(),
+            state.Wall
+        );
+        if (!TryAdmit(poll))
+        {
+            return Empty(poll);
+        }
+
+        try
+        {
+            return await RunAsync(poll, settings);
+        }
+        finally
+        {
+            lock (gate)
+            {
+                running.Remove(poll.Delivery);
+            }
+        }
+    }
+
+    private bool TryAdmit(Poll poll)
+    {
+        LeaseRequest request = poll.Request;
+        lock (gate)
+        {
+            bool retires = request.RetriesBelow > Offset.Zero;
+            if (
+                open.MustAwaitDecision()
+                || (request.IsSweep && !retires && state.Now < nextSweep)
+                || services.Released.Contains(poll.Delivery)
+                || !running.Add(poll.Delivery)
+            )
+            {
+                return false;
+            }
+
+            if (retires)
+            {
+                leases.EndBackoffBelow(request.RetriesBelow);
+            }
+
+            if (!request.IsSweep)
+            {
+                nextSweep = state.Now + SweepInterval;
+            }
+
+            // The owner did not receive the latest delivery: its response was lost, or an abandoned poll arrived late.
+            if (request.Received is { } received && received != newest)
+            {
+                ReturnLeases();
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>The lease pipeline. Every failure after the selection goes through <see cref="AbortAsync"/>.</summary>
+    private async ValueTask<OperationReply> RunAsync(Poll poll, GroupSettings settings)
+    {
+        Error error = await ConfirmFilterAsync(poll, settings);
+        if (error.Code == ErrorCode.None)
+        {
+            error = await SelectAsync(poll, settings);
+        }
+
+        await DropAsync(poll);
+        if (poll.Leases.Count == 0)
+        {
+            poll.Dispose();
+            return error.Code == ErrorCode.None ? Empty(poll) : OperationReply.Refused(error);
+        }
+
+        UnixMillis replicatedAt = state.Wall;
+        error = poll.Request.IsSweep ? default : await ReplicateAsync(poll, settings);
+        if (error.Code == ErrorCode.None && TryStart(poll))
+        {
+            return Respond(poll, settings.DurableLeases ? replicatedAt : state.Wall);
+        }
+
+        poll.Dispose();
+        await AbortAsync([poll.Delivery], poll.Request.IsSweep);
+        return error.Code == ErrorCode.None ? Empty(poll) : OperationReply.Refused(error);
+    }
+
+    private async ValueTask<Error> ConfirmFilterAsync(Poll poll, GroupSettings settings)
+    {
+        Error stale = await reader.PrepareAsync(poll, settings);
+        return stale.Code == ErrorCode.None ? await durable.SaveFilterAsync(poll.FilterId) : stale;
+    }
+
+    /// <summary>Acquires permits, selects messages and returns the unused permits.</summary>
+    private async ValueTask<Error> SelectAsync(Poll poll, GroupSettings settings)
+    {
+        if (state.Limiter is not null || leases.Keys is not null || settings.HasGroupLimits() || settings.HasKeyLimits())
+        {
+            poll.Permits = await Limiter.AcquireAsync(() => selector.DemandOf(poll), poll.Request.IsSweep);
+        }
+
+        try
+        {
+            return await selector.SelectAsync(poll);
+        }
+        finally
+        {
+            state.Limiter?.Complete(poll);
+            state.Settlements.Skip(poll);
+        }
+    }
+
+    /// <summary>
+    /// Ends the expired messages. Dead-lettering can take longer than another node waits, and then continues in the background.
+    /// </summary>
+    private async ValueTask DropAsync(Poll poll)
+    {
+        if (poll.Dropped.Count == 0)
+        {
+            return;
+        }
+
+        Task dropping = Ender.DropAsync(poll.Dropped);
+        try
+        {
+            await (IsForwarded(poll) ? dropping.WithinAsync(PollBudget.Dropping, services.Time, CancellationToken.None) : dropping);
+        }
+        catch (TimeoutException)
+        {
+            // The messages are no longer queued, so no poll receives them meanwhile.
+        }
+    }
+
+    /// <summary>Confirms the leadership, and commits what a successor must know about the leases.</summary>
+    private async ValueTask<Error> ReplicateAsync(Poll poll, GroupSettings settings)
+    {
+        if (!await partition.ProveLeadershipAsync(state.Leadership))
+        {
+            return LeadershipProofs.NotProved(partition.Partition, state.Leadership);
+        }
+
+        Error error = await durable.SaveRatesAsync();
+        return error.Code == ErrorCode.None && settings.DurableLeases ? await durable.GrantAsync(poll) : error;
+    }
+
+    /// <summary>Starts the time of the leases, unless the request is a sweep or its sender has given up.</summary>
+    private bool TryStart(Poll poll)
+    {
+        lock (gate)
+        {
+            if (poll.Request.IsSweep)
+            {
+                nextSweep = state.Now + SweepInterval; // it has reached a message that waits for a consumer
+                return false;
+            }
+
+            if (services.Released.Contains(poll.Delivery))
+            {
+                return false;
+            }
+
+            newest = poll.Delivery;
+            if (poll.Visibility == LeaseRequest.Forever)
+            {
+                return true;
+            }
+
+            TimeSpan expiresAt = state.Now + poll.Visibility;
+            if (IsForwarded(poll) && !services.Has(DeliberateBugs.ChargeLostLeases))
+            {
+                state.Unconfirmed[poll.Delivery] = expiresAt;
+                expiresAt = state.Now + (poll.Visibility > PollBudget.Confirmation ? poll.Visibility : PollBudget.Confirmation);
+            }
+
+            leases.Reschedule(poll.Delivery, expiresAt);
+            return true;
+        }
+    }
+
+    private OperationReply Respond(Poll poll, UnixMillis startedAt)
+    {
+        UnixMillis expiresAt =
+            poll.Visibility == LeaseRequest.Forever
+                ? UnixMillis.None
+                : new UnixMillis(startedAt.Value + (long)poll.Visibility.TotalMilliseconds);
+        state.Tracer.Leased(poll, expiresAt);
+        services.Metrics.Delivered(poll.Messages, poll.Leases.Sum(static lease => lease.Attempt > 1 ? lease.Count : 0), poll.ByLane);
+        return poll.ToReply(expiresAt, poll.Request.Origin is { } origin ? watch.Report(origin.Node) : null);
+    }
+
+    /// <summary>Returns the leases and permits of deliveries that no client has received. That costs no attempt.</summary>
+    private async ValueTask<Error> AbortAsync(long[] deliveries, bool isSweep)
+    {
+        lock (gate)
+        {
+            foreach (long delivery in deliveries)
+            {
+                state.Unconfirmed.Remove(delivery);
+                List<MessageRun> runs = leases.TakeAll(delivery);
+                foreach (MessageRun run in runs)
+                {
+                    if (isSweep)
+                    {
+                        leases.Keys?.Refund(run);
+                    }
+                    else
+                    {
+                        state.Limiter?.Refund(run);
+                    }
+                }
+
+                state.Withdraw(runs);
+            }
+        }
+
+        state.Limiter?.Update();
+        if (isSweep)
+        {
+            return default;
+        }
+
+        await durable.SaveRatesAsync();
+        return await durable.ReleaseAsync(lease => deliveries.Contains(lease.Delivery));
+    }
+
+    private OperationReply Empty(Poll poll)
+    {
+        LeaseRequest request = poll.Request;
+        LeaseObstacle obstacle;
+        lock (gate)
+        {
+            obstacle =
+                poll.Dropped.Count > 0 || (request.IsSweep && poll.Skipped.Count > 0) ? LeaseObstacle.Dropped
+                : services.Consumers.CountOf(state.Group, request.Consumer) >= request.MaxInFlight ? LeaseObstacle.ConsumerFull
+                : leases.HasSuspects(state.Now) ? LeaseObstacle.Isolating
+                : LeaseObstacle.None;
+        }
+
+        Readiness? remaining =
+            request.Origin is { } origin ? watch.Report(origin.Node)
+            : request.IsSweep ? default(Readiness)
+            : null;
+        return new LeaseReply(UnixMillis.None, []) { Readiness = remaining, Obstacle = obstacle }.ToReply([]);
+    }
+
+    private bool IsForwarded(Poll poll) => poll.Request.Origin is { } origin && origin.Node != services.Notices.Self;
 }

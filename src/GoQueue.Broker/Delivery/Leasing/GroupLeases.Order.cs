@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Delivery.Leasing;
@@ -14,8 +15,9 @@ internal sealed partial class GroupLeases
     /// <summary>Maximum messages blocked by earlier ones with the same key. The scan pauses at this limit.</summary>
     public const int MaxHeld = 100_000;
 
-    private readonly Dictionary<uint, KeyOrderState> keyStates = []; // by key hash; a collision only causes needless waiting
-    private readonly Dictionary<Offset, uint> keyOf = []; // key hashes of active messages
+    private readonly Dictionary<long, KeyOrderState> keyStates = []; // by key id
+    private readonly Dictionary<Offset, long> keyOf = []; // key ids of active messages
+    private HashSet<long>? shortKeys; // ids of restored leases that have only 32 bits
     private readonly Dictionary<Offset, (DeliveryAttempts History, TimeSpan Until)> failedBefore = [];
 
     /// <summary>Whether the group keeps the order of each key.</summary>
@@ -29,7 +31,13 @@ internal sealed partial class GroupLeases
 
     public bool MayLookFurther => Held < MaxHeld && Keys is not { IsFull: true };
 
-    public uint? KeyOf(Offset message) => keyOf.TryGetValue(message, out uint key) ? key : Keys?.KeyOf(message);
+    /// <summary>Returns the id under which a record's key is tracked; null without a key.</summary>
+    public long? KeyOf(in Record record) => record.KeyIsNull ? null : Resolve(KeyId.Of(record.Key));
+
+    /// <summary>A key whose lease was restored with a short id keeps that id, so that its later messages wait for the lease.</summary>
+    public long Resolve(long id) => shortKeys?.Contains(KeyId.ShortOf(id)) is true ? KeyId.ShortOf(id) : id;
+
+    public long? KeyOf(Offset message) => keyOf.TryGetValue(message, out long key) ? key : Keys?.KeyOf(message);
 
     /// <inheritdoc cref="KeyThrottle.Advance"/>
     public bool AdvanceKeys(GroupSettings settings, IReadOnlySet<uint>? waiting, Offset start, TimeSpan now)
@@ -39,7 +47,7 @@ internal sealed partial class GroupLeases
     }
 
     /// <summary>Returns true if the per-key limits allow one message to be leased now. Otherwise queues it until they do.</summary>
-    public bool TryAdmit(uint? key, in MessageRun message, TimeSpan now)
+    public bool TryAdmit(long? key, in MessageRun message, TimeSpan now)
     {
         if (Keys is null || key is not { } hash || Keys.TryAdmit(hash, message, now))
         {
@@ -58,17 +66,43 @@ internal sealed partial class GroupLeases
     }
 
     /// <summary>Marks the key of a restored lease as in flight, so that its later messages wait.</summary>
-    public void RestoreKey(Offset message, uint? key)
+    public void RestoreKey(Offset message, long? key)
     {
         if (key is not null)
         {
             (Keys ??= NewThrottle()).Restore(key.Value, message);
         }
 
+        if (key <= uint.MaxValue)
+        {
+            (shortKeys ??= []).Add(key.Value);
+        }
+
         if (IsOrdered && key is { } hash)
         {
             (CollectionsMarshal.GetValueRefOrAddDefault(keyStates, hash, out _) ??= new KeyOrderState()).ActiveCount++;
             keyOf.Add(message, hash);
+        }
+    }
+
+    /// <inheritdoc cref="KeyThrottle.RestoreRate"/>
+    public void RestoreRate(long key, TimeSpan fullAt) => (Keys ??= NewThrottle()).RestoreRate(key, fullAt);
+
+    /// <summary>Returns the restored history of a scanned message that will not be delivered.</summary>
+    public DeliveryAttempts TakeHistory(Offset message) =>
+        failedBefore.Remove(message, out (DeliveryAttempts History, TimeSpan Until) known) ? known.History : default;
+
+    /// <summary>
+    /// Revokes the later messages of the same keys and delivery, as a return would, but leaves the given messages active.
+    /// </summary>
+    public void RevokeFollowers(in MessageRun run)
+    {
+        for (Offset message = run.First; message < run.End; message = message.Next)
+        {
+            if (keyOf.TryGetValue(message, out long key))
+            {
+                HoldFollowers(keyStates[key], key, message);
+            }
         }
     }
 
@@ -85,7 +119,7 @@ internal sealed partial class GroupLeases
     /// Returns true if a scanned message can join the delivery now. Otherwise queues it until its key is free or its backoff ends.
     /// </summary>
     /// <param name="key">Hash of the key; null without one.</param>
-    public bool TryBegin(uint? key, Offset message, long delivery, TimeSpan now, out DeliveryAttempts attempts)
+    public bool TryBegin(long? key, Offset message, long delivery, TimeSpan now, out DeliveryAttempts attempts)
     {
         (attempts, TimeSpan until) = failedBefore.Remove(message, out (DeliveryAttempts, TimeSpan) known) ? known : default;
         MessageRun run = new(message, 1, attempts);
@@ -119,7 +153,7 @@ internal sealed partial class GroupLeases
     {
         next = default;
         if (
-            !keyOf.TryGetValue(leased, out uint key)
+            !keyOf.TryGetValue(leased, out long key)
             || !keyStates[key].TryPeek(out next, out TimeSpan until)
             || until > now
             || next.First >= upTo
@@ -172,7 +206,7 @@ internal sealed partial class GroupLeases
 
     private void End(Offset message)
     {
-        if (keyOf.Remove(message, out uint key))
+        if (keyOf.Remove(message, out long key))
         {
             Finish(key);
         }
@@ -181,7 +215,7 @@ internal sealed partial class GroupLeases
     /// <summary>Queues a message for redelivery ahead of later messages with the same key.</summary>
     private void Return(in MessageRun message, TimeSpan until)
     {
-        if (!keyOf.Remove(message.First, out uint key))
+        if (!keyOf.Remove(message.First, out long key))
         {
             Enqueue(message, until); // it has no key
             return;
@@ -190,18 +224,22 @@ internal sealed partial class GroupLeases
         KeyOrderState state = keyStates[key];
         state.Hold(message, until);
         Held++;
-        foreach (MessageRun later in RevokeAfter(state, key, message.First))
+        HoldFollowers(state, key, message.First);
+        Finish(key);
+    }
+
+    private void HoldFollowers(KeyOrderState state, long key, Offset message)
+    {
+        foreach (MessageRun later in RevokeAfter(state, key, message))
         {
             keyOf.Remove(later.First);
             state.Hold(later, TimeSpan.Zero);
             state.ActiveCount--;
             Held++;
         }
-
-        Finish(key);
     }
 
-    private List<MessageRun> RevokeAfter(KeyOrderState state, uint key, Offset message)
+    private List<MessageRun> RevokeAfter(KeyOrderState state, long key, Offset message)
     {
         if (state.Delivery is not { } delivery || !deliveries.TryGetValue(delivery, out List<Lease>? parts))
         {
@@ -212,7 +250,7 @@ internal sealed partial class GroupLeases
         foreach (
             Offset later in parts
                 .SelectMany(OffsetsOf)
-                .Where(offset => offset > message && keyOf.TryGetValue(offset, out uint other) && other == key)
+                .Where(offset => offset > message && keyOf.TryGetValue(offset, out long other) && other == key)
                 .ToArray()
         )
         {
@@ -228,7 +266,7 @@ internal sealed partial class GroupLeases
     }
 
     /// <summary>Decrements the key's active count. At zero, its next message becomes available.</summary>
-    private void Finish(uint key)
+    private void Finish(long key)
     {
         KeyOrderState state = keyStates[key];
         if (--state.ActiveCount > 0)
@@ -248,12 +286,13 @@ internal sealed partial class GroupLeases
         }
     }
 
-    private void Advance(uint key, KeyOrderState state)
+    private void Advance(long key, KeyOrderState state)
     {
         state.TryPeek(out MessageRun next, out _);
         state.Next();
         state.ActiveCount++;
         Held--;
+        Invariant.Check(Held >= 0, "no negative number of messages is held back");
         keyOf.Add(next.First, key);
     }
 

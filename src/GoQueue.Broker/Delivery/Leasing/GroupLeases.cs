@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using GoQueue.Broker.Delivery.Lanes;
+using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 
@@ -67,14 +68,15 @@ internal sealed partial class GroupLeases
     public TimeSpan? NextExpiry => expiries.TryPeek(out _, out TimeSpan at) ? at : null;
 
     /// <summary>The time of the next lease expiry, redelivery or release of a throttled key, or null.</summary>
-    public TimeSpan? NextEvent
+    public TimeSpan? NextEvent => ready.Count > 0 ? TimeSpan.Zero : NextTimer;
+
+    /// <summary>Like <see cref="NextEvent"/>, without the messages that are ready now.</summary>
+    public TimeSpan? NextTimer
     {
         get
         {
             TimeSpan? expiry = Keys?.NextEvent is { } token && !(token >= NextExpiry) ? token : NextExpiry;
-            return ready.Count > 0 ? TimeSpan.Zero
-                : waiting.TryPeek(out _, out TimeSpan due) && !(due >= expiry) ? due
-                : expiry;
+            return waiting.TryPeek(out _, out TimeSpan due) && !(due >= expiry) ? due : expiry;
         }
     }
 
@@ -97,6 +99,9 @@ internal sealed partial class GroupLeases
 
     /// <summary>Returns the leases that remain of one delivery.</summary>
     public IReadOnlyList<Lease> Of(long delivery) => deliveries.GetValueOrDefault(delivery) ?? [];
+
+    /// <summary>The offset above which no message has been settled, leased or queued since this state was loaded.</summary>
+    public Offset ScannedEnd => settledAhead is [.., var last] ? Offset.Max(Next, last.End) : Next;
 
     public int InFlightIn(PriorityLane lane) => inFlightIn[(int)lane];
 
@@ -240,7 +245,7 @@ internal sealed partial class GroupLeases
         Schedule(lease, expiresAt);
         for (int i = 0; IsOrdered && i < run.Count; i++)
         {
-            if (keyOf.TryGetValue(run.First + i, out uint key))
+            if (keyOf.TryGetValue(run.First + i, out long key))
             {
                 keyStates[key].Delivery = delivery;
             }
@@ -283,6 +288,44 @@ internal sealed partial class GroupLeases
     {
         Keys?.Renewed(run);
         Add(delivery, run with { History = run.History with { Deliveries = run.History.Deliveries - 1 } }, consumer, expiresAt);
+    }
+
+    /// <summary>Sets the expiry of all leases of a delivery.</summary>
+    public void Reschedule(long delivery, TimeSpan expiresAt)
+    {
+        foreach (Lease lease in Of(delivery))
+        {
+            Schedule(lease, expiresAt);
+        }
+    }
+
+    /// <summary>Removes all leases of a delivery, even those that have expired. The caller must queue the messages.</summary>
+    public List<MessageRun> TakeAll(long delivery) =>
+        [.. Of(delivery).ToArray().Select(lease => Take(delivery, lease.First, lease.Count, TimeSpan.MinValue).Value)];
+
+    /// <summary>Ends the backoff of the runs that start below the position.</summary>
+    public void EndBackoffBelow(Offset position)
+    {
+        (MessageRun Run, TimeSpan Until)[] all = [.. waiting.UnorderedItems];
+        waiting.Clear();
+        waiting.EnqueueRange(all.Select(one => (one.Run, one.Run.First < position ? TimeSpan.Zero : one.Until)));
+    }
+
+    /// <summary>Returns the lanes of the next redeliveries as bits. The lane of a later one is found when a poll sorts them.</summary>
+    public int LanesOfWaiting(TimeSpan now)
+    {
+        int lanes = HasSuspects(now) ? Readiness.BitOf(suspects.Peek().History.Lane) : 0;
+        int left = 64;
+        foreach ((MessageRun run, _) in ready.UnorderedItems)
+        {
+            lanes |= Readiness.BitOf(run.History.Lane);
+            if (--left == 0)
+            {
+                break;
+            }
+        }
+
+        return lanes;
     }
 
     /// <summary>Settles everything below the position, for all consumers. Returns the runs that were leased.</summary>
@@ -451,6 +494,7 @@ internal sealed partial class GroupLeases
     {
         InFlight += change;
         inFlightIn[(int)lease.History.Lane] += change;
+        Invariant.Check(inFlightIn[(int)lease.History.Lane] >= 0, "a lease ends at most once", InFlight, change);
         Report(lease, change);
     }
 

@@ -21,9 +21,6 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
     /// <summary>Leases of one consumer that expire within this time are attributed to one crash.</summary>
     private static readonly TimeSpan CrashWindow = TimeSpan.FromSeconds(5);
 
-    /// <summary>Shorter than the timeout of the lease request that waits for the query.</summary>
-    private static readonly TimeSpan QueryTimeout = TimeSpan.FromMilliseconds(500);
-
     private readonly Lock gate = new();
     private readonly Dictionary<(GroupId Group, string Consumer), TimeSpan> crashes = []; // guarded by gate
     private TimeSpan prunedAt;
@@ -61,7 +58,7 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
         PartitionOperation query = new LeasedQuery(group, consumer).ToOperation() with
         {
             Kind = OperationKind.CountSuspects,
-            Timeout = QueryTimeout,
+            Timeout = PollBudget.Suspects,
         };
         await TaskWaiting.AllAsync(
             OnePartitionPerRemoteLeader()

@@ -6,29 +6,41 @@ using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups.Filters;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
 /// <summary>Builds the response to one poll.</summary>
 /// <param name="isCompacted">Whether the topic is compacted, so that rereading a batch may return different records.</param>
-internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibility, bool isCompacted) : IDisposable
+internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibility, bool isCompacted, UnixMillis now) : IDisposable
 {
     private readonly List<BufferSlice> slices = [];
     private readonly List<OffsetRange> carried = [];
     private readonly List<OffsetRange> matching = []; // the carried messages, if there is a filter
+    private int checkedSlices; // those that were scanned for expired messages
     private int messages;
     private long bytes;
     private bool isIsolated;
-    private TimeSpan? expiresAt;
 
     public LeaseRequest Request => request;
 
     public long Delivery => delivery;
 
+    /// <summary>The lease duration. It starts with the response, so that search and replication are not charged to the consumer.</summary>
+    public TimeSpan Visibility => visibility;
+
     public List<LeasedRange> Leases { get; } = [];
+
+    public DroppedMessages Dropped { get; } = new(now, request.RetriesBelow);
+
+    /// <summary>Whether the response puts higher-priority batches first.</summary>
+    public bool IsByLane { get; set; }
 
     /// <summary>The group's filter. It is fixed for the poll, so that rereading a batch returns the same records.</summary>
     public GroupFilter? Filter { get; set; }
+
+    /// <inheritdoc cref="AppliedFilter.IdOf"/>
+    public long FilterId { get; set; }
 
     /// <summary>The filter is known to be current for the messages below this offset.</summary>
     public Offset FilterEnd { get; set; }
@@ -42,18 +54,14 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
     public int Messages => messages;
 
     /// <summary>Messages that still fit.</summary>
-    public int MessagesLeft => bytes >= request.MaxBytes || isIsolated ? 0 : (Permits ?? request.MaxMessages) - messages;
+    public int MessagesLeft =>
+        bytes >= request.MaxBytes || isIsolated || Dropped.Count >= PollBudget.MaxDropped ? 0 : (Permits ?? request.MaxMessages) - messages;
 
     /// <summary>Bytes that may still be read; the first message always fits.</summary>
     public int BytesLeft => (int)Math.Max(1, request.MaxBytes - bytes);
 
     /// <summary>Messages leased by this poll, by lane number.</summary>
     public int[] ByLane { get; } = new int[5];
-
-    /// <summary>
-    /// Returns the monotonic expiry time. It counts from the first lease, so that search time is not charged to the consumer.
-    /// </summary>
-    public TimeSpan ExpiresAt(TimeSpan now) => expiresAt ??= visibility == LeaseRequest.Forever ? TimeSpan.MaxValue : now + visibility;
 
     public void Add(Lease lease)
     {
@@ -71,9 +79,9 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         return overflows;
     }
 
-    /// <summary>Returns whether the response already contains all messages of the run.</summary>
+    /// <summary>Returns whether the response already contains all messages of the run, and none of them must be dropped.</summary>
     public bool Carries(in MessageRun run) =>
-        !isCompacted && Carries(run.First, run.End) && (Filter is null || Covers(matching, run.First, run.End));
+        !isCompacted && Carries(run.First, run.End) && (Filter is null || Covers(matching, run.First, run.End)) && IsLive(run);
 
     /// <summary>Adds a read's batches to the response, skipping those already added and those after the newest lease.</summary>
     public void Carry(FetchResult read)
@@ -136,17 +144,16 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
     /// <summary>
     /// Builds the response and transfers ownership of the slices. Leases are in offset order, as are batches unless sorted by priority.
     /// </summary>
-    /// <param name="isByLane">Whether to put higher-priority batches first.</param>
-    public OperationReply ToReply(UnixMillis expires, bool isByLane)
+    public OperationReply ToReply(UnixMillis expires, Readiness? remaining)
     {
         Leases.Sort(static (one, other) => one.First.CompareTo(other.First));
         slices.Sort(static (one, other) => FirstOf(one).CompareTo(FirstOf(other)));
-        if (isByLane)
+        if (IsByLane)
         {
             SortByLane();
         }
 
-        return new LeaseReply(expires, Leases) { IsIsolated = isIsolated }.ToReply(slices);
+        return new LeaseReply(expires, Leases) { IsIsolated = isIsolated, Readiness = remaining }.ToReply(slices);
     }
 
     public void Dispose()
@@ -168,6 +175,16 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         }
 
         return false;
+    }
+
+    private bool IsLive(in MessageRun run)
+    {
+        for (; checkedSlices < slices.Count; checkedSlices++)
+        {
+            Dropped.Scan(slices[checkedSlices].Span, Offset.Zero, DeliveryState.NeverReached);
+        }
+
+        return !Dropped.Includes(run.First, run.History) && Dropped.PrefixOf(run).Count == run.Count;
     }
 
     private bool Carries(Offset first, Offset end) => Covers(carried, first, end);

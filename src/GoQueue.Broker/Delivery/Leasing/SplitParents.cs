@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Positions;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
@@ -11,7 +12,7 @@ namespace GoQueue.Broker.Delivery.Leasing;
 /// Checks whether an order-preserving group may start an added partition. It must first settle the messages written to the ancestor
 /// partitions before the split (Z2, Z4).
 /// </summary>
-internal sealed class SplitParents(IMetadataLog metadata, Func<IPartitionRoutes> routes)
+internal sealed class SplitParents(IMetadataLog metadata, Func<IPartitionRoutes> routes, Func<GroupPositions> positions)
 {
     public async ValueTask<bool> AreDoneAsync(TopicPartition partition, GroupId group)
     {
@@ -23,9 +24,8 @@ internal sealed class SplitParents(IMetadataLog metadata, Func<IPartitionRoutes>
                 return false;
             }
 
-            using OperationReply reply = await routes()
-                .OperateAsync(partition, new UnsettledQuery(group, origin.End).ToOperation(), CancellationToken.None);
-            if (reply.Error.Code != ErrorCode.None || UnsettledQuery.ReadReply(reply.Body.Span) != 0)
+            Result<long> unsettled = await positions().CountUnsettledAsync(group, partition, origin.End, CancellationToken.None);
+            if (!unsettled.IsOk || unsettled.Value != 0)
             {
                 return false;
             }

@@ -4,6 +4,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Limits;
 
@@ -37,6 +38,7 @@ internal sealed class DeliveryLimiter(
     private int unused; // rate tokens to return
     private int reported; // the lease count that the coordinator has
     private (DeliveryLimit Limit, TimeSpan At) denial;
+    private TimeSpan? unsavedRate; // when the bucket of a slow group-wide rate is full again
     private bool isReporting;
     private bool isWaiting;
     private bool isAbandoned;
@@ -48,11 +50,13 @@ internal sealed class DeliveryLimiter(
 
     private int Held => leases.InFlight + reserved;
 
-    private bool IsBackingOff => denial.Limit == DeliveryLimit.Coordinator && Now < denial.At + Backoff;
+    /// <summary>Whether the coordinator has just failed to respond. The caller holds the gate.</summary>
+    public bool IsBackingOff => denial.Limit == DeliveryLimit.Coordinator && Now < denial.At + Backoff;
 
     /// <summary>Returns how many messages a poll may lease, or null without group-wide limits. Call <see cref="Complete"/> next.</summary>
     /// <param name="wanted">Returns the most messages that the poll could lease; called under the gate.</param>
-    public async ValueTask<int?> AcquireAsync(Func<int> wanted)
+    /// <param name="isSweep">A sweep delivers nothing, so it needs no permits.</param>
+    public async ValueTask<int?> AcquireAsync(Func<int> wanted, bool isSweep)
     {
         await (inherited.Current is null && services.SettingsOf(group).HasKeyLimits() ? inherited.LoadAsync() : Task.CompletedTask);
         int count;
@@ -61,6 +65,11 @@ internal sealed class DeliveryLimiter(
             if (!AdvanceKeys().HasGroupLimits() || services.IgnoresGroupLimits(leadership))
             {
                 IsBlocked = false;
+                return null;
+            }
+
+            if (isSweep)
+            {
                 return null;
             }
 
@@ -78,8 +87,13 @@ internal sealed class DeliveryLimiter(
         {
             reserved -= poll.Permits ?? 0;
             unused += poll.Permits - poll.Messages ?? 0;
+            Invariant.Check(reserved >= 0 && unused >= 0, "a poll uses at most the permits that it has reserved", reserved, unused);
+            if (poll is { Permits: not null, Messages: > 0 } && services.SettingsOf(group).Rate is var rate && RateBucket.IsSlow(rate))
+            {
+                unsavedRate = RateBucket.Full.Take(rate, poll.Messages, Now).FullAt;
+            }
             limit =
-                poll.Messages == poll.Request.MaxMessages ? DeliveryLimit.None
+                poll.Request.IsSweep || poll.Messages == poll.Request.MaxMessages ? DeliveryLimit.None
                 : IsBlocked ? denial.Limit
                 : KeyLimit();
         }
@@ -97,6 +111,19 @@ internal sealed class DeliveryLimiter(
     {
         unused += run.Count;
         leases.Keys?.Refund(run);
+        if (RateBucket.IsSlow(services.SettingsOf(group).Rate))
+        {
+            unsavedRate = Now;
+        }
+    }
+
+    /// <summary>Returns when the changed buckets of slow rates are full again, by key. The caller holds the gate.</summary>
+    public List<KeyValuePair<long, TimeSpan>> TakeUnsavedRates()
+    {
+        List<KeyValuePair<long, TimeSpan>> buckets = unsavedRate is { } fullAt ? [new(SpentRates.GroupKey, fullAt)] : [];
+        unsavedRate = null;
+        leases.Keys?.TakeUnsaved(buckets);
+        return buckets;
     }
 
     /// <summary>Passes on the capacity of ended leases.</summary>
@@ -122,7 +149,9 @@ internal sealed class DeliveryLimiter(
         _ = ReportAsync();
     }
 
-    /// <summary>If permits were denied, waits for the coordinator in the background and then wakes the polls.</summary>
+    /// <summary>
+    /// If permits were denied, waits for the coordinator in the background and then wakes the polls. May be called under the gate.
+    /// </summary>
     public void WatchPermits(int rank)
     {
         lock (gate)
@@ -149,21 +178,29 @@ internal sealed class DeliveryLimiter(
     }
 
     /// <summary>Returns the limit that holds back some of the partition's messages.</summary>
-    public DeliveryLimit CurrentLimit()
+    /// <param name="hasMessages">Whether messages are ready. Polls stop at the first denial, so most partitions never see one.</param>
+    public async ValueTask<DeliveryLimit> CurrentLimitAsync(bool hasMessages)
     {
         lock (gate)
         {
-            return RecentDenial() is var limit and not DeliveryLimit.None ? limit : KeyLimit();
+            DeliveryLimit limit = RecentDenial() is var denied and not DeliveryLimit.None ? denied : KeyLimit();
+            if (limit != DeliveryLimit.None || !hasMessages || !services.SettingsOf(group).HasGroupLimits())
+            {
+                return limit;
+            }
         }
+
+        return (await ExchangeAsync(0)).Limit;
     }
 
     /// <summary>Returns the limit that holds back an undelivered message.</summary>
-    public async ValueTask<DeliveryLimit> ExplainAsync(Offset message, uint? key)
+    public async ValueTask<DeliveryLimit> ExplainAsync(Offset message, long? key)
     {
         lock (gate)
         {
             GroupSettings settings = AdvanceKeys();
-            DeliveryLimit limit = key is { } hash && leases.Keys is { } keys ? keys.LimitOf(hash, message) : DeliveryLimit.None;
+            DeliveryLimit limit =
+                key is { } hash && leases.Keys is { } keys ? keys.LimitOf(leases.Resolve(hash), message) : DeliveryLimit.None;
             limit =
                 limit != DeliveryLimit.None ? limit
                 : !leases.MayLookFurther && message >= leases.Next ? DeliveryLimit.KeyBacklog
@@ -269,6 +306,7 @@ internal sealed class DeliveryLimiter(
 
     private async Task WaitAsync(int rank)
     {
+        await Task.Yield(); // leaves the gate
         bool mustBackOff;
         lock (gate)
         {

@@ -7,7 +7,7 @@ using GoQueue.Metadata.Groups;
 namespace GoQueue.Broker.Delivery.Limits;
 
 /// <summary>
-/// Enforces a group's per-key limits in one partition. Keys with the same 32-bit hash share their limits. The caller provides time and
+/// Enforces a group's per-key limits in one partition. A key is represented by its <see cref="KeyId"/>. The caller provides time and
 /// locking, and calls <see cref="Advance"/> before each poll and after leases have ended.
 /// </summary>
 /// <remarks>
@@ -25,13 +25,14 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
 
     private const int MaxReleasedPerKey = 1000;
 
-    private readonly Dictionary<uint, ThrottledKey> keys = [];
+    private readonly Dictionary<long, ThrottledKey> keys = [];
     private readonly Dictionary<Offset, ThrottledKey> leased = [];
     private readonly Dictionary<Offset, ThrottledKey> released = [];
     private readonly Dictionary<Offset, DeliveryAttempts> attempts = []; // of parked redeliveries
     private readonly List<OffsetRange> ended = []; // applied later, because a renewal ends a lease and starts it again
     private readonly PriorityQueue<ThrottledKey, TimeSpan> timers = new();
     private readonly PriorityQueue<ThrottledKey, TimeSpan> idle = new();
+    private readonly Dictionary<long, TimeSpan> unsaved = []; // when the buckets of a slow rate are full again
     private DeliveryRate? rate;
     private IReadOnlySet<uint>? inherited;
     private int concurrency = int.MaxValue;
@@ -98,7 +99,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
     }
 
     /// <summary>Counts one message as leased if its key has capacity. Otherwise the caller must park or requeue the message.</summary>
-    public bool TryAdmit(uint hash, in MessageRun message, TimeSpan time)
+    public bool TryAdmit(long hash, in MessageRun message, TimeSpan time)
     {
         now = time;
         ApplyEnded();
@@ -110,13 +111,13 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
             return false;
         }
 
-        key.Bucket = key.Bucket.Take(rate, 1, now);
+        SetBucket(key, key.Bucket.Take(rate, 1, now));
         key.InFlight += leased.TryAdd(message.First, key) ? 1 : 0;
         Review(key);
         return true;
     }
 
-    public void Park(uint hash, in MessageRun message)
+    public void Park(long hash, in MessageRun message)
     {
         ThrottledKey key = StateOf(hash);
         runs -= key.Runs;
@@ -133,7 +134,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
     }
 
     /// <summary>Parks a message if its key already has parked messages that go first.</summary>
-    public bool TryPark(uint hash, in MessageRun message)
+    public bool TryPark(long hash, in MessageRun message)
     {
         bool mustWait = keys.TryGetValue(hash, out ThrottledKey? key) && key.HasParkedBefore(message.First, message.History.Lane);
         if (mustWait)
@@ -145,7 +146,17 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
     }
 
     /// <summary>Counts a durable lease of an earlier leader.</summary>
-    public void Restore(uint hash, Offset message) => (leased[message] = StateOf(hash)).InFlight++;
+    public void Restore(long hash, Offset message) => (leased[message] = StateOf(hash)).InFlight++;
+
+    /// <summary>Restores the bucket that an earlier leader has saved. Call before the first <see cref="Advance"/>.</summary>
+    public void RestoreRate(long hash, TimeSpan fullAt) => StateOf(hash).Bucket = new RateBucket(fullAt);
+
+    /// <summary>Moves the changed buckets of a slow rate to a list.</summary>
+    public void TakeUnsaved(List<KeyValuePair<long, TimeSpan>> buckets)
+    {
+        buckets.AddRange(unsaved);
+        unsaved.Clear();
+    }
 
     public void Ended(Offset first, int count) => ended.Add(new OffsetRange(first, first + count));
 
@@ -165,7 +176,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
         {
             if (leased.TryGetValue(message, out ThrottledKey? key))
             {
-                key.Bucket = key.Bucket.Refund(rate, 1, now);
+                SetBucket(key, key.Bucket.Refund(rate, 1, now));
             }
         }
     }
@@ -186,10 +197,10 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
     }
 
     /// <summary>Returns the key hash of a leased or released message.</summary>
-    public uint? KeyOf(Offset message) => (leased.GetValueOrDefault(message) ?? released.GetValueOrDefault(message))?.Hash;
+    public long? KeyOf(Offset message) => (leased.GetValueOrDefault(message) ?? released.GetValueOrDefault(message))?.Hash;
 
     /// <summary>Returns the limit that prevents the delivery of a message now.</summary>
-    public DeliveryLimit LimitOf(uint hash, Offset message) =>
+    public DeliveryLimit LimitOf(long hash, Offset message) =>
         keys.TryGetValue(hash, out ThrottledKey? key) && CapacityOf(key) <= (released.ContainsKey(message) ? 0 : key.Released)
             ? LimitOf(key)
             : DeliveryLimit.None;
@@ -197,10 +208,21 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
     private DeliveryLimit LimitOf(ThrottledKey key) =>
         rate is null || key.InFlight + key.Released >= concurrency ? DeliveryLimit.KeyConcurrency : DeliveryLimit.KeyRate;
 
-    private ThrottledKey StateOf(uint hash) => CollectionsMarshal.GetValueRefOrAddDefault(keys, hash, out _) ??= new ThrottledKey(hash);
+    private void SetBucket(ThrottledKey key, RateBucket bucket)
+    {
+        key.Bucket = bucket;
+        if (RateBucket.IsSlow(rate))
+        {
+            unsaved[key.Hash] = bucket.FullAt;
+        }
+    }
+
+    private ThrottledKey StateOf(long hash) => CollectionsMarshal.GetValueRefOrAddDefault(keys, hash, out _) ??= new ThrottledKey(hash);
 
     private int CapacityOf(ThrottledKey key) =>
-        inherited?.Contains(key.Hash) is not false ? 0 : Math.Min(key.Bucket.Available(rate, now), concurrency - key.InFlight);
+        inherited?.Contains(KeyId.ShortOf(key.Hash)) is not false
+            ? 0
+            : Math.Min(key.Bucket.Available(rate, now), concurrency - key.InFlight);
 
     private void Forget(Offset message)
     {
@@ -220,6 +242,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
                 if (leased.Remove(message, out ThrottledKey? key))
                 {
                     key.InFlight--;
+                    Invariant.Check(key.InFlight >= 0, "a key has no negative number of leases");
                     Review(key);
                 }
             }
@@ -261,6 +284,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
         MessageRun run = key.Take(floor);
         runs += key.Runs;
         Parked -= run.Count;
+        Invariant.Check(Parked >= runs && (Parked == 0) == (runs == 0), "every parked message is in one run", Parked, runs);
         for (Offset message = run.First; attempts.Count > 0 && message < run.End; message = message.Next)
         {
             run = attempts.Remove(message, out DeliveryAttempts known) ? run with { History = known } : run;

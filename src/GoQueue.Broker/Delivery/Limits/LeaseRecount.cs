@@ -2,6 +2,7 @@ using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
@@ -13,19 +14,25 @@ namespace GoQueue.Broker.Delivery.Limits;
 /// Fills a ledger with the lease counts of the partition leaders. A full count follows every change of the brokers or of the group's
 /// settings, because leases may have been granted without this ledger. Periodic counts repair lost reports. Thread-safe.
 /// </summary>
-internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes, TimeProvider time)
+internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes, GroupTopics topics, TimeProvider time)
 {
     private const int MaxConcurrentQueries = 64;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>
+    /// How long a full count waits for an offline partition, whose durable leases are unknown, before it proceeds without it.
+    /// </summary>
+    private static readonly TimeSpan OfflineWait = TimeSpan.FromSeconds(10);
+
     private readonly Lock gate = new();
+    private readonly Dictionary<TopicPartition, (LeaderEpoch Epoch, long Since)> offline = []; // guarded by gate
     private (object? Brokers, object? Settings) counted; // compared by reference
     private List<TaskCompletionSource>? waiters; // not null while a count runs
     private long finishedAt;
 
-    /// <summary>Returns whether the ledger covers all partitions. Waits briefly for a full count.</summary>
+    /// <summary>Returns whether the ledger covers all of the group's partitions. Waits briefly for a full count.</summary>
     public async ValueTask<bool> IsCompleteAsync(MetadataImage image, GroupImage group)
     {
         TaskCompletionSource? done = null;
@@ -56,18 +63,18 @@ internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes,
         bool isComplete = false;
         try
         {
-            // A consumer can poll a topic that the group does not declare.
-            IEnumerable<TopicPartition> all = image.Topics.SelectMany(
+            IReadOnlyList<TopicImage>? read = isFull ? await topics.FindAsync(image, group) : [];
+            IEnumerable<TopicPartition> all = (read ?? []).SelectMany(
                 static topic => topic.Partitions,
                 static (topic, partition) => new TopicPartition(topic.Id, partition.Index)
             );
-            int failures = 0;
-            foreach (TopicPartition[] some in ledger.Holders().Union(isFull ? all : []).Chunk(MaxConcurrentQueries))
+            int failures = read is null ? 1 : 0;
+            foreach (TopicPartition[] some in ledger.Holders().Union(all).Chunk(MaxConcurrentQueries))
             {
                 await TaskWaiting.AllAsync(
                     some.Select(async partition =>
                     {
-                        if (!await TryCountAsync(image, group, partition))
+                        if (!await TryCountAsync(image, group, partition, isFull))
                         {
                             Interlocked.Increment(ref failures);
                         }
@@ -89,7 +96,7 @@ internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes,
     }
 
     /// <summary>Returns false if the partition may have leases whose number is unknown.</summary>
-    private async Task<bool> TryCountAsync(MetadataImage image, GroupImage group, TopicPartition partition)
+    private async Task<bool> TryCountAsync(MetadataImage image, GroupImage group, TopicPartition partition, bool isFull)
     {
         GroupSettings settings = group.Settings!;
         if (
@@ -102,17 +109,49 @@ internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes,
             return true;
         }
 
+        if (state.Leader is null)
+        {
+            // No worker can extend a lease there, so the leases end within one visibility timeout.
+            TimeSpan elapsed = TimeOffline(partition, state.LeaderEpoch);
+            if (elapsed.TotalMilliseconds > (settings.VisibilityMillis ?? topic.Settings.VisibilityMillis))
+            {
+                ledger.Clear(partition, image.Version, settings);
+                return true;
+            }
+
+            return elapsed >= OfflineWait;
+        }
+
         using OperationReply reply = await routes.OperateAsync(
             partition,
             new PermitUsageQuery(group.Id, image.Version).ToOperation(),
             CancellationToken.None
         );
-        if (PermitUsageQuery.ReadReply(reply.Body.Span) is not { } usage)
+        if (PermitUsageQuery.ReadReply(reply.Body.Span) is not var (usage, rateSpentFor))
         {
-            return settings.Topics.Count > 0 ? !group.Declares(topic.Name) : state.Leader is null;
+            return image.Level < FormatLevel.Three && settings.Topics.Count > 0 && !group.Declares(topic.Name);
         }
 
         ledger.Correct(partition, usage, settings);
+        if (isFull && rateSpentFor > TimeSpan.Zero)
+        {
+            ledger.RestoreRate(rateSpentFor);
+        }
+
         return true;
+    }
+
+    private TimeSpan TimeOffline(TopicPartition partition, LeaderEpoch epoch)
+    {
+        lock (gate)
+        {
+            if (!offline.TryGetValue(partition, out (LeaderEpoch Epoch, long Since) known) || known.Epoch != epoch)
+            {
+                known = (epoch, time.GetTimestamp());
+                offline[partition] = known;
+            }
+
+            return time.GetElapsedTime(known.Since);
+        }
     }
 }

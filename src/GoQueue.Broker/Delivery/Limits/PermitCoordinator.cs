@@ -15,19 +15,18 @@ namespace GoQueue.Broker.Delivery.Limits;
 /// </summary>
 internal sealed class PermitCoordinator
 {
-    /// <summary>Shorter than the timeout of the lease request that waits for the permits.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(400);
-
     private readonly IMetadataLog metadata;
     private readonly BrokerEnvironment environment;
     private readonly Func<IPartitionRoutes?> routes;
+    private readonly GroupTopics topics;
     private readonly Coordinators? coordinators; // null on a standalone node
     private readonly PrunedMap<GroupId, (PermitLedger Ledger, LeaseRecount Recount)> groups;
     private long sequence;
 
     /// <param name="routes">Returns null while the node is starting.</param>
-    public PermitCoordinator(IMetadataLog metadata, BrokerEnvironment environment, Func<IPartitionRoutes?> routes)
+    public PermitCoordinator(IMetadataLog metadata, BrokerEnvironment environment, Func<IPartitionRoutes?> routes, GroupTopics topics)
     {
+        this.topics = topics;
         (this.metadata, this.environment, this.routes) = (metadata, environment, routes);
         groups = new((group, state) => !metadata.Image.TryGetGroup(group, out _));
         coordinators = environment.Peers is { } peers ? new Coordinators(peers.Self) : null;
@@ -40,7 +39,7 @@ internal sealed class PermitCoordinator
     public long NextSequence() => Interlocked.Increment(ref sequence);
 
     public async ValueTask<bool> ReachesAsync(long version) =>
-        (await metadata.ReachAsync(version, Timeout, environment.Time, CancellationToken.None)).Version >= version;
+        (await metadata.ReachAsync(version, PollBudget.Permits, environment.Time, CancellationToken.None)).Version >= version;
 
     /// <summary>Returns <see cref="PermitGrant.Unavailable"/> on any failure. The caller must not hold a delivery's lock.</summary>
     public async ValueTask<PermitGrant> SendAsync(PermitRequest request)
@@ -56,7 +55,7 @@ internal sealed class PermitCoordinator
             PeerMessageKind.GroupPermits,
             PeerChannel.Request,
             request.Encode(),
-            request.IsWait ? Timeout + PermitLedger.MaxWait : Timeout,
+            request.IsWait ? PollBudget.Permits + PermitLedger.MaxWait : PollBudget.Permits,
             CancellationToken.None
         );
         using SharedBuffer? body = reply.IsOk ? reply.Value : null;
@@ -93,7 +92,8 @@ internal sealed class PermitCoordinator
             return default;
         }
 
-        if (settings.Concurrency is null || await recount.IsCompleteAsync(image, group))
+        bool needsCount = settings.Concurrency is not null || (RateBucket.IsSlow(settings.Rate) && image.Level >= FormatLevel.Three);
+        if (!needsCount || await recount.IsCompleteAsync(image, group))
         {
             return ledger.Exchange(request, settings);
         }
@@ -105,6 +105,6 @@ internal sealed class PermitCoordinator
     private (PermitLedger, LeaseRecount) NewLedger()
     {
         PermitLedger ledger = new(environment.Time);
-        return (ledger, new LeaseRecount(ledger, routes()!, environment.Time));
+        return (ledger, new LeaseRecount(ledger, routes()!, topics, environment.Time));
     }
 }

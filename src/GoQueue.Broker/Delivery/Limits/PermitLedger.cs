@@ -90,6 +90,15 @@ internal sealed class PermitLedger(TimeProvider time)
         }
     }
 
+    /// <summary>Applies the saved state of a slow rate.</summary>
+    public void RestoreRate(TimeSpan spentFor)
+    {
+        lock (gate)
+        {
+            bucket.Restore(Now + spentFor);
+        }
+    }
+
     /// <summary>Drops a partition that had no leader at a metadata version, unless a later leader has received permits.</summary>
     public void Clear(TopicPartition partition, long metadataVersion, GroupSettings settings)
     {
@@ -169,6 +178,7 @@ internal sealed class PermitLedger(TimeProvider time)
         }
 
         held += usage.Held - entry.Usage.Held;
+        Invariant.Check(held >= usage.Held, "the held permits are the sum over the partitions", usage.Held, held);
         entry = entry with { Usage = usage };
         return true;
     }

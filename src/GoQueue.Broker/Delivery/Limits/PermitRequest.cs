@@ -21,7 +21,7 @@ internal sealed record PermitRequest(GroupId Group, TopicPartition Partition, lo
     /// <summary>Whether the call only waits until permits may be available.</summary>
     public bool IsWait { get; init; }
 
-    /// <summary>The urgency of the partition's messages; see <see cref="LaneTable.RankOf"/>.</summary>
+    /// <summary>The urgency of the partition's messages; see <see cref="LaneTable.UsualRank"/>.</summary>
     public int Rank { get; init; }
 
     public static PermitRequest? Read(ReadOnlySpan<byte> body)

@@ -1,3 +1,4 @@
+using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Delivery.Limits;
@@ -14,7 +15,19 @@ internal readonly record struct RateBucket(TimeSpan FullAt)
 
     public static readonly RateBucket Full = new(TimeSpan.FromTicks(long.MinValue / 2));
 
+    /// <summary>A restart or an election takes about this long, so it would let a slower rate deliver early.</summary>
+    private static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(5);
+
     public TimeSpan NextTokenAt => FullAt - Burst;
+
+    /// <summary>Returns whether the buckets of a rate are replicated.</summary>
+    public static bool IsSlow(DeliveryRate? rate) => CostOf(rate, 1) >= SlowInterval;
+
+    /// <summary>
+    /// Returns the time until a saved bucket is full. The clocks of leaders differ, so <see cref="Adjust"/> limits it further.
+    /// </summary>
+    public static TimeSpan Remaining(UnixMillis fullAt, UnixMillis now) =>
+        TimeSpan.FromMilliseconds(Math.Clamp(fullAt.Value - now.Value, 0, 2 * TimeSpan.MillisecondsPerDay));
 
     public int Available(DeliveryRate? rate, TimeSpan now) =>
         rate is not { } limit ? int.MaxValue

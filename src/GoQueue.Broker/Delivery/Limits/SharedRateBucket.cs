@@ -29,6 +29,15 @@ internal sealed class SharedRateBucket
         bucket = bucket.Adjust(rate, now);
     }
 
+    /// <summary>Applies a grant of an earlier coordinator.</summary>
+    public void Restore(TimeSpan fullAt)
+    {
+        if (fullAt > bucket.FullAt)
+        {
+            bucket = new RateBucket(fullAt);
+        }
+    }
+
     public void Take(PermitRequest request, DeliveryRate rate, int count, TimeSpan now)
     {
         bucket = bucket.Take(rate, count, now);

@@ -6,7 +6,7 @@ using GoQueue.Core.Records;
 namespace GoQueue.Broker.Delivery.Limits;
 
 /// <summary>The limit state of one message key, and its parked messages in order of priority and offset.</summary>
-internal sealed class ThrottledKey(uint hash)
+internal sealed class ThrottledKey(long hash)
 {
     /// <summary>Offsets are below 2^61, so a position holds the priority rank in its top three bits.</summary>
     private const int RankShift = 61;
@@ -16,7 +16,7 @@ internal sealed class ThrottledKey(uint hash)
     private ulong newest;
     private int newestCount;
 
-    public uint Hash => hash;
+    public long Hash => hash;
 
     public RateBucket Bucket { get; set; } = RateBucket.Full;
 

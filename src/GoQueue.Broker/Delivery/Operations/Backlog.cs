@@ -2,6 +2,7 @@ using System.Buffers;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 

@@ -11,13 +11,21 @@ namespace GoQueue.Broker.Delivery.Operations;
 internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRange> Leases)
 {
     private const int LeaseSize = 8 + 4 + 8 + 4;
+    private const byte IsolatedBit = 1;
+    private const byte ReadinessBit = 2;
 
     /// <summary>Whether the lease is for a suspected poison message, which must be the only message of the poll.</summary>
     public bool IsIsolated { get; init; }
 
+    /// <summary>What remains after this response. Set if the request had an origin.</summary>
+    public Readiness? Readiness { get; init; }
+
+    /// <summary>Why a response with <see cref="Readiness"/> has no leases.</summary>
+    public LeaseObstacle Obstacle { get; init; }
+
     public OperationReply ToReply(IReadOnlyList<BufferSlice> slices)
     {
-        ArrayBufferWriter<byte> to = new(12 + (Leases.Count * LeaseSize));
+        ArrayBufferWriter<byte> to = new(32 + (Leases.Count * LeaseSize));
         to.WriteInt64(ExpiresAt.Value);
         to.WriteInt32(Leases.Count);
         foreach (LeasedRange lease in Leases)
@@ -28,9 +36,15 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
             to.WriteInt32(lease.Attempt);
         }
 
-        if (IsIsolated)
+        if (Readiness is { } readiness)
         {
-            to.WriteBoolean(true);
+            to.WriteByte((byte)(ReadinessBit | (IsIsolated ? IsolatedBit : 0)));
+            readiness.Write(to);
+            to.WriteByte((byte)Obstacle);
+        }
+        else if (IsIsolated)
+        {
+            to.WriteByte(IsolatedBit);
         }
 
         return new OperationReply(default, to.WrittenMemory, slices);
@@ -47,7 +61,34 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
             leases[i] = new LeasedRange(new Offset(from.ReadNumber()), from.ReadInt32(), from.ReadInt64(), from.ReadInt32());
         }
 
-        bool isIsolated = !from.IsAtEnd;
-        return (!isIsolated || from.ReadBoolean()) && from.IsAtEnd ? new LeaseReply(expiresAt, leases) { IsIsolated = isIsolated } : null;
+        bool hasFlags = !from.IsAtEnd;
+        int flags = hasFlags ? from.ReadByte() : 0;
+        LeaseReply reply = new(expiresAt, leases) { IsIsolated = (flags & IsolatedBit) != 0 };
+        if ((flags & ReadinessBit) != 0)
+        {
+            reply = reply with { Readiness = Operations.Readiness.Read(ref from), Obstacle = (LeaseObstacle)from.ReadByte() };
+        }
+
+        return from.IsAtEnd && (!hasFlags || flags is > 0 and <= (IsolatedBit | ReadinessBit)) && Enum.IsDefined(reply.Obstacle)
+            ? reply
+            : null;
     }
+}
+
+/// <summary>Why a lease request found no message. The values are part of the peer protocol.</summary>
+internal enum LeaseObstacle : byte
+{
+    None = 0,
+
+    /// <summary>The request dropped expired messages, and live messages may follow.</summary>
+    Dropped = 1,
+
+    /// <summary>The consumer has reached its in-flight limit.</summary>
+    ConsumerFull = 2,
+
+    /// <summary>A suspected poison message waits for a consumer that holds no other suspect.</summary>
+    Isolating = 3,
+
+    /// <summary>The partition waits for its parent or for open transactions. The leader sends no hint when they end.</summary>
+    NotStarted = 4,
 }

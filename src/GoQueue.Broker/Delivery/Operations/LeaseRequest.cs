@@ -30,7 +30,7 @@ internal sealed record LeaseRequest(
     public GroupOrder Order { get; init; }
 
     /// <summary>Whether per-key order must be kept, as in exclusive and key-ordered groups.</summary>
-    public bool KeepsOrder => Epoch > 0 || Order == GroupOrder.Key;
+    public bool KeepsOrder => Epoch > 0 || Order == GroupOrder.Key || (IsSweep && Visibility == Forever);
 
     /// <summary>The latest delivery that the owner received from this partition: 0 if none, null if not reported.</summary>
     public long? Received { get; init; }
@@ -38,12 +38,19 @@ internal sealed record LeaseRequest(
     /// <summary>Whether the poll already has messages, so that it cannot isolate a suspect. Requires format level 2.</summary>
     public bool HasMessages { get; init; }
 
+    /// <summary>Null in a request to a node below format level 3, and from one.</summary>
+    public LeaseOrigin? Origin { get; init; }
+
+    /// <summary>Set by the leader itself: the request only passes the messages that no consumer will receive, and keeps no lease.</summary>
+    public bool IsSweep { get; init; }
+
+    /// <summary>For a sweep: the failed messages below this offset are dead-lettered.</summary>
+    public Offset RetriesBelow { get; init; }
+
     public static readonly TimeSpan Forever = TimeSpan.MaxValue;
 
-    /// <summary>Short, so that one unresponsive leader does not delay a poll over many partitions.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
-
     private const int HasMessagesBit = 0x80;
+    private const int HasOriginBit = 0x40;
     private const long ForeverMillis = -2;
     private const int MaxConsumerBytes = 1024;
 
@@ -65,7 +72,7 @@ internal sealed record LeaseRequest(
         ArrayBufferWriter<byte> to = new(64);
         to.WriteGuid(Group.Value);
         to.WriteInt32(Epoch);
-        to.WriteByte((byte)((int)Start | ((int)Order << 1) | (HasMessages ? HasMessagesBit : 0)));
+        to.WriteByte((byte)((int)Start | ((int)Order << 1) | (HasMessages ? HasMessagesBit : 0) | (Origin is null ? 0 : HasOriginBit)));
         to.WriteInt32(MaxMessages);
         to.WriteInt32(MaxBytes);
         to.WriteInt32(MaxInFlight);
@@ -75,12 +82,13 @@ internal sealed record LeaseRequest(
             : (long)visibility.TotalMilliseconds
         );
         to.WriteBlob(Encoding.UTF8.GetBytes(Consumer));
+        Origin?.Write(to);
         if (Received is { } received)
         {
             to.WriteInt64(received);
         }
 
-        return new PartitionOperation(OperationKind.LeaseMessages, to.WrittenMemory) { Timeout = Timeout };
+        return new PartitionOperation(OperationKind.LeaseMessages, to.WrittenMemory) { Timeout = PollBudget.Request };
     }
 
     public static LeaseRequest? Read(ReadOnlySpan<byte> body)
@@ -90,12 +98,13 @@ internal sealed record LeaseRequest(
         int epoch = from.ReadInt32();
         int begins = from.ReadByte();
         GroupStart start = (GroupStart)(begins & 1);
-        GroupOrder order = (GroupOrder)((begins & ~HasMessagesBit) >> 1);
+        GroupOrder order = (GroupOrder)((begins & ~(HasMessagesBit | HasOriginBit)) >> 1);
         int maxMessages = from.ReadInt32();
         int maxBytes = from.ReadInt32();
         int maxInFlight = from.ReadInt32();
         long visibility = from.ReadInt64();
         string consumer = Encoding.UTF8.GetString(from.ReadBlob(MaxConsumerBytes));
+        LeaseOrigin? origin = (begins & HasOriginBit) == 0 ? null : LeaseOrigin.Read(ref from);
         long? received = from.IsAtEnd ? null : from.ReadInt64();
         bool fits =
             from.IsAtEnd
@@ -126,6 +135,7 @@ internal sealed record LeaseRequest(
                 Order = order,
                 HasMessages = (begins & HasMessagesBit) != 0,
                 Received = received,
+                Origin = origin,
             };
     }
 }

@@ -11,15 +11,12 @@ internal sealed record LeasedQuery(GroupId Group, string Consumer)
 {
     private const int MaxConsumerBytes = 1024;
 
-    /// <summary>Short, because polls wait for the response. They proceed without it on timeout.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
-
     public PartitionOperation ToOperation()
     {
         ArrayBufferWriter<byte> to = new(64);
         to.WriteGuid(Group.Value);
         to.WriteBlob(Encoding.UTF8.GetBytes(Consumer));
-        return new PartitionOperation(OperationKind.CountLeased, to.WrittenMemory) { IsIdempotent = true, Timeout = Timeout };
+        return new PartitionOperation(OperationKind.CountLeased, to.WrittenMemory) { IsIdempotent = true, Timeout = PollBudget.Request };
     }
 
     public static LeasedQuery? Read(ReadOnlySpan<byte> body)

@@ -17,18 +17,25 @@ internal sealed record PermitUsageQuery(GroupId Group, long MetadataVersion)
         return from.IsAtEnd ? query : null;
     }
 
-    public static OperationReply Reply(PermitUsage usage)
+    /// <param name="rateSpentFor">How long the partition's last grant keeps a slow rate exhausted. Zero below format level 3.</param>
+    public static OperationReply Reply(PermitUsage usage, TimeSpan rateSpentFor = default)
     {
-        ArrayBufferWriter<byte> to = new(16);
+        ArrayBufferWriter<byte> to = new(24);
         usage.Write(to);
+        if (rateSpentFor > TimeSpan.Zero)
+        {
+            to.WriteInt32((int)rateSpentFor.TotalMilliseconds);
+        }
+
         return OperationReply.Of(to.WrittenMemory);
     }
 
-    public static PermitUsage? ReadReply(ReadOnlySpan<byte> body)
+    public static (PermitUsage Usage, TimeSpan RateSpentFor)? ReadReply(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
         PermitUsage usage = PermitUsage.Read(ref from);
-        return from.IsAtEnd && usage.Held >= 0 ? usage : null;
+        int millis = from.IsAtEnd ? 0 : from.ReadInt32();
+        return from.IsAtEnd && usage.Held >= 0 && millis >= 0 ? (usage, TimeSpan.FromMilliseconds(millis)) : null;
     }
 
     public PartitionOperation ToOperation()

@@ -2,8 +2,8 @@ using System.Buffers;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
-using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Positions;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Records;
@@ -40,7 +40,7 @@ internal sealed record UnsettledKeysQuery(GroupId Group, Offset From, Offset UpT
             Kind = OperationKind.FindUnsettledKeys,
         };
 
-    public async ValueTask<OperationReply> RunAsync(ILeaderPartition partition, DeliveryServices services)
+    public async ValueTask<OperationReply> RunAsync(GroupView partition, DeliveryServices services)
     {
         Result<GroupCursor> found = await partition.InspectAsync(state => services.Offsets.CursorOf(Group, partition.Partition, state));
         if (!found.TryGet(out GroupCursor? cursor, out Error error))
@@ -53,7 +53,7 @@ internal sealed record UnsettledKeysQuery(GroupId Group, Offset From, Offset UpT
         Offset next = cursor.SkipSettled(Offset.Max(From, partition.LogStart));
         for (int reads = 0; reads < MaxReads && keys.Count < MaxKeys && next < UpTo; reads++)
         {
-            using FetchResult read = await services.ReadAsync(partition, Group, next, GroupReader.MaxScanBytes);
+            using FetchResult read = await partition.ReadAsync(next, GroupReader.MaxScanBytes);
             if (!read.IsOk)
             {
                 return OperationReply.Refused(read.Error);
@@ -83,9 +83,10 @@ internal sealed record UnsettledKeysQuery(GroupId Group, Offset From, Offset UpT
                 RecordBatchHeader header = new(batch);
                 using RecordBatchReader reader =
                     header.IsControl || header.BaseOffset >= UpTo ? default : RecordBatchReader.OpenStored(batch);
+                GroupFilter? applied = GroupView.FilterOf(batch, filter);
                 foreach (Record record in reader)
                 {
-                    if (!record.KeyIsNull && !cursor.IsSettled(record.Offset) && filter?.Matches(record, header.Lane) is not false)
+                    if (!record.KeyIsNull && !cursor.IsSettled(record.Offset) && applied?.Matches(record, header.Lane) is not false)
                     {
                         keys.Add(Murmur3.Hash(record.Key));
                     }

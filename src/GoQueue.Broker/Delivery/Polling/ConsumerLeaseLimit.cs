@@ -12,9 +12,10 @@ internal sealed class ConsumerLeaseLimit
     private readonly Lock gate = new();
     private readonly SortedList<NodeId, Leased> leaders = [];
     private int limit;
+    private bool isIdle;
     private TaskCompletionSource? reservationCompleted;
 
-    /// <summary>The timestamp of the last poll.</summary>
+    /// <summary>When the last poll began, or ended without messages.</summary>
     public long UsedAt { get; private set; }
 
     /// <summary>Whether the consumer has reached its limit.</summary>
@@ -37,6 +38,7 @@ internal sealed class ConsumerLeaseLimit
         lock (gate)
         {
             (limit, UsedAt) = (most, time);
+            isIdle = false;
             for (int i = leaders.Count - 1; i >= 0; i--)
             {
                 if (leaders.Values[i].Reserved == 0 && !now.Any(one => one.Node == leaders.Keys[i]))
@@ -44,6 +46,24 @@ internal sealed class ConsumerLeaseLimit
                     leaders.RemoveAt(i);
                 }
             }
+        }
+    }
+
+    public void MarkIdle(long time)
+    {
+        lock (gate)
+        {
+            UsedAt = time;
+            isIdle = true;
+        }
+    }
+
+    /// <summary>Returns whether the last poll was empty and the consumer uses at most half of an unchanged limit.</summary>
+    public bool IsIdleBelow(int most)
+    {
+        lock (gate)
+        {
+            return isIdle && limit == most && Free > limit / 2;
         }
     }
 
@@ -121,6 +141,7 @@ internal sealed class ConsumerLeaseLimit
             Leased leased = Of(leader);
             leased.Reserved -= asked;
             leased.Total += got;
+            isIdle &= got == 0;
             reservationCompleted?.TrySetResult();
             reservationCompleted = null;
         }

@@ -4,7 +4,6 @@ using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
-using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery.Polling;
 
@@ -23,13 +22,22 @@ internal sealed class ConsumerLeaseLimits(IPartitionRoutes routes, IMetadataLog 
     /// <summary>How long a poll waits for a leader that recently failed to respond.</summary>
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>The longest time between two polls of an idle consumer.</summary>
+    private static readonly TimeSpan IdleGap = TimeSpan.FromSeconds(1);
+
     private readonly UnresponsivePartitions silent = new(time);
     private readonly Dictionary<(GroupId Group, string Consumer), ConsumerLeaseLimit> limits = []; // also its own lock
     private (long Version, ClusterLeader[] Leaders) known = (-1, []); // guarded by the dictionary above
     private long sweptAt;
 
     /// <summary>Returns the consumer's refreshed limit, or null if a single leader can enforce it.</summary>
-    public async ValueTask<ConsumerLeaseLimit?> EnterAsync(GroupId group, string consumer, int limit)
+    /// <param name="query">Returns a node's count, or null without a response. If null, the operation of format level 2 is used.</param>
+    public async ValueTask<ConsumerLeaseLimit?> EnterAsync(
+        GroupId group,
+        string consumer,
+        int limit,
+        Func<NodeId, Task<int?>>? query = null
+    )
     {
         ClusterLeader[] leaders;
         ConsumerLeaseLimit? consumerLeaseLimit;
@@ -50,19 +58,49 @@ internal sealed class ConsumerLeaseLimits(IPartitionRoutes routes, IMetadataLog 
             consumerLeaseLimit.BeginPoll(limit, leaders, time.GetTimestamp());
         }
 
-        PartitionOperation query = new LeasedQuery(group, consumer).ToOperation();
-        await TaskWaiting.AllAsync(leaders.Select(leader => RefreshCountAsync(consumerLeaseLimit, leader, query)));
+        await TaskWaiting.AllAsync(
+            leaders.Select(leader =>
+                RefreshCountAsync(consumerLeaseLimit, leader, () => CountAsync(leader, new LeasedQuery(group, consumer), query))
+            )
+        );
         return consumerLeaseLimit;
+    }
+
+    /// <summary>Records that a poll has ended without messages.</summary>
+    public void MarkIdle(GroupId group, string consumer, ConsumerLeaseLimit limit)
+    {
+        lock (limits)
+        {
+            limits.TryAdd((group, consumer), limit); // a long poll can outlast its entry
+            limit.MarkIdle(time.GetTimestamp());
+        }
+    }
+
+    /// <summary>
+    /// Returns the known counts of a consumer that polls again directly after an empty poll and is far from its limit; otherwise null. Only
+    /// a concurrent poll on another node can have added to them.
+    /// </summary>
+    public ConsumerLeaseLimit? TryResume(GroupId group, string consumer, int limit)
+    {
+        lock (limits)
+        {
+            return
+                limits.TryGetValue((group, consumer), out ConsumerLeaseLimit? known)
+                && time.GetElapsedTime(known.UsedAt) < IdleGap
+                && known.IsIdleBelow(limit)
+                ? known
+                : null;
+        }
     }
 
     /// <summary>
     /// Updates the count of one leader. Without a response, the last known count stays. A leader that failed recently may be reachable
     /// again and may have leased messages through another node, so the poll still queries it, with a short timeout.
     /// </summary>
-    private async Task RefreshCountAsync(ConsumerLeaseLimit limit, ClusterLeader leader, PartitionOperation query)
+    private async Task RefreshCountAsync(ConsumerLeaseLimit limit, ClusterLeader leader, Func<Task<int?>> query)
     {
         long before = limit.TotalLeasedFrom(leader.Node);
-        Task<int?> counting = CountAsync(leader, query);
+        Task<int?> counting = query();
         int? count;
         try
         {
@@ -84,16 +122,25 @@ internal sealed class ConsumerLeaseLimits(IPartitionRoutes routes, IMetadataLog 
     }
 
     /// <summary>Returns null if the leader does not respond. An older node has no count: it applies the limit per partition.</summary>
-    private async Task<int?> CountAsync(ClusterLeader leader, PartitionOperation query)
+    private async Task<int?> CountAsync(ClusterLeader leader, LeasedQuery operation, Func<NodeId, Task<int?>>? query)
     {
-        using OperationReply reply = await routes.OperateAsync(leader.Partition, query, CancellationToken.None);
-        if (reply.Error.Code is ErrorCode.None or ErrorCode.MalformedRequest)
+        int? count;
+        if (query is null)
         {
-            return LeasedQuery.ReadReply(reply.Body.Span) ?? 0;
+            using OperationReply reply = await routes.OperateAsync(leader.Partition, operation.ToOperation(), CancellationToken.None);
+            count = reply.Error.Code is ErrorCode.None or ErrorCode.MalformedRequest ? LeasedQuery.ReadReply(reply.Body.Span) ?? 0 : null;
+        }
+        else
+        {
+            count = await query(leader.Node);
         }
 
-        silent.Add(leader.Partition);
-        return null;
+        if (count is null)
+        {
+            silent.Add(leader.Partition);
+        }
+
+        return count;
     }
 
     private ClusterLeader[] FindLeaders()

@@ -1,4 +1,6 @@
 using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery.Settling;
 
@@ -30,5 +32,16 @@ internal readonly record struct SettlingMessages(MessageRun Run, List<int> Recei
         }
 
         return taken;
+    }
+
+    public static void RecordResult(SettleOutcome[] outcomes, List<SettlingMessages> settled, Error error)
+    {
+        foreach (SettlingMessages one in settled)
+        {
+            foreach (int place in one.ReceiptIndexes)
+            {
+                outcomes[place] = new SettleOutcome(error, UnixMillis.None);
+            }
+        }
     }
 }

@@ -1,5 +1,5 @@
-using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Partitions.Cursors;
 

@@ -1,6 +1,6 @@
 using GoQueue.Broker.Delivery.Leasing;
-using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Positions.Operations;
 
 namespace GoQueue.Broker.Delivery.Settling;
 

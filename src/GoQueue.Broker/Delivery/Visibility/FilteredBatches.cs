@@ -63,13 +63,14 @@ internal static class FilteredBatches
     private static int Select(ReadOnlySpan<byte> batch, GroupFilter filter, RecordBatchRewriter rewriter)
     {
         RecordBatchHeader header = new(batch);
+        GroupFilter? applied = GroupView.FilterOf(batch, filter);
         int decoded = 0;
         rewriter.Begin(batch);
         using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
         foreach (Record record in reader)
         {
             decoded++;
-            if (filter.Matches(record, header.Lane))
+            if (applied?.Matches(record, header.Lane) is not false)
             {
                 rewriter.Keep(record);
             }

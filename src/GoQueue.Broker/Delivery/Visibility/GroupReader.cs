@@ -1,18 +1,21 @@
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Operations;
-using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Groups.Filters;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Visibility;
 
 /// <summary>Reads a partition for a group's polls, applies the group's filter and estimates read sizes. Thread-safe.</summary>
-internal sealed class GroupReader(GroupId group, ILeaderPartition partition, DeliveryServices services)
+internal sealed class GroupReader(GroupId group, GroupView partition, DeliveryServices services)
 {
     /// <summary>Bounds the work of one read that may find nothing to deliver.</summary>
     public const int MaxScanBytes = 1 << 20;
+
+    /// <summary>Minimum size of a read that searches. Messages of a lane tend to cluster, so one read finds several.</summary>
+    public const int SmallestRead = 32 << 10;
 
     // Estimates from the last scan; races are harmless.
     private double bytesPerMessage = 1024;
@@ -41,6 +44,7 @@ internal sealed class GroupReader(GroupId group, ILeaderPartition partition, Del
             text is null ? null
             : parsed is { } known && known.Text == text ? known
             : GroupFilter.Parse(text).Value;
+        poll.FilterId = AppliedFilter.IdOf(text);
         return default;
     }
 
@@ -56,7 +60,7 @@ internal sealed class GroupReader(GroupId group, ILeaderPartition partition, Del
     /// <param name="isScan">Whether the read covers new messages and updates the estimates.</param>
     public async ValueTask<FetchResult> ReadAsync(Poll poll, Offset from, int maxBytes, bool isScan = false)
     {
-        FetchResult read = await services.ReadAsync(partition, group, from, maxBytes);
+        FetchResult read = await partition.ReadAsync(from, maxBytes);
         if (read.Slices.Count == 0)
         {
             return read;
@@ -71,13 +75,7 @@ internal sealed class GroupReader(GroupId group, ILeaderPartition partition, Del
 
         using (read)
         {
-            FetchResult matching = FilteredBatches.Apply(
-                read,
-                filter,
-                new OffsetRange(from, poll.FilterEnd),
-                partition.Lanes.IsUsed,
-                out int matches
-            );
+            FetchResult matching = partition.Filter(read, filter, new OffsetRange(from, poll.FilterEnd), out int matches);
             bytesPerMatch = isScan ? bytes / Math.Max(0.5, matches) : bytesPerMatch;
             return matching;
         }

@@ -19,6 +19,9 @@ public sealed record GroupMessages(
     /// <summary>For a query of one message, whether the group's current filter rejects it.</summary>
     public bool IsFiltered { get; init; }
 
+    /// <summary>For a query of one settled message, whether another filter may have applied, so that its delivery is unknown.</summary>
+    public bool IsBeforeFilterChange { get; init; }
+
     /// <summary>For a query of one message, the limit that holds it back.</summary>
     public DeliveryLimit Limit { get; init; }
 

@@ -12,6 +12,10 @@ public sealed class PollResult(IReadOnlyList<PolledPartition> partitions) : IDis
 
     public int MessageCount => Partitions.Sum(partition => partition.Leases.Sum(lease => lease.Count));
 
+    /// <summary>Returns one receipt per leased range.</summary>
+    public Receipt?[] ToReceipts() =>
+        [.. Partitions.SelectMany(static partition => partition.Leases.Select(lease => (Receipt?)partition.ReceiptOf(lease)))];
+
     public void Dispose()
     {
         foreach (PolledPartition partition in Partitions)

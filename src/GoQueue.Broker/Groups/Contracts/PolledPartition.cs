@@ -11,4 +11,7 @@ public sealed record PolledPartition(
     IReadOnlyList<BufferSlice> Slices,
     IReadOnlyList<LeasedRange> Leases,
     UnixMillis ExpiresAt
-);
+)
+{
+    public Receipt ReceiptOf(LeasedRange lease) => new(Partition, lease.First, lease.Count, lease.Delivery);
+}

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Operations;
+using GoQueue.Core.Peers;
 
 namespace GoQueue.Broker.Groups;
 
@@ -17,4 +18,10 @@ public sealed record SettleRequest(
 {
     /// <summary>If set, the settlement takes effect when this transaction commits. The messages stay leased until then.</summary>
     public ProducerIdentity? Transaction { get; init; }
+
+    /// <summary>
+    /// Builds the request that releases messages that no consumer has started. From format level 2 on, it undoes the delivery.
+    /// </summary>
+    public static SettleRequest ToWithdraw(string group, IReadOnlyList<Receipt?> receipts, byte formatLevel) =>
+        formatLevel >= FormatLevel.Two ? new(group, Settlement.Withdraw, receipts) : new(group, Settlement.Extend, receipts, TimeSpan.Zero);
 }

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
@@ -52,18 +53,6 @@ public sealed record SubscriptionStatistics(TopicImage Topic, long Lag, long InF
 /// <param name="MakesNoProgress">Messages have been waiting for at least a minute, and none was acknowledged in that time.</param>
 /// <param name="IsFallingBehind">The lag grew in each of the last two minutes, by at least a tenth of the published messages.</param>
 public readonly record struct LagTrend(MessageRates Rates, bool MakesNoProgress, bool IsFallingBehind);
-
-/// <param name="SinceLastPoll">Zero while a poll is waiting. Null if the node that received the polls did not respond.</param>
-/// <param name="IsActive">Whether the consumer polled, settled a message or extended a lease in the last minute.</param>
-/// <param name="AckRate">Messages per second over the last minute.</param>
-public sealed record ConsumerStatistics(
-    string Name,
-    TimeSpan? SinceLastPoll,
-    bool IsActive,
-    int InFlight,
-    double AckRate,
-    double FailureRate
-);
 
 public enum ActivityState
 {

@@ -175,6 +175,7 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker)
             State = "waiting",
             Paused = group.State == GroupState.Paused,
             Filtered = messages.IsFiltered ? true : null,
+            FilterChanged = messages.IsBeforeFilterChange ? true : null,
             ThrottledBy = messages.Limit.ToName(),
         };
         return messages.IsDone(offset) ? state with { State = Done }
@@ -235,6 +236,11 @@ internal sealed record MessageInGroup
 
     [Description("True if the message is not in flight and does not match the group's current filter.")]
     public bool? Filtered { get; init; }
+
+    [Description(
+        "True if the message is done and an earlier filter may have skipped it. The broker does not know whether it was delivered."
+    )]
+    public bool? FilterChanged { get; init; }
 
     [Description("The limit that holds the message back: rate, concurrency, keyRate, keyConcurrency, keyBacklog or coordinator.")]
     public string? ThrottledBy { get; init; }

@@ -97,6 +97,11 @@ internal sealed record VisibilityBody : AckBody
     [Description("Remaining duration of the lease, up to 43200000. 0 releases the messages immediately.")]
     [JsonRequired]
     public required int VisibilityMs { get; init; }
+
+    [Description(
+        "With visibilityMs 0: the consumer has not started the messages, so their attempt number stays and rate limits get them back."
+    )]
+    public bool? Unstarted { get; init; }
 }
 
 /// <summary>Body of POST /v1/groups/{group}/join.</summary>

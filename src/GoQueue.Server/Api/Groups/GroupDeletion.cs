@@ -2,6 +2,7 @@ using System.Globalization;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Planning;
 using GoQueue.Server.Api.Plans;
 using GoQueue.Server.Runtime;
@@ -40,6 +41,11 @@ internal sealed class GroupDeletion(BrokerPorts broker, Authorizer access)
         if (!(await broker.Api.Groups.DescribeAsync(name, cancellationToken)).TryGet(out GroupDescription? group, out Error unknown))
         {
             return unknown;
+        }
+
+        if (RedriveGroups.CheckDeletion(broker.Image, name) is { } protectedGroup)
+        {
+            return protectedGroup;
         }
 
         return group.Members.Count > 0

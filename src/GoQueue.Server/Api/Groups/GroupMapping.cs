@@ -289,6 +289,7 @@ internal sealed class GroupMapping(IMetadataView metadata)
     {
         V1.GroupsDescribeMessageResponse wire = StateOf(messages, offset);
         wire.Filtered = messages.IsFiltered;
+        wire.FilterChanged = messages.IsBeforeFilterChange;
         if (messages.Limit.ToName() is { } limit)
         {
             wire.ThrottledBy = limit;

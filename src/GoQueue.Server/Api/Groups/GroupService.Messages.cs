@@ -105,12 +105,9 @@ internal sealed partial class GroupService
         CancellationToken cancellationToken
     )
     {
-        SettleRequest settle = new(
-            request.Group,
-            Settlement.Extend,
-            Receipts(request.Receipts, request.Leases),
-            TimeSpan.FromMilliseconds(request.VisibilityMs)
-        );
+        SettleRequest settle = leasing
+            .ToSetVisibility(request.Group, Receipts(request.Receipts, request.Leases), request.VisibilityMs, request.Unstarted)
+            .OrThrowRpc();
         return new V1.GroupsSetVisibilityResponse { Results = { await SettleAsync(settle, transaction: null, http, cancellationToken) } };
     }
 

@@ -171,7 +171,16 @@ internal sealed partial class GroupService(
         );
 
     public async ValueTask<Result<V1.GroupsListResponse>> ListAsync(NamePage page, HttpContext http, CancellationToken cancellationToken) =>
-        GroupMapping.ToWire(http, access, page, (await broker.Api.Groups.ListAsync(cancellationToken)).OrThrowRpc());
+        GroupMapping.ToWire(
+            http,
+            access,
+            page,
+            [
+                .. (await broker.Api.Groups.ListAsync(cancellationToken))
+                    .OrThrowRpc()
+                    .Where(group => !RedriveGroups.IsHidden(broker.Image, group.Group)),
+            ]
+        );
 
     /// <summary>Authorizes a named topic or group first, so that the error does not reveal whether it exists.</summary>
     public async ValueTask<Result<V1.GroupsPriorityStatsResponse>> PriorityStatsAsync(

@@ -12,8 +12,8 @@ using GoQueue.Server.Security.Tenants;
 namespace GoQueue.Server.Api.Groups;
 
 /// <summary>
-/// Leases and settles messages for all protocols. Validates requests, filters out expired messages, and releases the leases of callers that
-/// disconnected.
+/// Leases and settles messages for REST and gRPC. Validates and authorizes requests, and releases the leases of responses that are not
+/// sent.
 /// </summary>
 internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, QuotaGate quotas, TimeProvider time)
 {
@@ -27,14 +27,6 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
         "received is malformed: send the value from the poll response unchanged"
     );
 
-    /// <summary>
-    /// After this many attempts that find only expired messages, a poll leases more messages at a time to skip them faster.
-    /// </summary>
-    private const int PollsBeforeWidening = 4;
-
-    /// <summary>How long a poll skips expired messages, unless its wait time is longer. The next poll continues from there.</summary>
-    private static readonly TimeSpan MaxSkipTime = TimeSpan.FromSeconds(10);
-
     /// <summary>Leases messages. The caller disposes the result. Codes: InvalidArgument and those of the broker.</summary>
     public async ValueTask<Result<PollResult>> PollAsync(HttpContext http, PollRequest request, CancellationToken callerGone)
     {
@@ -43,7 +35,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
             return exceeded;
         }
 
-        Result<PollResult> polled = await PollAsync(request, callerGone);
+        Result<PollResult> polled = Validate(request) is { } invalid ? invalid : await broker.Api.Groups.PollAsync(request, callerGone);
         await quotas.ChargeReadAsync(
             http,
             polled.IsOk ? polled.Value.Partitions.Sum(static partition => partition.Slices.Sum(static slice => (long)slice.Length)) : 0
@@ -60,75 +52,14 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
             rejection ??= access.Reauthorize(http, AccessActions.Consume, ResourceKind.Topic, partition.Topic);
         }
 
-        if (rejection is not { } denied)
+        if (rejection is null && !callerGone.IsCancellationRequested)
         {
             return polled;
         }
 
-        await ReleaseAsync(request.Group, found);
         found.Dispose();
-        return denied;
-    }
-
-    private async ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken callerGone)
-    {
-        if (Validate(request) is { } error)
-        {
-            return error;
-        }
-
-        long started = time.GetTimestamp();
-        int width = request.MaxMessages;
-        for (int polls = 1; ; polls++)
-        {
-            TimeSpan left = request.MaxWait - time.GetElapsedTime(started);
-            Result<PollResult> polled = await broker.Api.Groups.PollAsync(
-                request with
-                {
-                    MaxWait = left > TimeSpan.Zero ? left : TimeSpan.Zero,
-                    MaxMessages = width,
-                },
-                callerGone
-            );
-            if (!polled.TryGet(out PollResult? found, out _))
-            {
-                return polled;
-            }
-
-            PollResult living = await EndExpiredAsync(request.Group, found);
-            if (callerGone.IsCancellationRequested)
-            {
-                await ReleaseAsync(request.Group, living);
-                living.Dispose();
-                callerGone.ThrowIfCancellationRequested();
-            }
-
-            if (living.MessageCount > request.MaxMessages)
-            {
-                if (await WithdrawAsync(request.Group, living) is { Code: not ErrorCode.None } failed)
-                {
-                    living.Dispose();
-                    return new Error(ErrorCode.OutcomeUnknown, failed.Detail);
-                }
-
-                (width, polls) = (request.MaxMessages, 0);
-            }
-            else if (
-                living.MessageCount > 0
-                || found.MessageCount == 0
-                || (left <= TimeSpan.Zero && time.GetElapsedTime(started) >= MaxSkipTime)
-            )
-            {
-                return living;
-            }
-            else if (polls >= PollsBeforeWidening && broker.Image.Level >= FormatLevel.Two)
-            {
-                width = Math.Min(2 * width, MaxMessages);
-            }
-
-            living.Dispose();
-            request = request with { Received = request.Received is null ? null : living.Received };
-        }
+        await ReleaseAsync(ToWithdraw(request.Group, found.ToReceipts()));
+        return rejection ?? throw new OperationCanceledException(callerGone);
     }
 
     /// <summary>Computes the redelivery delay of nacked messages. Codes: InvalidArgument if both a delay and a time are given.</summary>
@@ -152,27 +83,30 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
             ? new(error)
             : broker.Api.Groups.SettleAsync(request, cancellationToken);
 
-    /// <summary>
-    /// Releases the leases of an undelivered response. The messages become available immediately, without counting as a failure.
-    /// </summary>
-    public async ValueTask ReleaseAsync(string group, PollResult polled)
+    /// <summary>Builds the request for a new visibility timeout. Codes: InvalidArgument.</summary>
+    /// <param name="isUnstarted">
+    /// Whether the consumer releases messages that it has not started, so that the delivery does not count.
+    /// </param>
+    public Result<SettleRequest> ToSetVisibility(string group, IReadOnlyList<Receipt?> receipts, long visibilityMillis, bool isUnstarted) =>
+        !isUnstarted ? new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.FromMilliseconds(visibilityMillis))
+        : visibilityMillis == 0 ? ToWithdraw(group, receipts)
+        : new Error(ErrorCode.InvalidArgument, "unstarted releases the messages, so it requires a visibility timeout of 0");
+
+    /// <summary>Releases the leases of a response that was written only in part, without counting a failure.</summary>
+    public ValueTask ReleaseAsync(string group, PollResult polled) =>
+        ReleaseAsync(new SettleRequest(group, Settlement.Extend, polled.ToReceipts(), TimeSpan.Zero));
+
+    private SettleRequest ToWithdraw(string group, IReadOnlyList<Receipt?> receipts) =>
+        SettleRequest.ToWithdraw(group, receipts, broker.Image.Level);
+
+    private async ValueTask ReleaseAsync(SettleRequest release)
     {
-        Receipt?[] receipts =
-        [
-            .. polled.Partitions.SelectMany(partition => partition.Leases.Select(lease => (Receipt?)ReceiptOf(partition, lease))),
-        ];
-        if (receipts.Length > 0)
+        if (release.Receipts.Count > 0)
         {
             // If this fails, the messages are redelivered when their leases expire.
-            await broker.Api.Groups.SettleAsync(
-                new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.Zero),
-                CancellationToken.None
-            );
+            await broker.Api.Groups.SettleAsync(release, CancellationToken.None);
         }
     }
-
-    public static Receipt ReceiptOf(PolledPartition partition, LeasedRange lease) =>
-        new(partition.Partition, lease.First, lease.Count, lease.Delivery);
 
     /// <summary>
     /// A receipt contains a topic id that the caller can choose freely, so each topic is authorized here. A receipt of a topic that this
@@ -216,41 +150,6 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
 
         request = known is null ? request : request with { Receipts = known };
         return null;
-    }
-
-    /// <summary>In reverse order, because releasing a message revokes the later leases of its key.</summary>
-    private async ValueTask<Error> WithdrawAsync(string group, PollResult polled)
-    {
-        Receipt?[] receipts =
-        [
-            .. polled.Partitions.SelectMany(partition => partition.Leases.Reverse().Select(lease => (Receipt?)ReceiptOf(partition, lease))),
-        ];
-        Result<IReadOnlyList<SettleOutcome>> outcomes = await broker.Api.Groups.SettleAsync(
-            new SettleRequest(group, Settlement.Withdraw, receipts),
-            CancellationToken.None
-        );
-        return outcomes.IsOk
-            ? outcomes
-                .Value.FirstOrDefault(static one =>
-                    one.Error.Code is not (ErrorCode.None or ErrorCode.LeaseExpired or ErrorCode.UnknownReceipt)
-                )
-                .Error
-            : outcomes.Error;
-    }
-
-    private async ValueTask<PollResult> EndExpiredAsync(string group, PollResult polled)
-    {
-        UnixMillis now = UnixMillis.From(time);
-        List<Receipt?> expired = [];
-        PolledPartition[] living = [.. polled.Partitions.Select(partition => ExpiredMessages.TakeOut(partition, now, expired))];
-        if (expired.Count == 0)
-        {
-            return polled;
-        }
-
-        // If this fails, a later poll expires the messages after their leases end.
-        await broker.Api.Groups.SettleAsync(new SettleRequest(group, Settlement.Expire, expired), CancellationToken.None);
-        return new PollResult(living) { Received = polled.Received }; // takes ownership of the buffers
     }
 
     private static Error? Validate(PollRequest request) =>

@@ -178,7 +178,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
                 json.WriteNumber("partition"u8, partition.Partition.Partition.Value);
                 json.WriteNumber("firstOffset"u8, lease.First.Value);
                 json.WriteNumber("count"u8, lease.Count);
-                json.WriteString("receipt"u8, MessageLeasing.ReceiptOf(partition, lease).ToString());
+                json.WriteString("receipt"u8, partition.ReceiptOf(lease).ToString());
                 json.WriteEndObject();
             }
         }

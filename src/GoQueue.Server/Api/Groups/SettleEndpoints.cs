@@ -51,10 +51,25 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
             new SettleRequest(group, Settlement.Reject, receipts, Reason: body.Reason)
         );
 
-    public Task ExtendAsync(HttpContext context) =>
-        SettleAsync(context, GroupJson.Strict.VisibilityBody, static (group, body, receipts) =>
-            new SettleRequest(group, Settlement.Extend, receipts, TimeSpan.FromMilliseconds(body.VisibilityMs))
+    public async Task ExtendAsync(HttpContext context)
+    {
+        if (await rest.ReadAsync(context, GroupJson.Strict.VisibilityBody) is not { } body)
+        {
+            return;
+        }
+
+        Result<SettleRequest> request = leasing.ToSetVisibility(
+            RestContext.GroupOf(context),
+            [],
+            body.VisibilityMs,
+            body.Unstarted is true
         );
+        await (
+            request.IsOk
+                ? SettleAsync(context, body.Receipts, receipts => request.Value with { Receipts = receipts })
+                : Problem.WriteAsync(context, request.Error)
+        );
+    }
 
     private async Task SettleAsync<T>(
         HttpContext context,

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Metadata.Groups;
 using V1 = GoQueue.Contracts.V1;

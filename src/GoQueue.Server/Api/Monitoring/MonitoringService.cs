@@ -38,7 +38,9 @@ internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
 
         ClusterStatistics cluster = await Monitor.MeasureAsync(topic?.Id, cancellationToken);
         IEnumerable<GroupStatistics> visible = cluster.Groups.Where(one =>
-            (!request.NeedsAttention || NeedsAttention(one)) && MayDescribe(http, one.Group)
+            (!request.NeedsAttention || NeedsAttention(one))
+            && MayDescribe(http, one.Group)
+            && !RedriveGroups.IsHidden(broker.Image, one.Group.Name)
         );
         NamePageContent<GroupStatistics> content = page.Of(http, visible, static one => one.Group.Name);
         V1.ListGroupStatsResponse response = new() { Groups = { content.Page.Select(MonitoringMapping.ToWire) }, Total = content.Total };

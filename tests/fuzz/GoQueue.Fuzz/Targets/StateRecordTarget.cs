@@ -67,6 +67,8 @@ internal sealed class StateRecordTarget : IFuzzTarget
             CursorRecords.Leased(group, [new(new Offset(20), 7, now, 1000, 1, default, 5, "worker")], now),
             CursorRecords.DelayedPurged(group, new DelayedPurge(new Offset(9), [3]), now),
             CursorRecords.Lost(group, 2, now),
+            CursorRecords.RatesSpent(group, [new(0, new UnixMillis(now.Value + 9)), new(7, new UnixMillis(now.Value + 5))], now),
+            CursorRecords.FilterChanged(group, new AppliedFilter(3, new Offset(2)), now),
             CursorRecords.Committed(group, new Offset(4), 1, isReset: false, now),
             CursorRecords.Committed(group, new Offset(1), 1, isReset: true, now),
             CursorRecords.Closed(group, now),

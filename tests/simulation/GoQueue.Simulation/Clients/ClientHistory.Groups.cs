@@ -25,13 +25,19 @@ internal sealed partial class ClientHistory
             }
         );
 
-    /// <summary>Registers a topic whose groups have durable leases.</summary>
-    public void CreatedQueue(TopicImage topic, IReadOnlyList<string> groups, bool hasOrderedKeys, QueuePolicy? policy)
+    /// <summary>Registers a topic with declared groups.</summary>
+    public void CreatedQueue(
+        TopicImage topic,
+        IReadOnlyList<string> groups,
+        bool hasOrderedKeys,
+        QueuePolicy? policy,
+        bool hasDurableLeases = true
+    )
     {
         topics[topic.Id] = Describe(topic) with
         {
             Queues = groups,
-            HasDurableLeases = true,
+            HasDurableLeases = hasDurableLeases,
             HasOrderedKeys = hasOrderedKeys,
             Policy = policy,
             ReplicationFactor = topic.Settings.ReplicationFactor,

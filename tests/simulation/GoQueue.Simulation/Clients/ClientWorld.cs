@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using GoQueue.Broker;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
@@ -118,6 +119,9 @@ internal sealed class ClientWorld(SimulationLoop loop, IReadOnlyList<SimulatedHo
     }
 
     public NodeId NodeOf(int host) => hosts[host].Node;
+
+    /// <summary>Returns whether the process of a node is still running.</summary>
+    public bool Runs(BrokerApi node) => hosts.Any(host => host.Program is ClusterBroker { Broker: { } broker } && broker.Api == node);
 
     public void Created(TopicImage topic)
     {

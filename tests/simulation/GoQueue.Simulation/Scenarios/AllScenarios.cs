@@ -21,6 +21,7 @@ internal static class AllScenarios
         BrokerScenarios.Lingering,
         BrokerScenarios.Queues,
         BrokerScenarios.Limits,
+        BrokerScenarios.Jobs,
         BrokerScenarios.Journal,
         BrokerScenarios.Tiering,
         RestoreRun.Scenario,

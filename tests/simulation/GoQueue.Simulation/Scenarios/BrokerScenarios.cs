@@ -107,6 +107,22 @@ internal static class BrokerScenarios
             )
     );
 
+    /// <inheritdoc cref="Queues"/>
+    public static readonly Scenario Jobs = new(
+        "jobs",
+        "three whole brokers, workers that wait in long polls for jobs with one attempt",
+        (seed, options, built) =>
+            Run(
+                "jobs",
+                3,
+                seed,
+                options,
+                built,
+                mix => mix with { ClockJump = false, RepeatedRequests = false },
+                static run => run.UseJobQueue()
+            )
+    );
+
     public static readonly Scenario Members = new(
         "members",
         "three whole brokers, members of a group have partitions of their own",

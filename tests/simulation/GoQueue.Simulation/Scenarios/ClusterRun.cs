@@ -174,6 +174,11 @@ internal sealed class ClusterRun
             clients.Add(i == 1 ? new KeptTransactionClient(world, clients.Count) : new TransactionClient(world, clients.Count));
         }
 
+        if (groups == GroupLoad.Exclusive)
+        {
+            clients.Add(new KafkaCommitter(world, FirstQueueClient));
+        }
+
         if (hasRedrives)
         {
             clients.Add(new RedriveClient(world, clients.Count));
@@ -212,6 +217,14 @@ internal sealed class ClusterRun
             clients.Add(new DeclaredQueueClient(world, FirstQueueClient + 1, purges: true));
         }
 
+        clients.RemoveAll(static client => client is ProducerClient or ConsumerClient);
+        nemesis.HasRests = true;
+    }
+
+    /// <inheritdoc cref="UseDeclaredQueues"/>
+    public void UseJobQueue()
+    {
+        clients.Add(new JobClient(world, FirstQueueClient));
         clients.RemoveAll(static client => client is ProducerClient or ConsumerClient);
         nemesis.HasRests = true;
     }
@@ -292,8 +305,8 @@ internal sealed class ClusterRun
         world.Network.Use(null);
         acknowledgedUnderFaults = world.Histories.Sum(history => history.Acknowledged);
         SettledUnderFaults = groups != GroupLoad.None ? world.Settled : null;
-        SettledUnderFaults ??= clients.Exists(static client => client is DeclaredQueueClient)
-            ? clients.OfType<DeclaredQueueClient>().Sum(static client => client.Acknowledged)
+        SettledUnderFaults ??= clients.Exists(static client => client is QueueClient)
+            ? clients.OfType<QueueClient>().Sum(static client => client.Acknowledged)
             : null;
         AwaitOpenTransactions();
         Liveness.Await(loop, world, clients, TimeSpan.FromSeconds(60));

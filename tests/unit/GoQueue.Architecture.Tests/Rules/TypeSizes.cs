@@ -12,8 +12,6 @@ internal static class TypeSizes
     /// <summary>The types that exceed <see cref="MaxLines"/>, with their sizes. Do not add an entry or raise a number.</summary>
     public static readonly Dictionary<string, int> Exceptions = new(StringComparer.Ordinal)
     {
-        ["GoQueue.Broker.Delivery.Leasing.GroupDelivery"] = 1855,
-        ["GoQueue.Broker.Delivery.GroupRequests"] = 1276,
         ["GoQueue.Broker.PartitionLoops.PartitionTable"] = 889,
         ["GoQueue.Client.Producing.PublishLoop"] = 1016,
         ["GoQueue.Consensus.Core.RaftCore"] = 1619,

@@ -274,6 +274,20 @@ public sealed class RecurringTests
         Assert.False((await UpsertAsync(broker, partition, rule with { Cron = "0 7 1 * 2" }, "b")).Value.Rule.IsLegacyCron);
     }
 
+    [Fact]
+    public async Task Concurrent_upserts_for_different_partitions_leave_one_schedule()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders", partitions: 4);
+
+        Result<ScheduleDescription>[] stored = await Task.WhenAll(
+            Enumerable.Range(0, 4).Select(index => UpsertAsync(broker, partition, EveryMinute, "ping", new PartitionIndex(index)))
+        );
+
+        Assert.All(stored, static one => Assert.True(one.IsOk, one.Error.ToString()));
+        Assert.Single((await broker.Schedules.ListAsync(Topic(broker, partition), default)).Require());
+    }
+
     private static async Task<Result<ScheduleDescription>> UpsertAsync(
         TestBroker broker,
         TopicPartition partition,

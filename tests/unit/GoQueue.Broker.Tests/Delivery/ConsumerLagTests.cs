@@ -1,3 +1,4 @@
+using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
@@ -93,7 +94,7 @@ public sealed class ConsumerLagTests
         {
             Assert.Equal(6, await LagAsync(cluster[node].Broker.Api.Groups));
             List<(GroupId, TopicPartition)> read = node == "n1" ? [] : [(group, partition)];
-            UnreadLag lag = new(cluster[node].Broker.Api.Routes);
+            UnreadLag lag = new(cluster[node].Broker.Api.Routes, cluster[node].Broker.Services.Leader.Positions);
             unread.Add((await lag.CountAsync(cluster.Metadata.Image, read, CancellationToken.None)).Sum(static one => one.Messages));
         }
 

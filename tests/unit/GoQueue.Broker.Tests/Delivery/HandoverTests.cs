@@ -3,9 +3,11 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Delivery;
@@ -27,7 +29,14 @@ public sealed class HandoverTests
         HeldAnswers held = (HeldAnswers)leader;
         held.Partition = broker.LoopOf(partition);
         GroupId group = new(Guid.NewGuid());
-        GroupDelivery delivery = new(group, new GroupLeases(Offset.Zero, 1, []), leader, leader.LeadingEpoch, broker.NewDeliveryServices())
+        GroupDelivery delivery = new(
+            group,
+            new GroupLeases(Offset.Zero, 1, []),
+            GroupCursor.At(Offset.Zero),
+            leader,
+            leader.LeadingEpoch,
+            broker.Leader.DeliveryServices
+        )
         {
             Before = [],
         };

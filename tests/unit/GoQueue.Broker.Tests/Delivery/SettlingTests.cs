@@ -67,7 +67,10 @@ public sealed class SettlingTests
     public async Task Q3_messages_that_retention_took_are_done_whether_they_were_leased_returned_or_never_seen()
     {
         await using TestBroker broker = TestBroker.Open();
-        TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { RetentionMillis = 1000 });
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new TopicSettingsPatch { RetentionMillis = 1000, DeadLetter = false }
+        );
         await broker.PublishAsync(partition, Batches.Of("leased", "returned", "unseen"));
         Worker worker = new(broker.Groups, "billing", "orders");
         IReadOnlyList<Delivered> got = await worker.PollAsync(max: 2, visibility: TimeSpan.FromHours(1));

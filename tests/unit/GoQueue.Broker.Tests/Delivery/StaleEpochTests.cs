@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;

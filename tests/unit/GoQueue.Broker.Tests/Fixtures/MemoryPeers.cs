@@ -45,7 +45,13 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
 
     private readonly ConcurrentDictionary<PeerMessageKind, int> callsByKind = new();
 
+    private readonly ConcurrentDictionary<PeerMessageKind, Action<PeerMessage>> messages = new();
+    private Task sent = Task.CompletedTask;
+
     public NodeId Self { get; } = self;
+
+    /// <summary>Whether the one-way messages of this node are lost.</summary>
+    public bool DropsMessages { get; set; }
 
     public long BulkBytes { get; private set; }
 
@@ -67,8 +73,31 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
 
     public bool TrySend(NodeId to, PeerMessageKind kind, PeerChannel channel, SharedBuffer payload)
     {
-        payload.Release();
-        return false;
+        if (
+            network.Reach(Self, to) is not { } other
+            || DropsMessages
+            || !other.messages.TryGetValue(kind, out Action<PeerMessage>? handler)
+        )
+        {
+            payload.Release();
+            return false;
+        }
+
+        lock (messages)
+        {
+            sent = sent.ContinueWith(
+                _ =>
+                {
+                    using (payload)
+                    {
+                        handler(new PeerMessage(Self, incarnation, payload));
+                    }
+                },
+                TaskScheduler.Default
+            );
+        }
+
+        return true;
     }
 
     public async ValueTask<Result<SharedBuffer>> CallAsync(
@@ -137,7 +166,7 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
         }
     }
 
-    public void OnMessage(PeerMessageKind kind, Action<PeerMessage> handler) { }
+    public void OnMessage(PeerMessageKind kind, Action<PeerMessage> handler) => messages[kind] = handler;
 
     public void OnCall(PeerMessageKind kind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>> handler) =>
         calls[kind] = handler;

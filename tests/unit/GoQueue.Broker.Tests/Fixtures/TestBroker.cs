@@ -143,11 +143,10 @@ internal sealed class TestBroker : IAsyncDisposable
         new GroupRequests(
             node.Services.Membership,
             change(node.Api.Routes),
-            metadata,
-            Time,
-            null,
-            static (_, _) => 0,
-            Leader.Deliveries.Activity
+            Leader.Positions,
+            Leader.Dispatch,
+            Leader.DeliveryServices,
+            metadata
         );
 
     public IRedriveRequests Redrives => node.Api.Redrives;
@@ -164,18 +163,6 @@ internal sealed class TestBroker : IAsyncDisposable
     public ISchemaRequests Schemas => node.Api.Schemas;
 
     public ITraceRequests Traces => node.Api.Traces;
-
-    /// <summary>For a delivery beside the broker's own, of a group without dead letters.</summary>
-    public DeliveryServices NewDeliveryServices() =>
-        new(
-            metadata,
-            BrokerSide(),
-            null!,
-            new SplitParents(metadata, () => node.Api.Routes),
-            new PoisonIsolation(metadata, () => node.Api.Routes),
-            new PermitCoordinator(metadata, BrokerSide(), () => node.Api.Routes),
-            new ReplicaOptions()
-        );
 
     public PartitionLoop LoopOf(TopicPartition partition) => node.Replicas.Single(replica => replica.Partition == partition);
 

@@ -34,10 +34,13 @@ internal sealed record ModelPolicy(GroupSettings Settings, Func<ModelMessage, bo
     }
 
     /// <summary>Checks the messages of one poll, during which no other message was in flight.</summary>
+    /// <param name="redriven">The numbers of the messages that were redriven to this group alone, which pass every filter.</param>
     /// <param name="movesKeysFreely">Whether added partitions also move keys between the old ones, which limit them separately.</param>
-    public void Check(IReadOnlyList<(ModelMessage Message, int Partition)> leased, bool movesKeysFreely)
+    public void Check(IReadOnlyList<(ModelMessage Message, int Partition)> leased, IReadOnlySet<int> redriven, bool movesKeysFreely)
     {
-        Assert.All(leased, one => Assert.True(Matches(one.Message), $"{one.Message} does not match {Settings.Filter}"));
+        Assert.All(leased, one =>
+            Assert.True(Matches(one.Message) || redriven.Contains(one.Message.Number), $"{one.Message} does not match {Settings.Filter}")
+        );
         Assert.InRange(leased.Count, 0, Settings.Concurrency ?? int.MaxValue);
 
         // A delayed message stays in the partition in which it was scheduled.

@@ -263,7 +263,9 @@ internal sealed class ModelRun : IAsyncDisposable
 
     private Task ConsumeAsync() => DrainAsync(TopicModel.Groups[random.Next(TopicModel.Groups.Length)]);
 
-    /// <summary>Settles the group's backlog. The outcome depends only on the message, so the delivery order does not change the run.</summary>
+    /// <summary>
+    /// Settles the group's backlog. The outcome depends only on the message, so the delivery order does not change the run.
+    /// </summary>
     private async Task DrainAsync(string group)
     {
         Worker worker = new(broker.Groups, group, TopicName);
@@ -330,6 +332,7 @@ internal sealed class ModelRun : IAsyncDisposable
         PollRequest request = new(group, [TopicName], 5, 1 << 20, TimeSpan.Zero, TickLength) { Order = order };
         using PollResult result = (await broker.Groups.PollAsync(request, default)).Require();
         Dictionary<(TopicPartition, Offset), (int Number, PriorityLane Lane, bool IsExpired)> records = [];
+        HashSet<int> redriven = [];
         foreach (PolledPartition partition in result.Partitions)
         {
             foreach (
@@ -347,6 +350,10 @@ internal sealed class ModelRun : IAsyncDisposable
                         header.Lane,
                         RecordTtl.IsExpired(record, Now)
                     );
+                    if (TargetedBatch.GroupOf(batch) is not null)
+                    {
+                        redriven.Add(ModelMessage.NumberOf(record));
+                    }
                 }
             }
         }
@@ -362,6 +369,7 @@ internal sealed class ModelRun : IAsyncDisposable
                         .Where(static one => one.Message is not null)
                         .Select(static one => (one.Message!, one.Delivered.Partition.Partition.Value)),
                 ],
+                redriven,
                 Topic.Settings.Partitioner == Partitioner.Murmur2
             );
         return leased;

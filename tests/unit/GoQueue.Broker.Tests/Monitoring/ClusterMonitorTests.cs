@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Tests.Fixtures;

@@ -1,5 +1,5 @@
-using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
@@ -46,7 +46,7 @@ public sealed class ColdBacklogTests
         long before = store.ReadBytes;
         Assert.NotNull(await broker.Partitions.EstimateTimeAsync(partitions[0], Offset.Zero, default));
         Assert.Equal(Offset.Zero, await broker.Partitions.EstimateOffsetAsync(partitions[0], default, default));
-        Assert.False((await GroupInspection.TimeOfAsync(broker.LoopOf(partitions[0]), Offset.Zero, default)).IsNone);
+        Assert.False((await broker.LoopOf(partitions[0]).TimeOfAsync(Offset.Zero, default)).IsNone);
         Assert.InRange(store.ReadBytes - before, 0, 1000); // lag and statistics read only footers
 
         Worker worker = new(broker.Groups, "billing", "orders");

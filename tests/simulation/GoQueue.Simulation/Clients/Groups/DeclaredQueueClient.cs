@@ -10,7 +10,6 @@ using GoQueue.History.Events;
 using GoQueue.History.Format;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
-using GoQueue.Simulation.Hosts;
 
 namespace GoQueue.Simulation.Clients.Groups;
 
@@ -21,26 +20,22 @@ namespace GoQueue.Simulation.Clients.Groups;
 /// <param name="purges">Whether the client also publishes delayed messages and purges the topic or its first group.</param>
 /// <param name="limits">Whether the topic has three partitions and its groups have a filter and limits (Q13, Q14).</param>
 internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool purges, bool limits = false)
-    : SimulatedClient(world, number, "queue")
+    : QueueClient(world, number, "queue")
 {
     private const int MaxDelayMillis = 1500;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);
 
     private readonly string topic = $"queue-{number}";
     private readonly string[] groups = [$"queue-{number}-a", $"queue-{number}-b"];
     private TopicPartition partition;
     private bool isProducing = true;
-    private Error lastError;
-
-    public int Acknowledged { get; private set; }
 
     public int Purged { get; private set; }
 
     private int Partitions => limits ? 3 : 1;
 
-    public override string ToString() => $"{topic}: {lastError}";
+    public override string ToString() => $"{topic}: {LastError}";
 
     protected override async Task WorkAsync()
     {
@@ -52,11 +47,7 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
             DeleteSettledAfterMillis = Random.Coin() ? 0 : -1,
             ReplicationFactor = 3,
         };
-        TopicImage created = await RetryAsync(async api =>
-            api.Topics.Describe(topic) is { IsOk: true } known
-                ? known
-                : await api.Topics.CreateAsync(new CreateTopic(topic, Partitions, settings), CancellationToken.None)
-        );
+        TopicImage created = await CreateAsync(new CreateTopic(topic, Partitions, settings));
         partition = new TopicPartition(created.Id, new PartitionIndex(0));
         GroupOrder order = Random.Below(3) == 0 ? GroupOrder.Key : GroupOrder.None;
         QueuePolicy? policy = limits ? DrawPolicy() : null;
@@ -206,58 +197,5 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
                 }
             );
         }
-    }
-
-    private async Task SettleAsync(string group, Settlement settlement, LeasedMessage message, TimeSpan? lease)
-    {
-        ClientHistory.RecordedCall call = World.History.Settle(settlement, message, lease, group);
-        SettleRequest request = new(group, settlement, [new Receipt(message.Partition, message.Offset, 1, message.Delivery)], lease);
-        Result<IReadOnlyList<SettleOutcome>> settled = await CallAsync(api => api.Groups.SettleAsync(request, CancellationToken.None));
-        Error error = settled.IsOk ? settled.Value[0].Error : settled.Error;
-        Acknowledged += settlement == Settlement.Acknowledge && error.Code == ErrorCode.None ? 1 : 0;
-        Complete(call, error);
-    }
-
-    private static void Complete(ClientHistory.RecordedCall call, Error error, Func<OperationValue, OperationValue>? response = null)
-    {
-        switch (error.Code)
-        {
-            case ErrorCode.None:
-                call.Ok(response);
-                break;
-            case ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired:
-                call.Refused(error);
-                break;
-            default:
-                call.Unknown();
-                break;
-        }
-    }
-
-    private async Task<T> RetryAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> request)
-    {
-        while (true)
-        {
-            if (await CallAsync(request) is { IsOk: true } result)
-            {
-                return result.Value;
-            }
-
-            await PauseAsync(100);
-        }
-    }
-
-    private async Task<Result<T>> CallAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> request)
-    {
-        ClientAnswer<Result<T>> response = await World.Network.CallAsync(
-            Process,
-            AnyHost(),
-            node => request(((ClusterBroker)node).Broker!.Api),
-            Timeout
-        );
-        Result<T> result = response.IsKnown ? response.Value : new Error(ErrorCode.OutcomeUnknown, "no response");
-        lastError = result.Error;
-        World.Operations++;
-        return result;
     }
 }

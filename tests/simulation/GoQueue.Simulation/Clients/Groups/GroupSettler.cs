@@ -28,7 +28,11 @@ internal sealed class GroupSettler(ClientWorld world, int number) : GroupClient(
             {
                 List<LeasedMessage> left = await PollAsync(topic);
                 await SettleAsync(Settlement.Acknowledge, left);
-                if (left.Count == 0 && await IsDoneAsync(topic) && await DeadLettersAsync(topic.Name) is { } dead)
+                if (
+                    left.Count == 0
+                    && await IsDoneAsync(topic)
+                    && await DeadLetterReader.ReadAsync(World, this, topic.Name, AnyHost, why => stuckOn = why) is { } dead
+                )
                 {
                     if (topic.Settings is { CleanupPolicy: CleanupPolicy.Delete, RetentionMillis: < 0 }) // else messages go unsettled
                     {
@@ -86,59 +90,5 @@ internal sealed class GroupSettler(ClientWorld world, int number) : GroupClient(
         stuckOn =
             $"{topic.Id} ({topic.Settings.CleanupPolicy}, {topic.Settings.RetentionMillis} ms), where {done.Length} of {topic.Partitions.Count} partitions are done: {string.Join("; ", group.Partitions.Where(partition => partition.Partition.Topic == topic.Id))}";
         return done.Length == topic.Partitions.Count;
-    }
-
-    /// <summary>What the group has given up, as often as it is there; null when it cannot be read now.</summary>
-    private async Task<List<long>?> DeadLettersAsync(string source)
-    {
-        List<long> letters = [];
-        if (!World.NewestImage().TryGetTopic($"{source}.dlq", out TopicImage? topic))
-        {
-            return letters;
-        }
-
-        foreach (PartitionImage partition in topic.Partitions)
-        {
-            TopicPartition id = new(topic.Id, partition.Index);
-            Offset position = Offset.Zero;
-            while (true)
-            {
-                Offset from = position;
-                ClientAnswer<FetchResult> answer = await World.Network.CallAsync(
-                    Process,
-                    World.TrueLeader(id) ?? AnyHost(),
-                    node => node.Partitions.FetchAsync(new FetchRequest(id, from, 1 << 20, TimeSpan.Zero), CancellationToken.None),
-                    Patience
-                );
-                if (answer is { IsKnown: true, Value: { Error.Code: ErrorCode.OffsetOutOfRange } expired } && expired.LogStartOffset > from)
-                {
-                    position = expired.LogStartOffset; // the topic inherits the retention of its source
-                    continue;
-                }
-
-                if (answer is not { IsKnown: true, Value: { IsOk: true } result })
-                {
-                    stuckOn = $"reading the dead letters of {source} in {id}: {(answer.IsKnown ? answer.Value!.Error : "no answer")}";
-                    return null;
-                }
-
-                using FetchResult owned = result;
-                letters.AddRange(LeasedMessage.Values(result.Slices).Values);
-                if (result.NextOffset == position)
-                {
-                    if (position < result.HighWatermark)
-                    {
-                        stuckOn = $"reading the dead letters of {source} in {id}: a transaction is open at {position}";
-                        return null;
-                    }
-
-                    break;
-                }
-
-                position = result.NextOffset;
-            }
-        }
-
-        return letters;
     }
 }

@@ -117,6 +117,14 @@ internal static class QueueCases
                 .Wait(1000)
                 .Receive(1, Delivered("0-1"))
         ),
+        Flagged("Q15", "an empty poll", static h => OneJob(h).Wait(200).Receive(1)),
+        Flagged("Q15", "after a lease", static h => OneJob(h).Receive(1, Delivered("0-0")).Wait(1200).Receive(2)),
+        Clean("Q15", "within the time limit", static h => OneJob(h).Receive(1)),
+        Clean("Q15", "leased", static h => OneJob(h).Receive(1, Delivered("0-0")).Wait(200).Receive(2)),
+        Clean("Q15", "a lost response", static h => OneJob(h).IsUnknown().Receive(1).Wait(200).Receive(2)),
+        Flagged("Q16", "never delivered", static h => OneJob(h).Receive(1).DeadLetters("0-0")),
+        Clean("Q16", "delivered", static h => OneJob(h).Receive(1, Delivered("0-0")).DeadLetters("0-0")),
+        Clean("Q16", "a lost response", static h => OneJob(h).IsUnknown().Receive(1).DeadLetters("0-0")),
         Clean("Q1", "purged", static h => Queue(h).Send(0, "0=0-0").Purge(2).Queue()),
         Flagged("Q1", "published after a purge", static h => Queue(h).Purge(2).Send(0, "0=0-0").Queue()),
         Flagged("Q3", "the leader changed before", static h =>
@@ -362,6 +370,9 @@ internal static class QueueCases
 
     private static Script Limited(Script script, QueuePolicy policy) =>
         Queue(script).Topic(topic => topic with { Policy = policy }).Send(0, "0=0-0:a 1=0-1:a 2=0-2:b 3=0-3:b");
+
+    private static Script OneJob(Script script) =>
+        Queue(script).Topic(static topic => topic with { Policy = new() { MaxAttempts = 1 } }).Send(0, "0=0-0");
 
     private static Script Queue(Script script) => script.Topic(static topic => topic with { Queues = ["g"] });
 

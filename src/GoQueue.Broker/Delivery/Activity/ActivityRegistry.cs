@@ -1,0 +1,103 @@
+using System.Collections.Concurrent;
+using GoQueue.Core;
+using GoQueue.Metadata;
+
+namespace GoQueue.Broker.Delivery.Activity;
+
+/// <summary>Counts the polls that this node receives and the settlements in the partitions that it leads. Thread-safe.</summary>
+internal sealed class ActivityRegistry(TimeProvider time)
+{
+    /// <summary>Further consumers are served but not tracked until a sweep makes room.</summary>
+    public const int MaxConsumers = 20_000;
+
+    private const int MaxNameLength = 256;
+
+    private static readonly TimeSpan Retention = TimeSpan.FromMinutes(5);
+
+    private readonly ConcurrentDictionary<(GroupId Group, string Name), ConsumerActivity> consumers = new();
+    private readonly ConcurrentDictionary<(GroupId Group, TopicId Topic), SettlementCounters> subscriptions = new();
+    private int consumerCount;
+
+    private TimeSpan Now => time.GetElapsedTime(0);
+
+    public SettlementCounters CountersOf(GroupId group, TopicId topic) =>
+        subscriptions.GetOrAdd((group, topic), static _ => new SettlementCounters());
+
+    public SettlementTotals TotalsOf(GroupId group, TopicId topic) => subscriptions.GetValueOrDefault((group, topic))?.Totals ?? default;
+
+    /// <summary>Returns null if the registry is full.</summary>
+    public ConsumerActivity? ConsumerOf(GroupId group, string name)
+    {
+        (GroupId, string) key = (group, Truncate(name));
+        if (consumers.TryGetValue(key, out ConsumerActivity? known) || Volatile.Read(ref consumerCount) >= MaxConsumers)
+        {
+            return known;
+        }
+
+        if (consumers.TryAdd(key, new ConsumerActivity(Now)))
+        {
+            Interlocked.Increment(ref consumerCount);
+        }
+
+        return consumers.GetValueOrDefault(key);
+    }
+
+    /// <summary>The consumer counts as polling until the result is disposed.</summary>
+    public PollScope BeginPoll(GroupId group, string name)
+    {
+        ConsumerActivity? consumer = ConsumerOf(group, name);
+        consumer?.BeginPoll();
+        return new PollScope(consumer, this);
+    }
+
+    /// <summary>Describes the tracked consumers and all lease holders.</summary>
+    public ConsumerReport[] Report(IEnumerable<KeyValuePair<(GroupId Group, string Consumer), int>> leases)
+    {
+        TimeSpan now = Now;
+        ILookup<(GroupId Group, string Name), int> inFlight = leases.ToLookup(
+            static one => (one.Key.Group, Truncate(one.Key.Consumer)),
+            static one => one.Value
+        );
+        ConsumerActivity untracked = new(now);
+        return
+        [
+            .. consumers
+                .Keys.Union(inFlight.Select(static one => one.Key))
+                .Select(key => new ConsumerReport(
+                    key.Group.Value,
+                    consumers.GetValueOrDefault(key, untracked).Describe(key.Name, inFlight[key].Sum(), now)
+                )),
+        ];
+    }
+
+    /// <summary>Drops silent consumers, and deleted groups and topics. Call once per sampling interval.</summary>
+    public void Sweep(MetadataImage image)
+    {
+        TimeSpan now = Now;
+        TimeSpan retention = Volatile.Read(ref consumerCount) > MaxConsumers / 2 ? ActivityWindow.Window : Retention;
+        foreach (((GroupId Group, string Name) key, ConsumerActivity consumer) in consumers)
+        {
+            consumer.Checkpoint(now);
+            if ((consumer.SilenceAt(now) > retention || !image.TryGetGroup(key.Group, out _)) && consumers.TryRemove(key, out _))
+            {
+                Interlocked.Decrement(ref consumerCount);
+            }
+        }
+
+        foreach ((GroupId Group, TopicId Topic) key in subscriptions.Keys)
+        {
+            if (!image.TryGetGroup(key.Group, out _) || !image.TryGetTopic(key.Topic, out _))
+            {
+                subscriptions.TryRemove(key, out _);
+            }
+        }
+    }
+
+    private static string Truncate(string name) =>
+        name.Length <= MaxNameLength ? name : name[..(char.IsLowSurrogate(name[MaxNameLength]) ? MaxNameLength - 1 : MaxNameLength)];
+
+    internal readonly struct PollScope(ConsumerActivity? consumer, ActivityRegistry registry) : IDisposable
+    {
+        public void Dispose() => consumer?.EndPoll(registry.Now);
+    }
+}

@@ -1,0 +1,125 @@
+using GoQueue.Broker.Delivery.Lanes;
+using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Delivery.Settling;
+using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>The memory of one group's delivery in one partition and leader epoch, and the lock under which its parts decide.</summary>
+internal sealed class DeliveryState
+{
+    public static readonly Offset NeverReached = new(long.MaxValue);
+
+    private DeliveryLimiter? limiter;
+
+    public DeliveryState(GroupId group, GroupLeases leases, GroupView partition, LeaderEpoch leadership, DeliveryServices services)
+    {
+        Group = group;
+        Leases = leases;
+        Partition = partition;
+        Leadership = leadership;
+        Services = services;
+        Tracer = new DeliveryTracer(group, partition, services);
+        Settlements = new SettlementWriter(group, partition, leadership, services);
+    }
+
+    public GroupId Group { get; }
+
+    public GroupView Partition { get; }
+
+    public LeaderEpoch Leadership { get; }
+
+    public DeliveryServices Services { get; }
+
+    public Lock Gate { get; } = new();
+
+    /// <summary>Guarded by <see cref="Gate"/>.</summary>
+    public GroupLeases Leases { get; }
+
+    /// <summary>Null while log order suffices. Guarded by <see cref="Gate"/>.</summary>
+    public LaneQueues? Lanes { get; set; }
+
+    /// <summary>
+    /// The forwarded deliveries that are not known to have reached a client, with their expiry. Guarded by <see cref="Gate"/>.
+    /// </summary>
+    public Dictionary<long, TimeSpan> Unconfirmed { get; } = [];
+
+    /// <summary>Null until the group has a limit.</summary>
+    public DeliveryLimiter? Limiter => limiter;
+
+    public DeliveryUsage Usage { get; } = new();
+
+    public DeliveryTracer Tracer { get; }
+
+    public SettlementWriter Settlements { get; }
+
+    /// <summary>Called under <see cref="Gate"/> when messages may have become deliverable.</summary>
+    public Action? Changed { get; set; }
+
+    public TimeSpan Now => Services.Time.GetElapsedTime(0);
+
+    public UnixMillis Wall => UnixMillis.From(Services.Time);
+
+    public DeliveryLimiter EnsureLimiter() =>
+        limiter ?? LazyInitializer.EnsureInitialized(ref limiter, () => new(Group, Leases, Partition, Leadership, Services, Gate, Wake));
+
+    /// <summary>Returns whether retention has deleted leased messages, so that they can still be dead-lettered but not retried.</summary>
+    public bool HasOutlivedRetention(in MessageRun run) =>
+        run.End <= Partition.LogStart
+        && Services.Image.TryGetGroup(Group, out GroupImage? image)
+        && Services.Image.TryGetTopic(Partition.Partition.Topic, out TopicImage? topic)
+        && LeaderRetention.ProtectsRetries(image, topic);
+
+    /// <summary>Wakes waiting polls. The caller holds <see cref="Gate"/>.</summary>
+    public void Wake() => Changed?.Invoke();
+
+    /// <summary>Records that a client has a delivery, whose expiry then counts as a failure. The caller holds <see cref="Gate"/>.</summary>
+    public void Confirm(long delivery)
+    {
+        if (Unconfirmed.Remove(delivery, out TimeSpan expiresAt) && Leases.Of(delivery) is [var lease, ..] && expiresAt < lease.ExpiresAt)
+        {
+            Leases.Reschedule(delivery, expiresAt);
+            Wake();
+        }
+    }
+
+    /// <summary>Makes messages available immediately.</summary>
+    public void GiveBack(in MessageRun run)
+    {
+        lock (Gate)
+        {
+            Leases.GiveBack(run);
+            Wake();
+        }
+    }
+
+    public void GiveBack(IReadOnlyList<MessageRun> runs, TimeSpan until)
+    {
+        lock (Gate)
+        {
+            foreach (MessageRun run in runs)
+            {
+                Leases.Wait(run, until);
+            }
+
+            Wake();
+        }
+    }
+
+    /// <summary>
+    /// Queues messages that were just taken from their leases as if they had never been leased. The caller holds <see cref="Gate"/>.
+    /// </summary>
+    public void Withdraw(List<MessageRun> runs) => Release(runs.ConvertAll(static run => run with { History = run.History.Withdrawn() }));
+
+    /// <summary>Queues messages that were just taken from their leases, without a failure. The caller holds <see cref="Gate"/>.</summary>
+    public void Release(List<MessageRun> runs)
+    {
+        // In descending order, so that no message of a key becomes available before an earlier one.
+        runs.Sort(static (one, other) => other.First.CompareTo(one.First));
+        GiveBack(runs, TimeSpan.Zero);
+    }
+}

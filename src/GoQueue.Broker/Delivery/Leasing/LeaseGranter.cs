@@ -1,0 +1,213 @@
+using GoQueue.Broker.Delivery.Lanes;
+using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>
+/// Leases the messages that a selector has read, as far as the poll, the consumer's limit and the keys allow. Drops expired messages
+/// instead of leasing them.
+/// </summary>
+internal sealed class LeaseGranter(DeliveryState state)
+{
+    private readonly Lock gate = state.Gate;
+    private readonly GroupLeases leases = state.Leases;
+    private readonly DeliveryServices services = state.Services;
+
+    /// <summary>The delivery rate of each lane. Guarded by the gate.</summary>
+    public LaneRates Rates { get; } = new();
+
+    public int CapacityFor(Poll poll) =>
+        Math.Min(poll.MessagesLeft, poll.Request.MaxInFlight - services.Consumers.CountOf(state.Group, poll.Request.Consumer));
+
+    public int Lease(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, DeliveryAttempts attempts)
+    {
+        lock (gate)
+        {
+            int before = poll.Leases.Count;
+            Offset passed = LeaseUnderGate(poll, slices, from, upTo, attempts);
+            if (passed < upTo)
+            {
+                leases.GiveBack(new MessageRun(passed, (int)(upTo - passed), attempts));
+            }
+
+            return poll.Leases.Count - before;
+        }
+    }
+
+    /// <summary>Leases as much of the range as fits and returns the offset reached.</summary>
+    /// <param name="known">Null for messages scanned for the first time.</param>
+    public Offset LeaseUnderGate(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, DeliveryAttempts? known)
+    {
+        lock (services.Consumers.GateOf(state.Group, poll.Request.Consumer)) // another partition may lease to the same consumer now
+        {
+            return LeaseWhatFits(poll, slices, from, upTo, known);
+        }
+    }
+
+    /// <summary>Leases subsequent messages with the same key from this read. Returns the last leased offset.</summary>
+    public Offset LeaseFollowers(Poll poll, FetchResult read, Offset leased)
+    {
+        while (
+            TryFollow(poll, leased, read.NextOffset, out MessageRun next)
+            && Lease(poll, read.Slices, next.First, next.End, next.History) > 0
+        )
+        {
+            leased = next.First;
+        }
+
+        return leased;
+    }
+
+    public void Lease(Poll poll, in MessageRun run)
+    {
+        if (run.Count > 0)
+        {
+            poll.Add(leases.Add(poll.Delivery, run, poll.Request.Consumer, TimeSpan.MaxValue));
+            Rates.Add(run.History.Lane, poll.Request.IsSweep ? 0 : run.Count, state.Now);
+        }
+    }
+
+    private Offset LeaseWhatFits(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, DeliveryAttempts? known)
+    {
+        List<OffsetRange> found = [];
+        List<OffsetRange> empty = [];
+        MessageOffsets.AddTo(found, slices, from, upTo, empty);
+        if ((leases.IsOrdered && known is null) || leases.Keys is not null)
+        {
+            upTo = LeaseByKey(poll, slices, from, upTo, known);
+            found.Clear();
+        }
+
+        for (int i = 0; found.Count > 0 && i < slices.Count; i++)
+        {
+            poll.Dropped.Scan(slices[i].Span, from, upTo);
+        }
+
+        foreach (OffsetRange range in found)
+        {
+            Offset reached = LeaseRun(poll, new MessageRun(range.First, (int)range.Count, known ?? default));
+            if (reached < range.End)
+            {
+                upTo = reached;
+                break;
+            }
+        }
+
+        foreach (OffsetRange hole in empty.TakeWhile(hole => hole.End <= upTo))
+        {
+            poll.Skipped.Add(hole);
+            leases.End(hole.First, hole.End);
+        }
+
+        return upTo;
+    }
+
+    /// <summary>
+    /// Leases the messages that fit and whose key is neither blocked nor throttled. Returns the offset reached. The caller holds
+    /// <c>gate</c>.
+    /// </summary>
+    private Offset LeaseByKey(Poll poll, IReadOnlyList<BufferSlice> slices, Offset from, Offset upTo, DeliveryAttempts? known)
+    {
+        TimeSpan now = state.Now;
+        MessageRun leased = default;
+        int room = CapacityFor(poll);
+        foreach (BufferSlice slice in slices)
+        {
+            foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
+            {
+                RecordBatchHeader header = new(batch);
+                if (header.IsControl || header.NextOffset <= from || header.BaseOffset >= upTo)
+                {
+                    continue;
+                }
+
+                using RecordBatchReader records = RecordBatchReader.OpenStored(batch);
+                foreach (Record record in records)
+                {
+                    if (record.Offset < from)
+                    {
+                        continue;
+                    }
+
+                    if (room <= 0 || record.Offset >= upTo || (known is null && !leases.MayLookFurther))
+                    {
+                        Lease(poll, leased);
+                        return Offset.Min(record.Offset, upTo);
+                    }
+
+                    DeliveryAttempts attempts = known ?? default;
+                    poll.Dropped.Check(record);
+                    if (poll.Dropped.Includes(record.Offset, attempts))
+                    {
+                        Drop(poll, new MessageRun(record.Offset, 1, known ?? leases.TakeHistory(record.Offset)));
+                        continue;
+                    }
+
+                    long? key = leases.KeyOf(record);
+                    bool isNextOfKey =
+                        known is not null || !leases.IsOrdered || leases.TryBegin(key, record.Offset, poll.Delivery, now, out attempts);
+                    if (isNextOfKey && leases.TryAdmit(key, new MessageRun(record.Offset, 1, attempts), now))
+                    {
+                        room--;
+                        bool isNext = leased.Count > 0 && leased.End == record.Offset && leased.History == attempts;
+                        if (!isNext)
+                        {
+                            Lease(poll, leased);
+                        }
+
+                        leased = isNext ? leased with { Count = leased.Count + 1 } : new MessageRun(record.Offset, 1, attempts);
+                    }
+                }
+            }
+        }
+
+        Lease(poll, leased);
+        return upTo;
+    }
+
+    private bool TryFollow(Poll poll, Offset leased, Offset upTo, out MessageRun next)
+    {
+        lock (gate)
+        {
+            next = default;
+            return CapacityFor(poll) > 0 && leases.TryFollow(leased, state.Now, upTo, out next);
+        }
+    }
+
+    /// <summary>Leases or drops consecutive messages. Returns the offset of the first one that does not fit, or else their end.</summary>
+    private Offset LeaseRun(Poll poll, MessageRun rest)
+    {
+        while (rest.Count > 0)
+        {
+            MessageRun run = poll.Dropped.PrefixOf(rest);
+            int count = run.Count;
+            if (poll.Dropped.Includes(run.First, run.History))
+            {
+                Drop(poll, run);
+            }
+            else
+            {
+                count = Math.Clamp(CapacityFor(poll), 0, run.Count);
+                Lease(poll, run with { Count = count });
+            }
+
+            rest = rest with { First = rest.First + count, Count = rest.Count - count };
+            if (count < run.Count)
+            {
+                break;
+            }
+        }
+
+        return rest.First;
+    }
+
+    /// <summary>Releases the keys immediately: the messages are never delivered, even if their settlement fails.</summary>
+    private void Drop(Poll poll, in MessageRun run)
+    {
+        poll.Dropped.Add(run);
+        leases.End(run.First, run.End);
+    }
+}

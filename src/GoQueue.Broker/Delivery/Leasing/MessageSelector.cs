@@ -1,0 +1,238 @@
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>Finds the messages for a poll: a suspect first, then by priority, or else redeliveries and new messages in log order.</summary>
+internal sealed class MessageSelector(DeliveryState state, GroupReader reader, LeaseGranter granter, LaneSelector byLane)
+{
+    private readonly Lock gate = state.Gate;
+    private readonly GroupLeases leases = state.Leases;
+    private readonly GroupView partition = state.Partition;
+    private readonly DeliveryServices services = state.Services;
+
+    /// <summary>Leases messages to the poll. The leases do not expire until the caller starts their time.</summary>
+    public async ValueTask<Error> SelectAsync(Poll poll)
+    {
+        await LeaseSuspectAsync(poll);
+        long started = services.Time.GetTimestamp();
+        while (true)
+        {
+            int dropped = poll.Dropped.Count;
+            bool isByLane = byLane.IsByLane(poll.Request);
+            poll.IsByLane |= isByLane;
+            Error error = isByLane ? await byLane.LeaseByLaneAsync(poll) : await LeaseWaitingAsync(poll);
+            if (!isByLane && error.Code == ErrorCode.None && !MustWait(poll.Request.Visibility))
+            {
+                error = await LeaseFreshAsync(poll);
+            }
+
+            // Dropping a message can release the next message of its key.
+            if (
+                error.Code != ErrorCode.None
+                || poll.Dropped.Count == dropped
+                || poll.MessagesLeft <= 0
+                || services.Time.GetElapsedTime(started) >= PollBudget.Dropping
+            )
+            {
+                return error;
+            }
+        }
+    }
+
+    /// <summary>Returns an upper bound on the messages that the poll can lease. The caller holds <c>gate</c>.</summary>
+    public int DemandOf(Poll poll) =>
+        leases.HasWaiting(state.Now) || leases.HasSuspects(state.Now) || state.Lanes is { IsEmpty: false }
+            ? granter.CapacityFor(poll)
+            : (int)Math.Min(granter.CapacityFor(poll), leases.MayLookFurther ? partition.StableEnd - leases.Next : 0);
+
+    /// <summary>Returns whether redeliveries must go first. Required for exclusive members, which commit by offset.</summary>
+    private bool MustWait(TimeSpan? visibility)
+    {
+        lock (gate)
+        {
+            return visibility == LeaseRequest.Forever && leases.HasWaiting(state.Now);
+        }
+    }
+
+    private async ValueTask LeaseSuspectAsync(Poll poll)
+    {
+        MessageRun? suspect;
+        lock (gate)
+        {
+            suspect =
+                poll.Request.HasMessages || granter.CapacityFor(poll) <= 0 || !leases.HasSuspects(state.Now) ? null : leases.TakeSuspect();
+        }
+
+        if (suspect is not { } run)
+        {
+            return;
+        }
+
+        bool isReserved = await services.Poison.TryReserveAsync(state.Group, poll.Request.Consumer);
+        using FetchResult? read = isReserved ? await reader.ReadAsync(poll, run.First, 1) : null;
+        if (read?.Error.Code is not (ErrorCode.None or ErrorCode.OffsetOutOfRange) || (read.IsOk && read.NextOffset <= run.First))
+        {
+            lock (gate)
+            {
+                leases.RequeueSuspect(run);
+            }
+        }
+        else if (granter.Lease(poll, read.Slices, run.First, run.End, run.History) > 0)
+        {
+            poll.Carry(read);
+        }
+
+        if (isReserved)
+        {
+            services.Poison.Release(state.Group, poll.Request.Consumer);
+        }
+    }
+
+    private async ValueTask<Error> LeaseWaitingAsync(Poll poll)
+    {
+        Offset leased = Offset.None;
+        for (int reads = 0; reads < PollBudget.MaxReads; reads++)
+        {
+            MessageRun run;
+            lock (gate)
+            {
+                lock (services.Consumers.GateOf(state.Group, poll.Request.Consumer))
+                {
+                    if (
+                        granter.CapacityFor(poll) is not (> 0 and int room)
+                        || (
+                            !leases.TryFollow(leased, state.Now, DeliveryState.NeverReached, out run)
+                            && !leases.TryTakeWaiting(state.Now, room + poll.Dropped.Count, out run)
+                        )
+                    )
+                    {
+                        return default;
+                    }
+
+                    long? key = run.Count == 1 ? leases.KeyOf(run.First) : null;
+                    if (run.Count <= room && poll.Carries(run) && (leases.Keys is null || key is not null))
+                    {
+                        leased = leases.TryAdmit(key, run, state.Now) ? run.First : Offset.None;
+                        granter.Lease(poll, leased.IsNone ? default : run);
+                        reads--; // no read was needed
+                        continue;
+                    }
+                }
+            }
+
+            using FetchResult read = await reader.ReadAsync(
+                poll,
+                run.First,
+                leases.IsOrdered ? poll.BytesLeft : reader.BytesFor(run.Count, poll.BytesLeft)
+            );
+            if (read.IsOk ? poll.Overflows(read) : read.Error.Code != ErrorCode.OffsetOutOfRange)
+            {
+                state.GiveBack(run);
+                return read.Error;
+            }
+
+            if (!read.IsOk)
+            {
+                lock (gate)
+                {
+                    leases.EndBelow(partition.LogStart);
+                }
+            }
+
+            // Requeue messages beyond the read. Messages missing within its range were compacted or expired, and count as settled.
+            Offset reached = read.IsOk
+                ? Offset.Min(read.NextOffset, run.End)
+                : Offset.Min(Offset.Max(run.First, partition.LogStart), run.End);
+            if (reached < run.End)
+            {
+                state.GiveBack(run with { First = reached, Count = (int)(run.End - reached) });
+            }
+
+            if (granter.Lease(poll, read.Slices, run.First, reached, run.History) > 0)
+            {
+                leased = granter.LeaseFollowers(poll, read, run.First);
+                poll.Carry(read);
+            }
+            else if (leases.Keys is not null)
+            {
+                leased = Offset.None; // its follower is throttled
+            }
+        }
+
+        return default;
+    }
+
+    private async ValueTask<Error> LeaseFreshAsync(Poll poll)
+    {
+        int atLeast = 1;
+        for (int reads = 0; reads < PollBudget.MaxReads; reads++)
+        {
+            Offset from;
+            int bytes;
+            lock (gate)
+            {
+                leases.PassTo(partition.LogStart); // skip unread messages deleted by retention
+                if (
+                    granter.CapacityFor(poll) <= 0
+                    || leases.Next == partition.StableEnd
+                    || !leases.MayLookFurther
+                    || !byLane.IsLogOrderGood(poll.Request)
+                )
+                {
+                    return default;
+                }
+
+                from = leases.Next;
+
+                // Key-ordered groups read the limit, because most messages may be blocked.
+                bytes = Math.Max(atLeast, leases.IsOrdered ? poll.BytesLeft : reader.BytesToFind(granter.CapacityFor(poll), poll));
+            }
+
+            using FetchResult read = await reader.ReadAsync(poll, from, bytes, isScan: true);
+            if (read.Error.Code == ErrorCode.OffsetOutOfRange)
+            {
+                continue; // deleted by retention during the read
+            }
+
+            if (!read.IsOk || read.Slices.Count == 0 || poll.Overflows(read))
+            {
+                return read.Error;
+            }
+
+            if (LeaseNext(poll, read))
+            {
+                poll.Carry(read);
+                atLeast = 1;
+            }
+            else
+            {
+                // Only state records or throttled keys, perhaps a long run of them.
+                atLeast = Math.Max(GroupReader.SmallestRead, Math.Min(2 * atLeast, Math.Min(poll.BytesLeft, GroupReader.MaxScanBytes)));
+            }
+        }
+
+        return default;
+    }
+
+    /// <summary>Leases the fetched messages that no concurrent poll has taken.</summary>
+    private bool LeaseNext(Poll poll, FetchResult read)
+    {
+        lock (gate)
+        {
+            int before = poll.Leases.Count;
+            Offset end = byLane.IgnoresPriorities(poll.Request) ? read.NextOffset : byLane.EndOfPlain(read.NextOffset);
+            while (leases.Next < end && granter.CapacityFor(poll) > 0 && leases.MayLookFurther)
+            {
+                OffsetRange? settled = leases.SettledFrom(leases.Next);
+                Offset upTo = settled is { } range && range.First < end ? range.First : end;
+                Offset passed = granter.LeaseUnderGate(poll, read.Slices, leases.Next, upTo, null);
+                leases.PassTo(passed);
+            }
+
+            return poll.Leases.Count > before;
+        }
+    }
+}

@@ -1,0 +1,305 @@
+using GoQueue.Broker.Delivery.Activity;
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Tracing;
+using GoQueue.Core;
+using GoQueue.Core.Scheduling;
+using GoQueue.Partitions.Cursors;
+
+namespace GoQueue.Broker.Delivery.Settling;
+
+/// <summary>Applies acknowledgements, nacks, rejections and extensions to leases, and expires the others.</summary>
+internal sealed class LeaseSettler(
+    DeliveryState state,
+    DurableState durable,
+    OpenSettlements open,
+    MessageEnder ender,
+    DeliveryActivity activity
+)
+{
+    private readonly Lock gate = state.Gate;
+    private readonly GroupLeases leases = state.Leases;
+    private readonly GroupView partition = state.Partition;
+    private readonly DeliveryServices services = state.Services;
+    private int expiring; // running tasks that handle expired leases; guarded by gate
+
+    public bool IsExpiring
+    {
+        get
+        {
+            lock (gate)
+            {
+                return expiring > 0 || leases.NextExpiry <= state.Now;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Settles messages and returns one outcome per receipt. If settlement fails, the message stays leased or is redelivered.
+    /// </summary>
+    /// <param name="transaction">Null settles immediately.</param>
+    public async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(SettleOperation operation, ProducerIdentity? transaction)
+    {
+        SettleOutcome[] outcomes = new SettleOutcome[operation.Receipts.Count];
+        List<SettlingMessages> taken = SettlingMessages.Joined(Take(operation, outcomes));
+        if (taken.Count == 0) // every receipt was rejected, extended or released
+        {
+            if (operation.Settlement == Settlement.Withdraw)
+            {
+                await durable.SaveRatesAsync();
+            }
+
+            Receipt[] changed =
+                durable.HasLeases || services.SettingsOf(state.Group).DurableLeases
+                    ? [.. operation.Receipts.Where((_, i) => outcomes[i].Error.Code == ErrorCode.None)]
+                    : [];
+            return changed.Length > 0 && await durable.ChangeAsync(changed) is { Code: not ErrorCode.None } unsure
+                ? Array.ConvertAll(outcomes, one => one.Error.Code == ErrorCode.None ? new SettleOutcome(unsure, UnixMillis.None) : one)
+                : outcomes;
+        }
+
+        if (transaction is { } known)
+        {
+            await open.EnlistAsync(known, operation, taken, outcomes);
+            return outcomes;
+        }
+
+        // Handle retriable and terminal messages separately, each with its own outcome.
+        int maxFailures = services.MaxFailuresOf(partition, state.Group);
+        List<SettlingMessages> over =
+            operation.Settlement == Settlement.Return ? taken.FindAll(one => IsLastAttempt(one.Run, maxFailures))
+            : operation.Settlement is Settlement.Reject or Settlement.Expire ? taken
+            : [];
+        List<SettlingMessages> again = operation.Settlement == Settlement.Return ? [.. taken.Except(over)] : [];
+        if (operation.Settlement == Settlement.Acknowledge)
+        {
+            Error error = await ender.AcknowledgeAsync(taken.ConvertAll(one => one.Run));
+            SettlingMessages.RecordResult(outcomes, taken, error);
+            services.Metrics.Acknowledged(error.Code == ErrorCode.None ? taken.Sum(one => one.Run.Count) : 0);
+            if (error.Code == ErrorCode.None)
+            {
+                taken.ForEach(one => state.Tracer.Add(TraceStep.Acked, one.Run));
+            }
+        }
+
+        if (again.Count > 0)
+        {
+            again.ForEach(one => state.Tracer.Failed(TraceStep.Nacked, one.Run, operation.Reason, operation.Delay));
+            // The backoff depends on the number of failures.
+            await TaskWaiting.AllAsync(
+                again
+                    .GroupBy(static one => one.Run.History.Failures)
+                    .Select(async same =>
+                        SettlingMessages.RecordResult(
+                            outcomes,
+                            [.. same],
+                            await ReturnAsync(
+                                [.. same.Select(static one => one.Run with { History = one.Run.History.Failed() })],
+                                operation.Delay
+                            )
+                        )
+                    )
+            );
+        }
+
+        string reason = operation.Reason
+            ?? (
+                operation.Settlement == Settlement.Reject ? "rejected"
+                : over.Exists(one => one.Run.History.Failures + 1 < maxFailures) ? MessageEnder.RetentionReason
+                : "returned too often"
+            );
+        if (operation.Settlement == Settlement.Expire)
+        {
+            reason = "expired";
+        }
+        else
+        {
+            services.Metrics.Failed(again.Concat(over).Sum(one => one.Run.Count));
+            over = over.ConvertAll(one => one with { Run = one.Run with { History = one.Run.History.Failed() } });
+        }
+
+        TraceStep step = operation.Settlement switch
+        {
+            Settlement.Return => TraceStep.Nacked,
+            Settlement.Expire => TraceStep.Expired,
+            _ => TraceStep.Rejected,
+        };
+        over.ForEach(one => state.Tracer.Failed(step, one.Run, operation.Reason));
+        await TaskWaiting.AllAsync(
+            over.Select(async one =>
+                SettlingMessages.RecordResult(
+                    outcomes,
+                    [one],
+                    await ender.EndAsync(one.Run, operation.GroupName, reason, operation.Settlement)
+                )
+            )
+        );
+
+        return outcomes;
+    }
+
+    /// <summary>Revokes expired leases. The expiry of a lease that a client has received counts as a failure.</summary>
+    public void Expire()
+    {
+        List<MessageRun>? failed = null;
+        List<MessageRun>? lost = null;
+        lock (gate)
+        {
+            while (leases.TryExpire(state.Now, out Lease? lease))
+            {
+                if (state.Unconfirmed.Remove(lease!.Delivery))
+                {
+                    // This is no failure. The attempt number still advances, because only the confirmation may have been lost.
+                    List<MessageRun> runs = [new(lease.First, lease.Count, lease.History), .. leases.TakeAll(lease.Delivery)];
+                    state.Release(runs);
+                    (lost ??= []).AddRange(runs);
+                    continue;
+                }
+                int others = services.Consumers.CountOf(state.Group, lease.Consumer);
+                (failed ??= []).Add(
+                    services.Poison.Expire(state.Group, lease, others, services.MaxFailuresOf(partition, state.Group), state.Now)
+                );
+                activity.LeaseExpired(lease.Consumer, lease.Count);
+            }
+
+            expiring += failed is null ? 0 : 1;
+        }
+
+        if (lost is not null)
+        {
+            state.Limiter?.Update();
+            _ = durable.ReleaseAsync(lost);
+        }
+
+        if (failed is not null)
+        {
+            services.Metrics.Expired(failed.Sum(run => run.Count));
+            failed.ForEach(run => state.Tracer.Failed(TraceStep.TimedOut, run));
+            state.Limiter?.Update();
+            _ = AfterExpiryAsync(failed);
+        }
+    }
+
+    /// <summary>
+    /// Dead-letters messages rejected in a committed transaction. They are never redelivered, even by the next leader, because the
+    /// rejection was confirmed to the consumer. Never throws; failures are retried.
+    /// </summary>
+    public void DeadLetterRejected()
+    {
+        List<MessageRun> due = [];
+        lock (gate)
+        {
+            while (leases.TryTakeRejected(state.Now, out MessageRun run))
+            {
+                due.Add(run);
+            }
+        }
+
+        due.ForEach(run => _ = ender.EndAsync(run, services.NameOf(state.Group), "rejected", Settlement.Reject).AsTask());
+    }
+
+    /// <summary>Takes the messages out of their leases, or renews them.</summary>
+    private List<SettlingMessages> Take(SettleOperation operation, SettleOutcome[] outcomes)
+    {
+        Expire();
+        List<SettlingMessages> taken = new(operation.Receipts.Count);
+        List<MessageRun>? withdrawn = null;
+        TimeSpan now = state.Now;
+        lock (gate)
+        {
+            for (int i = 0; i < operation.Receipts.Count; i++)
+            {
+                Receipt receipt = operation.Receipts[i];
+                string consumer = leases.ConsumerOf(receipt.Delivery);
+                if (!leases.Take(receipt.Delivery, receipt.First, receipt.Count, now).TryGet(out MessageRun run, out Error error))
+                {
+                    outcomes[i] = new SettleOutcome(error, UnixMillis.None);
+                    continue;
+                }
+
+                state.Confirm(receipt.Delivery);
+                activity.Settled(consumer, operation.Settlement, run.Count, now);
+                if (operation.Settlement is Settlement.Withdraw or Settlement.Expire)
+                {
+                    state.Limiter?.Refund(run);
+                }
+
+                if (operation.Settlement == Settlement.Withdraw)
+                {
+                    (withdrawn ??= []).Add(run);
+                }
+                else if (operation.Settlement != Settlement.Extend)
+                {
+                    taken.Add(new SettlingMessages(run, [i]));
+                }
+                else if (operation.Delay is not { Ticks: > 0 } visibility)
+                {
+                    leases.GiveBack(run); // returned unprocessed, so not a failure
+                    state.Wake();
+                }
+                else
+                {
+                    leases.Renew(receipt.Delivery, run, consumer, now + visibility);
+                    outcomes[i] = new SettleOutcome(default, new UnixMillis(state.Wall.Value + (long)visibility.TotalMilliseconds));
+                    state.Tracer.Add(TraceStep.Extended, run, outcomes[i].LeaseExpiresAt);
+                    state.Wake(); // the lease may now end earlier
+                }
+            }
+
+            if (withdrawn is not null)
+            {
+                state.Withdraw(withdrawn);
+            }
+        }
+
+        state.Limiter?.Update();
+        return taken;
+    }
+
+    private async ValueTask<Error> ReturnAsync(List<MessageRun> failed, TimeSpan? delay)
+    {
+        TimeSpan rest = delay ?? services.BackoffOf(partition.Topic, state.Group, failed[0].History.Failures, failed[0].First);
+        PublishReceipt noted = await RecordFailuresAsync(failed, rest);
+        state.GiveBack(failed, state.Now + rest);
+        return noted.Error;
+    }
+
+    private ValueTask<PublishReceipt> RecordFailuresAsync(List<MessageRun> failed, TimeSpan rest)
+    {
+        List<FailedMessages> runs = failed.ConvertAll(run => new FailedMessages(run.First, run.End, run.History.Failures, UnixMillis.None));
+        return partition.AppendStateAsync(
+            CursorRecords.Failed(state.Group, runs, new UnixMillis(state.Wall.Value + (long)rest.TotalMilliseconds), state.Wall),
+            state.Leadership
+        );
+    }
+
+    /// <summary>Requeues or dead-letters expired messages. Never throws; if a write fails, the messages are redelivered.</summary>
+    private async Task AfterExpiryAsync(List<MessageRun> failed)
+    {
+        int maxFailures = services.MaxFailuresOf(partition, state.Group);
+        List<MessageRun> again = failed.FindAll(run =>
+            (run.History.Failures < maxFailures || run.History.IsSuspect) && !state.HasOutlivedRetention(run)
+        );
+        if (again.Count > 0)
+        {
+            state.GiveBack(again, state.Now); // no backoff: the visibility timeout has already elapsed
+            await RecordFailuresAsync(again, TimeSpan.Zero);
+        }
+
+        foreach (MessageRun run in failed.Except(again))
+        {
+            await ender.EndAsync(run, services.NameOf(state.Group), "not settled in time", Settlement.Return);
+        }
+
+        lock (gate)
+        {
+            expiring--;
+        }
+    }
+
+    private bool IsLastAttempt(in MessageRun run, int maxFailures) =>
+        run.History.Failures + 1 >= maxFailures || state.HasOutlivedRetention(run);
+}

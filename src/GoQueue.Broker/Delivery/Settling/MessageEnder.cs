@@ -1,0 +1,233 @@
+using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delivery.Activity;
+using GoQueue.Broker.Delivery.DeadLettering;
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Tracing;
+using GoQueue.Core;
+using GoQueue.Core.Scheduling;
+using GoQueue.Partitions.Cursors;
+
+namespace GoQueue.Broker.Delivery.Settling;
+
+/// <summary>Ends messages for a group: acknowledges, discards or dead-letters them. If that fails, the messages are redelivered.</summary>
+internal sealed class MessageEnder(DeliveryState state, DurableState durable, OpenSettlements open, DeliveryActivity activity)
+{
+    /// <summary>The reason of a failed message that retention removes before its next attempt.</summary>
+    public const string RetentionReason = "retention ended before the next attempt";
+
+    private readonly Lock gate = state.Gate;
+    private readonly GroupLeases leases = state.Leases;
+    private readonly GroupView partition = state.Partition;
+    private readonly DeliveryServices services = state.Services;
+    private readonly DeadLetterCircuitBreaker circuitBreaker = new();
+    private readonly DeadLetterBackoff deadLetterBackoff = new(); // guarded by gate
+
+    /// <summary>The message that the dead-letter topic last rejected, and the error.</summary>
+    public (Offset Message, Error Error) Rejection
+    {
+        get
+        {
+            lock (gate)
+            {
+                return (deadLetterBackoff.Message, deadLetterBackoff.LastError);
+            }
+        }
+    }
+
+    public ValueTask<Error> AcknowledgeAsync(List<MessageRun> runs)
+    {
+        circuitBreaker.Reset();
+        return CommitSettlementAsync(runs, TimeSpan.Zero);
+    }
+
+    /// <summary>Ends the messages that a poll has dropped. Expired messages that are not dead-lettered share one record.</summary>
+    public async Task DropAsync(DroppedMessages dropped)
+    {
+        string name = services.NameOf(state.Group);
+        List<Task> ending = dropped.Retired.ConvertAll<Task>(run => EndAsync(run, name, RetentionReason, Settlement.Reject).AsTask());
+        dropped.Expired.ForEach(run => state.Tracer.Failed(TraceStep.Expired, run));
+        if (DeadLetters(Settlement.Expire))
+        {
+            ending.AddRange(dropped.Expired.Select(run => EndAsync(run, name, "expired", Settlement.Expire).AsTask()));
+        }
+        else if (dropped.Expired.Count > 0)
+        {
+            dropped.Expired.ForEach(run => state.Tracer.Failed(TraceStep.Discarded, run, "expired"));
+            ending.Add(CommitSettlementAsync(dropped.Expired, RetryBackoff.AfterLast(partition.Topic, 1, Offset.Zero)).AsTask());
+        }
+
+        await TaskWaiting.AllAsync(ending);
+    }
+
+    /// <summary>Dead-letters and settles the messages in one transaction, or discards them.</summary>
+    /// <param name="end">
+    /// Return means that attempts are exhausted, which a consumer outage could cause for every message. Reject and Expire are explicit
+    /// requests.
+    /// </param>
+    public async ValueTask<Error> EndAsync(MessageRun run, string groupName, string reason, Settlement end)
+    {
+        // A consumer cannot know that a nack was the last one, so the nack ends the later leases of the key like any other.
+        Task revoked = Task.CompletedTask;
+        if (end == Settlement.Return && leases.IsOrdered)
+        {
+            lock (gate)
+            {
+                leases.RevokeFollowers(run);
+            }
+
+            revoked = durable.ReleaseAsync([run]);
+        }
+
+        Error error = await MoveAsync(run, groupName, reason, end);
+        await revoked;
+        return error;
+    }
+
+    /// <summary>
+    /// Applies the outcomes of transactions that have ended, and dead-letters the messages that they failed for the last time.
+    /// </summary>
+    public async Task DecideAsync()
+    {
+        foreach ((MessageRun run, string reason, bool isAsked) in await open.DecideAsync())
+        {
+            // not awaited; never throws
+            _ = EndAsync(run, services.NameOf(state.Group), reason, isAsked ? Settlement.Reject : Settlement.Return).AsTask();
+        }
+    }
+
+    /// <summary>Appends the settlement and waits for the commit. After that, no leader redelivers the messages.</summary>
+    private async ValueTask<Error> CommitSettlementAsync(List<MessageRun> runs, TimeSpan rest)
+    {
+        Error error = await state.Settlements.AppendAsync(runs);
+        if (error.Code != ErrorCode.None)
+        {
+            await RequeueAsync(runs, rest); // The record may still commit, which the next leader will see. This leader can only redeliver.
+        }
+        else if (leases.IsOrdered)
+        {
+            lock (gate)
+            {
+                runs.ForEach(run => leases.End(run.First, run.End));
+                state.Wake();
+            }
+        }
+
+        return error;
+    }
+
+    private bool DeadLetters(Settlement end) =>
+        services.SettingsOf(state.Group).DeadLettersIn(partition.Topic) && (end != Settlement.Expire || partition.Topic.DeadLetterExpired);
+
+    private async ValueTask RequeueAsync(List<MessageRun> runs, TimeSpan rest)
+    {
+        state.GiveBack(runs, state.Now + rest);
+        await durable.ReleaseAsync(runs);
+    }
+
+    private async ValueTask<Error> MoveAsync(MessageRun run, string groupName, string reason, Settlement end)
+    {
+        TimeSpan rest = RetryBackoff.AfterLast(partition.Topic, Math.Max(1, run.History.FailureCount), run.First);
+        if (end == Settlement.Return && !circuitBreaker.TryAcquire(run.Count))
+        {
+            await RequeueAsync([run], rest);
+            return default;
+        }
+
+        if (!DeadLetters(end))
+        {
+            state.Tracer.Failed(TraceStep.Discarded, run, reason);
+            return await CommitSettlementAsync([run], TimeSpan.Zero);
+        }
+
+        if (CheckDeadLetterBackoff(run, rest) is { Code: not ErrorCode.None } cause)
+        {
+            await durable.ReleaseAsync([run]);
+            return cause;
+        }
+
+        using DeliveryUsage.Pin pin = state.Usage.Hold();
+        bool isSettling = false;
+        int isRecorded = 0;
+        MessageRun told = run with { History = run.History with { Failures = run.History.FailureCount } };
+        Error moved = await services.DeadLetters.MoveAsync(partition, new DeadLetterRun(told, groupName, reason, transaction =>
+            {
+                isSettling = true;
+                SharedBuffer settled = CursorRecords.Settled(state.Group, [new OffsetRange(run.First, run.End)], state.Wall);
+                return open.EnlistAsync(transaction, [run], settled, rest: rest, deadLettered: RecordDeadLetters);
+            }));
+        if (moved.Code == ErrorCode.None)
+        {
+            RecordDeadLetters();
+        }
+
+        RecordDeadLetterResult(run, groupName, moved);
+
+        if (isSettling)
+        {
+            await DecideAsync();
+        }
+        else
+        {
+            await RequeueAsync([run], rest);
+        }
+
+        return moved;
+
+        // The response to the commit and the commit marker arrive in either order, and the response can be lost.
+        void RecordDeadLetters()
+        {
+            if (Interlocked.Exchange(ref isRecorded, 1) == 0)
+            {
+                services.Metrics.DeadLetters(run.Count);
+                activity.DeadLettered(run.Count);
+                state.Tracer.Failed(TraceStep.DeadLettered, run, reason);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns None if dead-lettering may proceed. During the backoff after a rejection, postpones the messages and returns that error.
+    /// </summary>
+    private Error CheckDeadLetterBackoff(in MessageRun run, TimeSpan rest)
+    {
+        Error reason;
+        lock (gate)
+        {
+            TimeSpan pause = deadLetterBackoff.RemainingAt(state.Now);
+            if (pause == TimeSpan.Zero)
+            {
+                return default;
+            }
+
+            reason = deadLetterBackoff.LastError;
+            leases.Wait(run, state.Now + (pause > rest ? pause : rest));
+            state.Wake();
+        }
+
+        services.Metrics.DeadLettersRejected(run.Count);
+        return reason;
+    }
+
+    private void RecordDeadLetterResult(in MessageRun run, string groupName, Error moved)
+    {
+        bool isNews;
+        lock (gate)
+        {
+            if (moved.Code == ErrorCode.None)
+            {
+                deadLetterBackoff.Reset();
+                return;
+            }
+
+            isNews = deadLetterBackoff.RecordFailure(run.First, moved, state.Now);
+        }
+
+        services.Metrics.DeadLettersRejected(run.Count);
+        if (isNews)
+        {
+            services.LogDeadLetterRejection(partition.Partition, groupName, moved);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Transactions.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Scheduling;
+using GoQueue.Metadata.Groups;
+
+namespace GoQueue.Broker.Delivery.Settling;
+
+/// <summary>Sends each partition's receipts to its leader.</summary>
+internal sealed class SettleRouter(GroupMembership membership, IPartitionRoutes routes)
+{
+    public async ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(SettleRequest request, CancellationToken cancellationToken)
+    {
+        if (!(await membership.FindAsync(request.Group, cancellationToken)).TryGet(out GroupImage? group, out Error error))
+        {
+            return error;
+        }
+
+        SettleOutcome[] outcomes = new SettleOutcome[request.Receipts.Count];
+        Dictionary<TopicPartition, List<int>> byPartition = [];
+        for (int i = 0; i < outcomes.Length; i++)
+        {
+            if (request.Receipts[i] is not { } receipt)
+            {
+                outcomes[i] = new SettleOutcome(
+                    new Error(ErrorCode.UnknownReceipt, "the receipt is malformed: send the receipt from the poll response unchanged"),
+                    UnixMillis.None
+                );
+                continue;
+            }
+
+            if (!byPartition.TryGetValue(receipt.Partition, out List<int>? places))
+            {
+                byPartition.Add(receipt.Partition, places = []);
+            }
+
+            places.Add(i);
+        }
+
+        await TaskWaiting.AllAsync(byPartition.Select(one => SettleAsync(request, group, one.Key, one.Value, outcomes)));
+        return outcomes;
+    }
+
+    private async Task SettleAsync(
+        SettleRequest request,
+        GroupImage group,
+        TopicPartition partition,
+        List<int> places,
+        SettleOutcome[] outcomes
+    )
+    {
+        SettleOperation operation = new(
+            group.Id,
+            group.Name,
+            request.Settlement,
+            request.Delay,
+            request.Reason,
+            places.ConvertAll(i => request.Receipts[i]!.Value)
+        );
+
+        // Not cancellable: the caller would not know the outcome.
+        using OperationReply reply = await routes.OperateAsync(
+            partition,
+            operation.ToOperation().In(request.Transaction),
+            CancellationToken.None
+        );
+        SettleOutcome[]? settled = reply.Error.Code == ErrorCode.None ? SettleReply.Read(reply.Body.Span) : null;
+        for (int i = 0; i < places.Count; i++)
+        {
+            outcomes[places[i]] =
+                settled?.Length == places.Count
+                    ? settled[i]
+                    : new SettleOutcome(SettleReply.ToSettleError(reply.Error, partition), UnixMillis.None);
+        }
+    }
+}

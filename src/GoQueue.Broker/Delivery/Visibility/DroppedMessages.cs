@@ -1,0 +1,102 @@
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+
+namespace GoQueue.Broker.Delivery.Visibility;
+
+/// <summary>
+/// The messages that one poll ends instead of leasing: those whose TTL has expired, and the failed messages that retention waits for. They
+/// use no permit and no attempt. Batches without a TTL are not decoded.
+/// </summary>
+/// <param name="retriesBelow">Failed messages below this offset are dropped.</param>
+internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow)
+{
+    private HashSet<Offset>? scanned; // base offsets of the batches that may have a TTL
+    private HashSet<Offset>? expired;
+
+    public List<MessageRun> Expired { get; } = [];
+
+    public List<MessageRun> Retired { get; } = [];
+
+    public int Count { get; private set; }
+
+    /// <summary>Finds the expired messages in the batches that overlap a range.</summary>
+    public void Scan(ReadOnlySpan<byte> batches, Offset from, Offset upTo)
+    {
+        foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches))
+        {
+            RecordBatchHeader header = new(batch);
+            if (header.BaseOffset >= upTo)
+            {
+                return;
+            }
+
+            if (header.NextOffset <= from || scanned?.Contains(header.BaseOffset) is true || !RecordTtl.MayBeIn(batch))
+            {
+                continue;
+            }
+
+            (scanned ??= []).Add(header.BaseOffset);
+
+            // Corruption is reported later, when the batch is decoded for the consumer.
+            using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+            foreach (Record record in reader)
+            {
+                Check(record);
+            }
+        }
+    }
+
+    /// <summary>Like <see cref="Scan"/>, for a record that is already decoded.</summary>
+    public void Check(in Record record)
+    {
+        if (RecordTtl.IsExpired(record, now))
+        {
+            (expired ??= []).Add(record.Offset);
+        }
+    }
+
+    /// <summary>Returns whether a scanned message must be dropped.</summary>
+    public bool Includes(Offset message, in DeliveryAttempts attempts) =>
+        IsExpired(message) || (attempts.Failures > 0 && message < retriesBelow);
+
+    /// <summary>Returns the longest prefix of scanned messages that are all leased, or all dropped for the same reason.</summary>
+    public MessageRun PrefixOf(in MessageRun run)
+    {
+        int count = run.History.Failures > 0 && run.First < retriesBelow ? (int)Math.Min(run.Count, retriesBelow - run.First) : run.Count;
+        if (expired is not null)
+        {
+            bool isExpired = IsExpired(run.First);
+            int same = 1;
+            while (same < count && IsExpired(run.First + same) == isExpired)
+            {
+                same++;
+            }
+
+            count = same;
+        }
+
+        return run with
+        {
+            Count = count,
+        };
+    }
+
+    /// <summary>Takes over messages that are dropped for the same reason.</summary>
+    public void Add(in MessageRun run)
+    {
+        List<MessageRun> runs = IsExpired(run.First) ? Expired : Retired;
+        if (runs is [.., var last] && last.End == run.First && last.History == run.History)
+        {
+            runs[^1] = last with { Count = last.Count + run.Count };
+        }
+        else
+        {
+            runs.Add(run);
+        }
+
+        Count += run.Count;
+    }
+
+    private bool IsExpired(Offset message) => expired?.Contains(message) is true;
+}

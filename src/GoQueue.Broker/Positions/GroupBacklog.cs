@@ -1,0 +1,40 @@
+using GoQueue.Core;
+using GoQueue.Partitions;
+using GoQueue.Partitions.Cursors;
+
+namespace GoQueue.Broker.Positions;
+
+/// <summary>
+/// The one definition of a group's backlog in a partition: the retained messages that the group has not settled. Retention, the loss count
+/// and purges use it as it is. Consumer lag subtracts the expired, filtered and compacted messages, which only a scan of the log can find;
+/// the leader settles those when they hold back retention. Use it only on the partition loop.
+/// </summary>
+internal readonly struct GroupBacklog(PartitionState state, GroupCursor cursor)
+{
+    private static readonly GroupCursor Unread = GroupCursor.At(Offset.Zero);
+
+    /// <summary>Returns the backlog of a reader that has settled nothing.</summary>
+    public static GroupBacklog OfAll(PartitionState state) => new(state, Unread);
+
+    /// <summary>Counts the unsettled messages in <c>[from, end)</c>.</summary>
+    public long Count(Offset from, Offset end) =>
+        ReferenceEquals(cursor, Unread) ? state.Cursors.CountMessages(from, end) : state.Cursors.CountUnsettled(cursor, from, end);
+
+    /// <summary>Returns the first offset in <c>[from, end)</c> that may hold an unsettled message, or <paramref name="end"/>.</summary>
+    public Offset First(Offset from, Offset end) => state.Cursors.FirstUnsettled(cursor, from, end);
+
+    /// <summary>Returns the first message in <c>[from, end)</c> that has failed and is not settled, or <paramref name="end"/>.</summary>
+    public Offset FirstRetry(Offset from, Offset end)
+    {
+        foreach (FailedMessages run in cursor.Failures)
+        {
+            Offset first = cursor.SkipSettled(Offset.Max(from, run.First));
+            if (first < run.End || run.First >= end)
+            {
+                return Offset.Min(first, end);
+            }
+        }
+
+        return end;
+    }
+}

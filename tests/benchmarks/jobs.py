@@ -1,0 +1,156 @@
+#!/usr/bin/env python3
+"""The section `fleets` of tests/benchmarks/run: the cost of a job with many waiting workers. Prints rows of the report.
+
+usage: jobs.py BIN_DIR [SECONDS]
+"""
+import asyncio, contextlib, json, os, resource, socket, statistics, subprocess, sys, tempfile, time
+
+BIN, SECONDS = sys.argv[1], float(sys.argv[2]) if len(sys.argv) > 2 else 10
+JOBS_PER_SECOND, IDLE_WORKERS, WAIT_MS = 100, 10_000, 30_000
+
+
+class Connection:
+    """One HTTP/1.1 connection on loopback."""
+
+    def __init__(self, port):
+        self.port, self.reader, self.writer = port, None, None
+
+    async def call(self, path, body=None):
+        if not self.writer:
+            self.reader, self.writer = await asyncio.open_connection("127.0.0.1", self.port)
+        data = b"" if body is None else json.dumps(body).encode()
+        head = f"{'GET' if body is None else 'POST'} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
+        self.writer.write(f"{head}Content-Length: {len(data)}\r\n\r\n".encode() + data)
+        head, data = (await self.reader.readuntil(b"\r\n\r\n")).lower(), b""
+        if b"content-length:" in head:
+            data = await self.reader.readexactly(int(head.split(b"content-length:")[1].split()[0]))
+        else:
+            while size := int(await self.reader.readline(), 16):
+                data += (await self.reader.readexactly(size + 2))[:-2]
+            await self.reader.readline()
+        if not head.split()[1].startswith(b"2"):
+            raise RuntimeError(f"{path}: {data.decode()}")
+        return json.loads(data) if data.startswith(b"{") else None
+
+    def close(self):
+        if self.writer:
+            self.writer.close()
+
+
+class Cluster:
+    def __init__(self, ports, processes):
+        self.ports, self.processes = ports, processes
+
+    def connect(self, number):
+        return contextlib.closing(Connection(self.ports[number % len(self.ports)]))
+
+    def cpu_seconds(self):
+        fields = [open(f"/proc/{process.pid}/stat").read().rsplit(")", 1)[1].split() for process in self.processes]
+        return sum(int(one[11]) + int(one[12]) for one in fields) / os.sysconf("SC_CLK_TCK")
+
+    def memory_kib(self):
+        return sum(int(open(f"/proc/{process.pid}/status").read().split("RssAnon:")[1].split()[0]) for process in self.processes)
+
+    async def retry(self, number, path, body=None):
+        for attempts_left in reversed(range(600)):
+            try:
+                with self.connect(number) as connection:
+                    return await connection.call(path, body)
+            except (OSError, RuntimeError, asyncio.IncompleteReadError):
+                if not attempts_left:
+                    raise
+                await asyncio.sleep(0.2)
+
+
+@contextlib.asynccontextmanager
+async def start(nodes):
+    with contextlib.ExitStack() as stack:
+        ports = [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(4 * nodes)]
+    peers = ",".join(f"n{i}=127.0.0.1:{ports[4 * i + 3]}" for i in range(nodes))
+    with tempfile.TemporaryDirectory() as data:
+        cluster = Cluster(ports[::4], [])
+        try:
+            for i in range(nodes):
+                options = [part for j, name in enumerate(("http", "grpc", "metrics", "peer")) for part in (f"--{name}-port", str(ports[4 * i + j]))]
+                options += ["--node-id", f"n{i}", "--peers", peers, "--cluster-id", "jobs"] if nodes > 1 else []
+                command = [f"{BIN}/goqueue-server", "--data", f"{data}/n{i}", *options]
+                cluster.processes.append(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+            for i in range(nodes):
+                await cluster.retry(i, "/ready")
+            yield cluster
+        finally:
+            for process in cluster.processes:
+                process.kill()
+                process.wait()
+
+
+@contextlib.asynccontextmanager
+async def fleet(cluster, topic, workers, partitions, latencies):
+    async def work(number):
+        poll = {"topic": topic, "max": 1, "waitMs": WAIT_MS, "consumer": f"worker-{number}"}
+        with cluster.connect(number) as connection:
+            while True:
+                for job in (await connection.call(f"/v1/groups/{topic}/poll", poll))["messages"]:
+                    latencies.append(time.monotonic() - float(job["value"]))
+                    await connection.call(f"/v1/groups/{topic}/ack", {"receipts": [job["receipt"]]})
+
+    await cluster.retry(0, "/v1/topics", {"name": topic, "partitions": partitions})
+    for node in range(len(cluster.ports)):
+        await cluster.retry(node, f"/v1/groups/{topic}/poll", {"topic": topic})
+    tasks = []
+    for number in range(workers):
+        tasks.append(asyncio.create_task(work(number)))
+        await asyncio.sleep(0.001)
+    yield
+    for task in tasks:
+        task.cancel()
+    for outcome in await asyncio.gather(*tasks, return_exceptions=True):
+        if isinstance(outcome, Exception):
+            raise outcome
+
+
+async def paced(cluster, topic, workers, partitions, warm_up=3):
+    """Returns the broker's CPU time per job and the median time from publish to delivery, in milliseconds."""
+
+    async def publish(number, seconds, publishers=6):
+        begun = time.monotonic()
+        with cluster.connect(number) as connection:
+            for job in range(number, int(seconds * JOBS_PER_SECOND), publishers):
+                await asyncio.sleep(begun + job / JOBS_PER_SECOND - time.monotonic())
+                await connection.call(f"/v1/topics/{topic}/publish", {"key": str(job), "value": str(time.monotonic())})
+
+    latencies = []
+    async with fleet(cluster, topic, workers, partitions, latencies):
+        for seconds in (warm_up, SECONDS):
+            latencies.clear()
+            before = cluster.cpu_seconds()
+            await asyncio.gather(*(publish(number, seconds) for number in range(6)))
+        return 1000 * (cluster.cpu_seconds() - before) / len(latencies), 1000 * statistics.median(latencies)
+
+
+def row(*cells):
+    print(f"| {' | '.join(cells)} |", flush=True)
+
+
+async def main():
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    for nodes in (1, 3):
+        async with start(nodes) as cluster:
+            await paced(cluster, "warm-up", 10, 3, warm_up=2 * SECONDS)
+            base = await paced(cluster, "base", 1, 3)
+            conditions = f"{JOBS_PER_SECOND} jobs/s over REST; one worker and 3 partitions: {base[0]:.2f} ms CPU, p50 {base[1]:.1f} ms"
+            for workers, partitions in ((1000, 3), (1, 48), (1000, 48)):
+                cpu, p50 = await paced(cluster, f"jobs-{workers}-{partitions}", workers, partitions)
+                name = f"job cost: nodes {nodes}, workers {workers}, partitions {partitions}"
+                row(name, f"{cpu / base[0]:.2f} x CPU, {p50 / base[1]:.2f} x p50", "<= 1.5 x", conditions)
+            if nodes > 1:
+                memory = cluster.memory_kib()
+                async with fleet(cluster, "idle", IDLE_WORKERS, 3, []):
+                    before = cluster.cpu_seconds()
+                    await asyncio.sleep(WAIT_MS / 1000)
+                    cores, each = (cluster.cpu_seconds() - before) * 1000 / WAIT_MS, (cluster.memory_kib() - memory) / IDLE_WORKERS
+                conditions = f"three nodes; one REST connection each; polls of {WAIT_MS // 1000} s"
+                row(f"{IDLE_WORKERS:,} idle workers", f"{cores:.2f} cores, {each:.0f} KiB each", "< 0.2 cores, <= 50 KiB", conditions)
+
+
+asyncio.run(main())

@@ -1,0 +1,182 @@
+using System.Text;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Transactions;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+using GoQueue.Metadata.Transactions;
+using GoQueue.Testing;
+
+namespace GoQueue.Broker.Tests.Delivery;
+
+/// <summary>Polls, lag and retention agree on what a group still needs.</summary>
+public sealed class BacklogTests
+{
+    private static readonly GroupSettings Filtered = DeclaredGroups.OfOrders with { Filter = "key != 'filtered'" };
+
+    [Theory]
+    [InlineData("plain", 1, 1, true, 1, 1)]
+    [InlineData("filtered", 0, 0, false, 1, 1)]
+    [InlineData("expired", 0, 0, false, 1, 1)]
+    [InlineData("purged", 0, 0, false, 0, 0)]
+    [InlineData("aborted", 0, 0, false, 0, 0)]
+    [InlineData("redriven", 0, 0, false, 1, 1)] // only a group with a filter reads its backlog to measure the lag
+    public async Task Each_reader_counts_each_kind_of_message_as_documented(
+        string kind,
+        int polled,
+        int lag,
+        bool holdsRetention,
+        int lost,
+        int purged
+    )
+    {
+        await using (TestBroker broker = await OpenWithAsync(kind, keepsUnsettled: false))
+        {
+            Assert.Equal(lag, (await broker.Groups.PositionOfAsync()).Lag);
+            Assert.Equal(purged, await PurgeAsync(broker, isDryRun: true));
+            Assert.Equal(polled, (await new Worker(broker.Groups, "billing", "orders").PollAsync()).Count);
+        }
+
+        await using (TestBroker broker = await OpenWithAsync(kind, keepsUnsettled: false))
+        {
+            await ExpireAsync(broker);
+            Assert.Equal(lost, (await broker.Groups.PositionOfAsync()).Lost);
+        }
+
+        await using (TestBroker broker = await OpenWithAsync(kind, keepsUnsettled: true))
+        {
+            int rounds = 0;
+            await Eventually.TrueAsync(
+                async () => await ExpireAsync(broker) > 0 || (holdsRetention && ++rounds == 10),
+                "retention proceeds without a poll"
+            );
+            Assert.Equal(holdsRetention, await ExpireAsync(broker) == 0);
+            Assert.Equal(polled, (await new Worker(broker.Groups, "billing", "orders").PollAsync()).Count);
+        }
+    }
+
+    [Fact]
+    public async Task Expired_messages_use_no_rate()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Rate = new(1, 3_600_000) });
+        await broker.PublishAsync(partition, Expiring(broker, 500));
+        await broker.PublishAsync(partition, Batches.Of("live"));
+        broker.Time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal("live", await new Worker(broker.Groups, "billing", "orders").PollValuesAsync());
+    }
+
+    [Fact]
+    public async Task A_message_that_waits_for_a_retry_is_dead_lettered_before_retention_deletes_it()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { RetentionMillis = 60_000 });
+        await broker.PublishAsync(partition, Batches.Of("a"));
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await worker.SettleAsync(Settlement.Return, await worker.PollAsync(), TimeSpan.FromHours(10));
+
+        broker.Time.Advance(TimeSpan.FromMinutes(2));
+        await Eventually.TrueAsync(async () => await ExpireAsync(broker, TimeSpan.FromMilliseconds(100)) > 0, "retention proceeds");
+
+        Assert.Equal("a", await new Worker(broker.Groups, "inspection", "orders.dlq").PollValuesAsync());
+        Assert.Equal(0, (await broker.Groups.PositionOfAsync()).Lost);
+    }
+
+    [Fact]
+    public async Task Lag_omits_the_messages_that_compaction_removed()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new TopicSettingsPatch { CleanupPolicy = CleanupPolicy.Compact, SegmentMillis = 1000 }
+        );
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        await broker.PublishAsync(partition, Batches.Keyed("x=1", "x=2", "x=3", "y=4"));
+        await broker.CleanAsync("orders");
+
+        Assert.Equal(2, (await broker.Groups.PositionOfAsync()).Lag);
+    }
+
+    private static async Task<TestBroker> OpenWithAsync(string kind, bool keepsUnsettled)
+    {
+        TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new TopicSettingsPatch { RetentionMillis = 60_000, KeepUnsettled = keepsUnsettled }
+        );
+        await broker.GroupAdmin.DeclareAsync(Filtered);
+        await new Worker(broker.Groups, "billing", "orders").PollAsync();
+        if (kind == "aborted")
+        {
+            TransactionId begun = (await broker.Transactions.BeginAsync(new BeginRequest("t", null, string.Empty), default))
+                .Require()
+                .Current;
+            ProducerIdentity producer = new(begun.Producer, begun.Epoch);
+            await broker.PublishAsync(partition, Batches.Within(producer, 0, "a"));
+            (await broker.Transactions.EndAsync(new TransactionReference("t", producer), isCommit: false, default)).Require();
+        }
+        else
+        {
+            using RecordBatchBuilder builder = new();
+            RecordHeader[] headers = kind switch
+            {
+                "expired" => [new RecordHeader(RecordTtl.HeaderName, "1"u8.ToArray())],
+                "redriven" => [new RecordHeader(TargetedBatch.GroupHeader, "audit"u8.ToArray())],
+                _ => [],
+            };
+            builder.TryAppend(UnixMillis.From(broker.Time), Encoding.UTF8.GetBytes(kind), false, "a"u8, false, headers, int.MaxValue);
+            using SharedBuffer built = builder.Build();
+            byte[] batch = built.Span.ToArray();
+            if (kind == "redriven")
+            {
+                TargetedBatch.Mark(batch);
+            }
+
+            await broker.PublishAsync(partition, SharedBuffer.CopyOf(batch));
+        }
+
+        broker.Time.Advance(TimeSpan.FromMilliseconds(10));
+        if (kind == "purged")
+        {
+            await PurgeAsync(broker, isDryRun: false);
+        }
+
+        return broker;
+    }
+
+    private static async Task<long> PurgeAsync(TestBroker broker, bool isDryRun) =>
+        Assert.Single((await broker.Purges.PurgeAsync(new PurgeRequest("orders", "billing", isDryRun), default)).Require()).Messages;
+
+    /// <summary>Lets time pass, applies retention and returns the start of the log.</summary>
+    private static async Task<long> ExpireAsync(TestBroker broker, TimeSpan? time = null)
+    {
+        TopicPartition partition = broker.PartitionsOf("orders")[0];
+        broker.Time.Advance(time ?? TimeSpan.FromMinutes(2));
+        await broker.LoopOf(partition).MaintainAsync();
+        return (await broker.OffsetsAsync(partition)).LogStart.Value;
+    }
+
+    private static SharedBuffer Expiring(TestBroker broker, int count)
+    {
+        using RecordBatchBuilder builder = new();
+        for (int i = 0; i < count; i++)
+        {
+            builder.TryAppend(
+                UnixMillis.From(broker.Time),
+                default,
+                true,
+                "a"u8,
+                false,
+                [new(RecordTtl.HeaderName, "1"u8.ToArray())],
+                int.MaxValue
+            );
+        }
+
+        return builder.Build();
+    }
+}
