@@ -41,6 +41,16 @@ public static class InventoryFile
         FramedFile.Replace(new LogFolder(data, default), FileName, FileKind.ReplicaInventory, to.WrittenSpan);
     }
 
+    /// <summary>Call when an operator has chosen the logs of a stopped node, because the inventory describes the earlier ones.</summary>
+    public static void Delete(ILogDirectory data)
+    {
+        if (data.Exists(FileName))
+        {
+            data.Delete(FileName);
+            data.Sync();
+        }
+    }
+
     internal static SortedDictionary<TopicPartition, InventoryEntry>? Parse(ReadOnlySpan<byte> payload)
     {
         FieldReader from = new(payload);

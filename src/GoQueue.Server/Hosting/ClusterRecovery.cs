@@ -15,6 +15,7 @@ using GoQueue.Metadata.Recovery;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Hosting.DataDirectory;
 using GoQueue.Server.Runtime;
+using GoQueue.Storage;
 using GoQueue.Storage.Directories;
 
 namespace GoQueue.Server.Hosting;
@@ -100,6 +101,7 @@ internal sealed class ClusterRecovery
             FormationProposal proposal = new(voter.Node, voter.Incarnation, record.OwnAttempts + 1, Guid.NewGuid());
             JournalRecovery.Run(data, partitions, now);
             MetadataImage image = metadata.Recover(clusterId, member.LastIndex + SurvivorMetadata.VersionGap, ReadLogs());
+            InventoryFile.Delete(data);
             StoreRecovery.Request(data);
             member.Replace(SurvivorMetadata.WithNewOwner(image, Guid.NewGuid()), genesis, () =>
                 formation.Save(new FormationRecord(FormationStage.Formed, proposal, genesis, proposal.Attempt))
