@@ -54,6 +54,26 @@ public sealed class S3FaultTests
         AssertUnavailable(advice, (await s3.Store.ReadAsync("k", 1, new byte[1], default)).Error);
     }
 
+    [Fact]
+    public async Task A_denial_passes_on_the_reason_of_the_store_without_credentials()
+    {
+        const string Body = "<Error><Code>AccessDenied</Code><Message>Storage quota exceeded for AKIAIOSFODNN7EXAMPLE</Message></Error>";
+        await using ScriptedServer server = new(Response(403, Body));
+        using S3Fixture s3 = new(server.Endpoint, Url);
+
+        AssertUnavailable("Storage quota exceeded for ***)", await s3.Store.DeleteAsync("k", default));
+    }
+
+    [Fact]
+    public async Task A_whole_object_is_read_although_its_ETag_is_not_its_MD5()
+    {
+        string headers = $"Content-Range: bytes 0-3/4\r\nETag: \"{new string('a', 32)}\"\r\n";
+        await using ScriptedServer server = new(Response(206, "abcd", headers));
+        using S3Fixture s3 = new(server.Endpoint, Url);
+
+        Assert.Equal("abcd"u8.ToArray(), (await s3.Store.GetAsync("k", 100, default)).Value);
+    }
+
     [Theory]
     [InlineData(false, "object store")]
     [InlineData(true, "no response within")]

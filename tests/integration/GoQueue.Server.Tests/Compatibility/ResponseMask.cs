@@ -30,7 +30,7 @@ internal sealed partial class ResponseMask(Call call, int scene)
     /// <summary>Fields and headers of which only the type is recorded.</summary>
     private static readonly HashSet<string> Opaque = Set(
         """
-        id receipt secret cursor nextPageToken batches batch member incarnation clusterId topicId traceId
+        id receipt secret cursor nextPageToken batches batch data member incarnation clusterId topicId traceId
         grpc-status-details-bin content-security-policy
         """
     );

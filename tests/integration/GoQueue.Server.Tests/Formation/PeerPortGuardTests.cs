@@ -27,7 +27,15 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
 
     private string Secret => $"peer-auth.secret-file={Path.Combine(folder.Path, "cluster.secret")}";
 
-    public Task InitializeAsync() => File.WriteAllTextAsync(Path.Combine(folder.Path, "cluster.secret"), new string('s', 32));
+    public async Task InitializeAsync()
+    {
+        string path = Path.Combine(folder.Path, "cluster.secret");
+        await File.WriteAllTextAsync(path, new string('s', 32));
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        }
+    }
 
     public async Task DisposeAsync()
     {

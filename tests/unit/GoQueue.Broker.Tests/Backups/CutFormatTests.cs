@@ -2,7 +2,9 @@ using System.Buffers;
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Backups;
 
 namespace GoQueue.Broker.Tests.Backups;
 
@@ -66,6 +68,17 @@ public sealed class CutFormatTests
         Assert.EndsWith("-0000abcd-incomplete-pinned", cut.Key, StringComparison.Ordinal);
         Assert.Equal(cut, CutName.FromKey(cut.Key));
         Assert.Equal(($"parts/0000000002-{Id}/000000000007-{Id}.pack", 9), manifest.Locate(cut.Generation, part));
+    }
+
+    [Theory]
+    [InlineData(FormatLevel.Two)]
+    [InlineData(FormatLevel.Three)]
+    public void An_entry_has_only_the_fields_of_the_level_of_its_cluster(byte level)
+    {
+        BackupState plain = new(new Guid(Id));
+        BackupState full = plain with { HasClaimed = true, CoversAllTopics = true, Predecessor = new Guid(HashOfAbc) };
+        MetadataImage read = BackupEntries.Decode(BackupEntries.Encode(BackupEntries.Of(full), level).Span).Value;
+        Assert.Equal((level, level == FormatLevel.Two ? plain : full), (read.Level, read.Backup));
     }
 
     [Fact]
