@@ -130,7 +130,10 @@ internal sealed class GroupRequests : IGroupRequests
     ) => membership.StepAsync(group, member, roundStep, cancellationToken);
 
     public ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken) =>
-        membership.LeaveAsync(group, member, cancellationToken);
+        membership.LeaveAsync(group, member, isFinal: false, cancellationToken);
+
+    public ValueTask<Error> RemoveMemberAsync(string group, string member, CancellationToken cancellationToken) =>
+        membership.LeaveAsync(group, member, isFinal: true, cancellationToken);
 
     public ValueTask<Result<IReadOnlyList<GroupSummary>>> ListAsync(CancellationToken cancellationToken) =>
         new(membership.List().ToArray());

@@ -217,7 +217,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
     }
 
     /// <summary>Handles a leave request. Errors: UnknownMember, FencedMember (already removed).</summary>
-    public Error Leave(int number)
+    public Error Leave(int number, bool isFinal = false)
     {
         if (!Image.FindMember(new MemberId(Image.Id, number).ToString()).TryGet(out MemberImage? member, out Error gone))
         {
@@ -225,7 +225,7 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
         }
 
         // A classic static member sends no leave request when it restarts, so its request is final.
-        if (member is { InstanceId: not null, JoinsRounds: false })
+        if (!isFinal && member is { InstanceId: not null, JoinsRounds: false })
         {
             sessions[number].HasLeft = true;
         }

@@ -20,6 +20,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
         Heartbeat = 2,
         Leave = 3,
         Round = 4,
+        Remove = 5,
     }
 
     /// <param name="Member">The joining member, which has no number yet.</param>
@@ -30,7 +31,8 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
     public sealed record Heartbeat(GroupId Group, long MetadataVersion, int Member, int Epoch, IReadOnlyList<TopicPartition> Released)
         : GroupCall(Group, MetadataVersion);
 
-    public sealed record Leave(GroupId Group, long MetadataVersion, int Member) : GroupCall(Group, MetadataVersion);
+    /// <param name="IsFinal">Whether a static member also gives up its partitions. Needs format level 3.</param>
+    public sealed record Leave(GroupId Group, long MetadataVersion, int Member, bool IsFinal = false) : GroupCall(Group, MetadataVersion);
 
     public sealed record Round(GroupId Group, long MetadataVersion, int Member, RoundStep Step) : GroupCall(Group, MetadataVersion);
 
@@ -44,7 +46,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
                 {
                     Join => Kind.Join,
                     Heartbeat => Kind.Heartbeat,
-                    Leave => Kind.Leave,
+                    Leave leave => leave.IsFinal ? Kind.Remove : Kind.Leave,
                     _ => Kind.Round,
                 }
             )
@@ -70,8 +72,8 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
                 to.WriteInt32(beat.Epoch);
                 to.WritePartitions(beat.Released);
                 break;
-            case Leave leave:
-                to.WriteInt32(leave.Member);
+            case Leave leaving:
+                to.WriteInt32(leaving.Member);
                 break;
             case Round round:
                 to.WriteInt32(round.Member);
@@ -102,7 +104,7 @@ internal abstract record GroupCall(GroupId Group, long MetadataVersion)
         {
             Kind.Join => ReadJoin(ref from, group, version),
             Kind.Heartbeat => new Heartbeat(group, version, from.ReadInt32(), from.ReadInt32(), from.ReadPartitions(MaxReleased)),
-            Kind.Leave => new Leave(group, version, from.ReadInt32()),
+            Kind.Leave or Kind.Remove => new Leave(group, version, from.ReadInt32(), kind == Kind.Remove),
             Kind.Round => (from.ReadInt32(), from.ReadStep()) is (int member, { } step) ? new Round(group, version, member, step) : null,
             _ => null,
         };

@@ -362,7 +362,7 @@ internal sealed class GroupCoordinator(
         (int member, Error error) = call switch
         {
             GroupCall.Heartbeat beat => (beat.Member, group.HandleHeartbeat(beat, Now)),
-            GroupCall.Leave leave => (leave.Member, group.Leave(leave.Member)),
+            GroupCall.Leave leave => (leave.Member, group.Leave(leave.Member, leave.IsFinal)),
             _ => throw new InvariantViolationException($"call {call.GetType().Name} has no rule"),
         };
         if (group.IsDue)

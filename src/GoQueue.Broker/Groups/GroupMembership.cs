@@ -94,7 +94,7 @@ public sealed partial class GroupMembership
             );
         }
 
-        MemberProfile? profile = metadata.Image.Level >= FormatLevel.Two ? request.Profile : null;
+        MemberProfile? profile = request.Profile?.At(metadata.Image.Level);
         if (
             profile is not { JoinsRounds: true }
             && (request.Topics.Count == 0 && profile is not { IsAssignedByBroker: true }) != request.IsAssignedByMembers
@@ -233,7 +233,7 @@ public sealed partial class GroupMembership
     /// Leaves a group; returns None on success. A static member keeps its partitions until its session expires. Errors: InvalidGroupName,
     /// UnknownGroup, UnknownMember, FencedMember (already removed).
     /// </summary>
-    public async ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken)
+    public async ValueTask<Error> LeaveAsync(string group, string member, bool isFinal, CancellationToken cancellationToken)
     {
         if (
             !(await FindMemberAsync(group, new MemberIdentity(member, 0), cancellationToken)).TryGet(out GroupMember known, out Error error)
@@ -242,14 +242,15 @@ public sealed partial class GroupMembership
             return error;
         }
 
+        isFinal &= metadata.Image.Level >= FormatLevel.Three;
         error = (
             await calls.SendAsync(
                 group,
-                new GroupCall.Leave(known.Group.Id, metadata.Image.Version, known.Member.Id.Number),
+                new GroupCall.Leave(known.Group.Id, metadata.Image.Version, known.Member.Id.Number, isFinal),
                 cancellationToken
             )
         ).Error;
-        if (error.Code == ErrorCode.None && (known.Member.InstanceId is null || known.Member.JoinsRounds))
+        if (error.Code == ErrorCode.None && (isFinal || known.Member.InstanceId is null || known.Member.JoinsRounds))
         {
             await WaitUntilLeftAsync(known, cancellationToken);
         }

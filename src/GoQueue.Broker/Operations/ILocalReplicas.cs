@@ -14,6 +14,9 @@ public interface ILocalReplicas
     /// <summary>Returns the leader epoch of an offset, the current epoch at the log end, or None if it is unknown.</summary>
     LeaderEpoch EpochAt(TopicPartition partition, Offset offset);
 
+    /// <summary>Returns whether a range is known to hold no message, even if the range has been deleted.</summary>
+    ValueTask<Result<bool>> HasNoMessagesAsync(TopicPartition partition, OffsetRange range);
+
     /// <summary>Returns whether this node leads the partition and has a write of the transaction, but not its marker.</summary>
     bool HasOpenTransaction(TopicPartition partition, ProducerIdentity transaction);
 

@@ -57,6 +57,9 @@ public enum OperationKind
     /// <summary>Moves a group's offset from the metadata log into its cursor.</summary>
     AdoptOffset = 111,
 
+    /// <summary>Moves an offset that is stored in the metadata log past the state records that it points to. Needs format level 3.</summary>
+    SkipStateRecords = 112,
+
     /// <summary>Returns the backlog per priority, by group.</summary>
     DescribeLanes = 50,
 

@@ -45,6 +45,11 @@ internal sealed class LocalReplicas(PartitionTable partitions, IMetadataLog meta
     public LeaderEpoch EpochAt(TopicPartition partition, Offset offset) =>
         partitions.TryGet(partition, out PartitionLoop? loop, out _) ? loop.Reader.EpochAt(offset) : LeaderEpoch.None;
 
+    public async ValueTask<Result<bool>> HasNoMessagesAsync(TopicPartition partition, OffsetRange range) =>
+        partitions.TryGet(partition, out PartitionLoop? loop, out Error error)
+            ? await loop.InspectAsync(state => state.Cursors.HasNoMessages(range.First, range.End))
+            : error;
+
     public bool HasOpenTransaction(TopicPartition partition, ProducerIdentity transaction) =>
         partitions.TryGet(partition, out PartitionLoop? loop, out _)
         && loop.LeadingEpoch != LeaderEpoch.None

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Positions;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
@@ -182,6 +183,10 @@ internal sealed class LogStartKeeper(
 
         partitionLog.PersistStart(start, loop.Status.LogStart);
         loop.ApplyEffects(loop.Synchronized.Promise(start));
+        if (loop.Status.Role == ReplicaRole.Leader)
+        {
+            DeletedStateRecords.MoveOffsets(replication.Metadata, loop.Partition, fold.State, start);
+        }
     }
 
     /// <summary>Validates and promises the new log start. Runs on the partition loop.</summary>

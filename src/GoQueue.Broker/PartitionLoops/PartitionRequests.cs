@@ -77,12 +77,13 @@ internal sealed class PartitionRequests(
     public ValueTask<Result<PartitionOffsets>> OffsetsAsync(TopicPartition partition, CancellationToken cancellationToken) =>
         partitions.TryGet(partition, out PartitionLoop? loop, out Error error) ? loop.Reader.OffsetsAsync(cancellationToken) : new(error);
 
-    public async ValueTask<Result<PartitionOffsets>> MessageRangeAsync(TopicPartition partition, CancellationToken cancellationToken)
+    public ValueTask<Result<PartitionOffsets>> MessageRangeAsync(TopicPartition partition, CancellationToken cancellationToken) =>
+        partitions.TryGet(partition, out PartitionLoop? loop, out Error error) ? MessageRangeAsync(loop, cancellationToken) : new(error);
+
+    /// <inheritdoc cref="IPartitionRequests.MessageRangeAsync"/>
+    public static async ValueTask<Result<PartitionOffsets>> MessageRangeAsync(PartitionLoop loop, CancellationToken cancellationToken)
     {
-        if (
-            !partitions.TryGet(partition, out PartitionLoop? loop, out Error error)
-            || !(await loop.Reader.OffsetsAsync(cancellationToken)).TryGet(out PartitionOffsets range, out error)
-        )
+        if (!(await loop.Reader.OffsetsAsync(cancellationToken)).TryGet(out PartitionOffsets range, out Error error))
         {
             return error;
         }

@@ -1,4 +1,7 @@
+using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
@@ -11,7 +14,7 @@ namespace GoQueue.Broker.Positions;
 /// Reads and commits offsets in the partitions, under the native rules. Commits take this path for shared groups, whose cursors also hold
 /// acknowledgements, and for all groups below format level 2.
 /// </summary>
-internal sealed class CursorCommits(IGroupRequests groups, IMetadataLog metadata)
+internal sealed class CursorCommits(IGroupRequests groups, IMetadataLog metadata, IPartitionRoutes routes)
 {
     /// <param name="member">Null for a client outside the group.</param>
     public async ValueTask<Error> CommitAsync(
@@ -32,6 +35,11 @@ internal sealed class CursorCommits(IGroupRequests groups, IMetadataLog metadata
             return error.Code is ErrorCode.GroupNotEmpty or ErrorCode.FencedMember
                 ? new Error(ErrorCode.UnknownMember, error.Detail)
                 : error;
+        }
+
+        if (await CheckForwardAsync(group, positions, cancellationToken) is { Code: not ErrorCode.None } backward)
+        {
+            return backward;
         }
 
         foreach (
@@ -71,6 +79,33 @@ internal sealed class CursorCommits(IGroupRequests groups, IMetadataLog metadata
             ))
             .Where(static offset => !offset.Committed.Offset.IsNone)
             .ToArray();
+    }
+
+    /// <summary>Rejects the commit of a member or a transaction that the cursor would ignore, because it only moves forward.</summary>
+    private async ValueTask<Error> CheckForwardAsync(GroupImage group, CommittedPosition[] positions, CancellationToken cancellationToken)
+    {
+        TopicPartition[] partitions = Array.ConvertAll(positions, static position => position.Partition);
+        Result<IReadOnlyList<CommittedPosition>> now = await groups.PositionsAsync(group.Name, partitions, cancellationToken);
+        foreach ((CommittedPosition lower, CommittedPosition cursor) in positions.Zip(now.IsOk ? now.Value : []))
+        {
+            if (lower.Next < cursor.Next && await CountAsync(lower) < await CountAsync(cursor))
+            {
+                return new Error(
+                    ErrorCode.InvalidArgument,
+                    $"group {group.Name} is at offset {cursor.Next} of partition {cursor.Partition.Partition}; reset it to move it back"
+                );
+            }
+        }
+
+        return now.Error;
+
+        // Counts the messages before an offset, because the cursor also passes state records.
+        async ValueTask<long?> CountAsync(CommittedPosition position)
+        {
+            PartitionOperation query = new UnsettledQuery(default, Offset.Max(position.Next, Offset.Zero)).ToOperation();
+            using OperationReply reply = await routes.OperateAsync(position.Partition, query, cancellationToken);
+            return reply.Error.Code == ErrorCode.None ? UnsettledQuery.ReadReply(reply.Body.Span) : null;
+        }
     }
 
     /// <summary>A cursor commit only moves forward, so a lower offset is applied as a reset.</summary>

@@ -27,7 +27,7 @@ internal sealed class OffsetRequests(
 {
     private const int MaxConcurrentQueries = 64;
 
-    private readonly CursorCommits cursors = new(groups, metadata);
+    private readonly CursorCommits cursors = new(groups, metadata, routes);
 
     public ValueTask<Error?> CatchUpAsync(CancellationToken cancellationToken) => environment.CatchUpAsync(cancellationToken);
 
@@ -102,7 +102,7 @@ internal sealed class OffsetRequests(
             ? await cursors.FetchAllAsync(group, cancellationToken)
             : await FetchCursorsAsync(known.Id, others, offsets, cancellationToken);
         return fetched.TryGet(out FetchedOffset[]? rest, out error)
-            ? stored
+            ? (await SkipStateRecordsAsync([.. stored], cancellationToken))
                 .Select(offset => new FetchedOffset(offset, offsets.IsPending(known.Id, offset.Partition)))
                 .UnionBy(rest, static offset => offset.Committed.Partition)
                 .ToArray()
@@ -154,6 +154,41 @@ internal sealed class OffsetRequests(
         }
 
         return error.Code == ErrorCode.None ? subscribed : error;
+    }
+
+    /// <summary>Keeps the stored offset if a partition's leader is unavailable, and does not wait for that leader again.</summary>
+    private async ValueTask<StoredOffset[]> SkipStateRecordsAsync(StoredOffset[] offsets, CancellationToken cancellationToken)
+    {
+        MetadataImage image = metadata.Image;
+        IEnumerable<IGrouping<NodeId?, int>> byLeader = Enumerable
+            .Range(0, image.Level >= FormatLevel.Three ? offsets.Length : 0)
+            .Where(i => offsets[i].Offset >= Offset.Zero)
+            .GroupBy(i => image.TryGetPartition(offsets[i].Partition, out PartitionImage? partition) ? partition.Leader : null);
+        await TaskWaiting.AllAsync(byLeader.Where(static led => led.Key is not null).Select(SkipAllAsync));
+        return offsets;
+
+        async Task SkipAllAsync(IEnumerable<int> indexes)
+        {
+            bool isUnresponsive = false;
+            foreach (int[] some in indexes.Chunk(MaxConcurrentQueries).TakeWhile(_ => !isUnresponsive))
+            {
+                await TaskWaiting.AllAsync(some.Select(SkipAsync));
+            }
+
+            async Task SkipAsync(int i)
+            {
+                Result<Offset> next = await StateRecordSkip.AskAsync(routes, offsets[i].Partition, offsets[i].Offset, cancellationToken);
+                if (ErrorCodes.IsOutcomeUnknown(next.Error.Code))
+                {
+                    isUnresponsive = true;
+                }
+                else if (next.IsOk && next.Value != offsets[i].Offset)
+                {
+                    // The client would take an offset beyond the end of the committed leader epoch for a truncation.
+                    offsets[i] = offsets[i] with { Offset = next.Value, LeaderEpoch = -1 };
+                }
+            }
+        }
     }
 
     /// <summary>A cursor without lag is reported at the end of the partition, because Kafka tools compute lag from offsets.</summary>

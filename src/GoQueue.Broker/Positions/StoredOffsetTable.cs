@@ -35,6 +35,7 @@ internal sealed class StoredOffsetTable(BrokerEnvironment environment, IMetadata
                 ? DescribeAsync(call.Partition, new Offset(new FieldReader(call.Body).ReadInt64()), call.Cancellation)
                 : call.RejectAsync()
         );
+        StateRecordSkip.AddOperation(operations);
         operations.Add(OperationKind.AdoptOffset, call =>
             GroupQuery.Read(call.Body) is { } group ? AdoptAsync(call, group) : call.RejectAsync()
         );

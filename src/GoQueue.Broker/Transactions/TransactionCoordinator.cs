@@ -64,12 +64,13 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
             );
         }
 
-        if (timeout is < TransactionImage.MinTimeoutMillis or > TransactionImage.MaxTimeoutMillis)
+        int longest = options.MaxTimeoutMillisAt(metadata.Image.Level);
+        if (timeout < TransactionImage.MinTimeoutMillis || timeout > longest)
         {
             return new Error(
                 ErrorCode.InvalidArgument,
-                $"the transaction timeout must be {TransactionImage.MinTimeoutMillis} to {TransactionImage.MaxTimeoutMillis} ms, not "
-                    + $"{timeout}"
+                $"the transaction timeout must be {TransactionImage.MinTimeoutMillis} to {longest} ms, not {timeout}; "
+                    + "the broker option transactions.max-timeout sets the limit"
             );
         }
 

@@ -99,7 +99,7 @@ internal sealed class TransactionKeeper(
 
     private TimeSpan Since(UnixMillis at)
     {
-        double longest = lastTick is { } last ? (Now - last).TotalMilliseconds : TransactionImage.MaxTimeoutMillis;
+        double longest = lastTick is { } last ? (Now - last).TotalMilliseconds : options.MaxTimeout.TotalMilliseconds;
         return Now - TimeSpan.FromMilliseconds(Math.Clamp(UnixMillis.From(environment.Time).Value - at.Value, 0, longest));
     }
 

@@ -1,3 +1,6 @@
+using GoQueue.Core.Peers;
+using GoQueue.Metadata.Transactions;
+
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>Transaction timeouts and intervals.</summary>
@@ -7,6 +10,9 @@ public sealed record TransactionOptions
     /// An open transaction is aborted after this time, unless its client chose another. Default 60 s, as in Kafka; 1 s to 15 min.
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>The longest timeout that a client may request. Default 15 min, as in Kafka; up to 7 days.</summary>
+    public TimeSpan MaxTimeout { get; init; } = TimeSpan.FromMinutes(15);
 
     /// <summary>A producer that uses heartbeats is considered dead after this long without one. Default 30 s (ten heartbeats).</summary>
     public TimeSpan SessionTimeout { get; init; } = TimeSpan.FromSeconds(30);
@@ -33,4 +39,12 @@ public sealed record TransactionOptions
 
     /// <summary>How often the coordinator checks for transaction timeouts. Default 200 ms.</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Returns the longest timeout that a client may request in a cluster with this format level.</summary>
+    public int MaxTimeoutMillisAt(byte level) =>
+        (int)
+            Math.Min(
+                MaxTimeout.TotalMilliseconds,
+                level >= FormatLevel.Three ? TransactionImage.MaxTimeoutMillis : TransactionImage.MaxLevelTwoTimeoutMillis
+            );
 }

@@ -46,7 +46,8 @@ public sealed class GoQueueTransactions : IGoQueueTransactions
     /// aborts any open transaction with this id and fences the previous producer.
     /// </param>
     /// <param name="timeout">
-    /// The broker aborts the transaction if it stays open longer than this. 1 s to 15 minutes; null means one minute.
+    /// The broker aborts the transaction if it stays open longer than this. 1 s to the broker's limit, which is 15 minutes by
+    /// default; null means one minute.
     /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<GoQueueTransaction> BeginAsync(

@@ -71,7 +71,7 @@ internal sealed partial class ConsumerGroupDescribeRequest
             InstanceId = member.InstanceId,
             Epoch = member.Epoch,
             ClientId = MemberProfiles.ClientIdOf(member),
-            Host = member.ClientHost,
+            Host = MemberProfiles.HostOf(member),
             Pattern = member.Profile is { TopicRegex.Length: > 0 } ? member.Profile.TopicRegex : null,
             Topics = [.. MemberProfiles.NamedTopicsOf(member.Profile, member.Topics).Where(names.IsTopicVisible).Select(names.ToExternal)],
             Assignment = assigned,

@@ -110,7 +110,7 @@ internal sealed partial class DescribeGroupsRequest
             Id = MemberProfiles.IdOf(member.Member, member.InstanceId, member.Profile),
             InstanceId = member.InstanceId,
             ClientId = MemberProfiles.ClientIdOf(member),
-            Host = member.ClientHost,
+            Host = MemberProfiles.HostOf(member),
             Subscription =
                 exchanged is [{ } metadata, _] ? metadata
                 : !isConsumer ? []

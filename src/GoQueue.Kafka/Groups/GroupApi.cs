@@ -122,6 +122,11 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
         LeaveGroupRequest.Member[] members = to.Version <= 2 ? [new LeaveGroupRequest.Member { Id = request.MemberId }] : request.Members;
+        if (error == KafkaError.None && Array.Exists(members, static member => member.Id.Length == 0))
+        {
+            error = (await broker.Offsets.CatchUpAsync(gone))?.Code.ToGroupError() ?? error; // instance ids are resolved locally
+        }
+
         LeaveGroupResponse.Member[] outcomes = new LeaveGroupResponse.Member[members.Length];
         for (int i = 0; i < outcomes.Length; i++)
         {
@@ -130,7 +135,8 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
                 member is { Id.Length: 0, InstanceId: { } instance } && broker.Image.TryGetGroup(group, out GroupImage? image)
                     ? image.Members.FirstOrDefault(one => one.InstanceId == instance)?.Id.ToString() ?? member.Id
                     : member.Id;
-            KafkaError outcome = error == KafkaError.None ? (await broker.Groups.LeaveAsync(group, id, gone)).Code.ToMemberError() : error;
+            KafkaError outcome =
+                error == KafkaError.None ? (await broker.Groups.RemoveMemberAsync(group, id, gone)).Code.ToMemberError() : error;
             outcomes[i] = new LeaveGroupResponse.Member
             {
                 Id = member.Id,

@@ -17,6 +17,9 @@ internal static class GroupConfigApi
 
     private const byte SetForGroup = 8;
 
+    /// <summary>Begins the name of the property that marks a config as set although it has the default value.</summary>
+    private const string ExplicitPrefix = "explicit.";
+
     public static GroupSettings? SettingsOf(IKafkaBroker broker, string group) =>
         broker.Image.TryGetGroup(group, out GroupImage? image) ? image.Settings : null;
 
@@ -51,7 +54,10 @@ internal static class GroupConfigApi
                 {
                     Name = config.Name,
                     Value = value,
-                    Source = value == config.Default ? DescribeConfigsRequest.Unset : SetForGroup,
+                    Source =
+                        value == config.Default && image?.Settings?.Properties.ContainsKey(ExplicitPrefix + config.Name) != true
+                            ? DescribeConfigsRequest.Unset
+                            : SetForGroup,
                     Type = config.Type,
                 },
             ],
@@ -169,6 +175,12 @@ internal static class GroupConfigApi
             }
 
             settings = config.AppliesTo == type ? changed : settings;
+            string mark = ExplicitPrefix + config.Name;
+            bool isMarked = change.Operation == ConfigChange.Set && value == config.Default;
+            settings = settings with
+            {
+                Properties = isMarked ? settings.Properties.SetItem(mark, "true") : settings.Properties.Remove(mark),
+            };
         }
 
         // Kafka keeps group configs indefinitely, so a configured group must not expire.

@@ -18,6 +18,9 @@ namespace GoQueue.Kafka.Groups;
 /// <param name="Topics">The subscribed topics; null if unchanged.</param>
 internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch, string? InstanceId, string[]? Topics)
 {
+    /// <summary>The epoch with which a static member leaves and keeps its partitions.</summary>
+    private const int TemporaryLeave = -2;
+
     public GroupType Type { get; init; } = GroupType.Exclusive;
 
     /// <summary>The subscribed regular expression; empty for none, null if unchanged.</summary>
@@ -66,7 +69,10 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
 
         if (Epoch < 0)
         {
-            Error left = await broker.Groups.LeaveAsync(group, MemberId, gone);
+            Error left =
+                Epoch == TemporaryLeave
+                    ? await broker.Groups.LeaveAsync(group, MemberId, gone)
+                    : await broker.Groups.RemoveMemberAsync(group, MemberId, gone);
             return new MemberHeartbeatResult(IsEvicted(left) ? KafkaError.None : left.Code.ToGroupError(), null, Epoch, null);
         }
 
@@ -143,6 +149,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             {
                 ClientId = MemberProfiles.Truncate(client.ClientId),
                 IsAssignedByBroker = true,
+                KafkaId = MemberId,
                 TopicRegex = pattern,
                 NamedTopics = pattern.Length > 0 ? named : [],
 

@@ -1,3 +1,4 @@
+using System.Net;
 using GoQueue.Broker.Groups;
 using GoQueue.Metadata.Groups;
 
@@ -15,6 +16,7 @@ internal static class MemberProfiles
             Protocols = [.. request.Offers.Take(MemberProfile.MaxProtocols).Select(static offer => Truncate(offer.Name))],
             RebalanceTimeoutMillis = Math.Max(request.RebalanceMillis, request.SessionMillis), // version 0 has only a session timeout
             JoinsRounds = true,
+            KafkaId = string.Empty,
             AllowsTakeover = request.InstanceId is not null,
         };
 
@@ -30,13 +32,21 @@ internal static class MemberProfiles
     /// assignors sort the members by ID.
     /// </summary>
     public static string IdOf(string member, string? instance, MemberProfile? profile) =>
-        profile is { JoinsRounds: true } ? $"{instance ?? profile.ClientId}-{member}" : member;
+        profile is { JoinsRounds: true }
+            ? $"{instance ?? profile.ClientId}-{(profile.KafkaId is null ? member : MemberId.ToUuid(member))}"
+            : profile?.KafkaId ?? member;
 
     /// <summary>Returns the client-facing ID of a current member, or the given ID otherwise.</summary>
     public static string IdOf(string member, GroupImage? group) =>
         group is not null && group.FindMember(member).TryGet(out MemberImage? known, out _)
             ? IdOf(known.Id.ToString(), known.InstanceId, known.Profile)
             : member;
+
+    /// <summary>Returns a member's host as Kafka does: a slash and the IP address.</summary>
+    public static string HostOf(MemberDescription member) =>
+        IPEndPoint.TryParse(member.ClientHost, out IPEndPoint? at)
+            ? $"/{(at.Address.IsIPv4MappedToIPv6 ? at.Address.MapToIPv4() : at.Address)}"
+            : member.ClientHost;
 
     /// <summary>Returns the client ID or, for a member without a profile, another name that identifies the member.</summary>
     public static string ClientIdOf(MemberDescription member) => member.Profile?.ClientId ?? member.InstanceId ?? member.Member;

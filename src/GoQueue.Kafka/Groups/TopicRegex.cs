@@ -45,7 +45,8 @@ internal sealed class TopicRegex
         return matches;
     }
 
-    private static Result<Regex> Compile(string pattern)
+    /// <summary>Returns an expression that matches whole names. Errors: InvalidArgument.</summary>
+    public static Result<Regex> Compile(string pattern)
     {
         // .NET would accept a POSIX class, but with a different meaning.
         if (pattern.Length > MemberProfile.MaxTextLength || pattern.Contains("[:", StringComparison.Ordinal))

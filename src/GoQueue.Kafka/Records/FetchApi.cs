@@ -17,7 +17,6 @@ internal sealed partial class FetchRequest
 /// <summary>Handles Fetch requests by returning stored batches unchanged.</summary>
 internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, ClusterNodes nodes, ReadAhead ahead, TimeProvider time)
 {
-    private const short FirstVersionWithEmptyBatches = 12;
     private const int LongestWaitMillis = 5 * 60 * 1000;
 
     /// <summary>The default of Kafka's <c>fetch.max.bytes</c> on the broker.</summary>
@@ -91,10 +90,13 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
                     request,
                     one,
                     error,
-                    error == KafkaError.None ? new TopicPartition(topic!.Id, new PartitionIndex(one.Index)) : default
+                    error == KafkaError.None ? new TopicPartition(topic!.Id, new PartitionIndex(one.Index)) : default,
+                    broker.LocalReplicas
                 )
                 {
-                    SendsEmptyBatches = version >= FirstVersionWithEmptyBatches,
+                    Version = version,
+                    Epoch =
+                        one.Index >= 0 && one.Index < topic?.Partitions.Count ? topic.Partitions[one.Index].LeaderEpoch : LeaderEpoch.None,
                     PreferredReplica = request.Rack.Length > 0 && topic is not null ? ReplicaIn(request.Rack, topic, one.Index) : null,
                 };
             }

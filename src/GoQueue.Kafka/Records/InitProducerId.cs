@@ -35,7 +35,7 @@ internal sealed partial class InitProducerIdRequest
                 : refused.Code.ToTransactionError();
             producer = error == KafkaError.None ? made : producer;
         }
-        else if (TimeoutMillis is <= 0 or > TransactionImage.MaxTimeoutMillis)
+        else if (TimeoutMillis <= 0 || TimeoutMillis > broker.MaxTransactionTimeoutMillis)
         {
             error = KafkaError.InvalidTransactionTimeout;
         }

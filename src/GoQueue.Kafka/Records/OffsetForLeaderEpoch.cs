@@ -21,7 +21,7 @@ internal sealed partial class OffsetForLeaderEpochRequest
             {
                 partitions[j] =
                     error == KafkaError.None
-                        ? await FindAsync(broker.Partitions, topic!.Id, asked.Partitions[j], gone)
+                        ? await FindAsync(broker, topic!.Id, asked.Partitions[j], gone)
                         : new OffsetForLeaderEpochResponse.Partition { Error = error, Index = asked.Partitions[j].Index };
             }
 
@@ -36,7 +36,7 @@ internal sealed partial class OffsetForLeaderEpochRequest
     /// point, which is the end of the epoch.
     /// </summary>
     private static async ValueTask<OffsetForLeaderEpochResponse.Partition> FindAsync(
-        IPartitionRequests partitions,
+        IKafkaBroker broker,
         TopicId topic,
         Partition asked,
         CancellationToken gone
@@ -52,13 +52,19 @@ internal sealed partial class OffsetForLeaderEpochRequest
             KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
             LastEpoch = new LeaderEpoch(Math.Max(0, asked.Epoch)),
         };
-        using FetchResult response = await partitions.FetchAsync(beyond, gone);
+        using FetchResult response = await broker.Partitions.FetchAsync(beyond, gone);
+
+        // A Kafka partition starts in epoch 0, so applications commit that epoch. Here it precedes the partition and proves no truncation.
+        bool predatesLog =
+            asked.Epoch == 0
+            && broker.LocalReplicas.EpochAt(beyond.Partition, response.NextOffset) > LeaderEpoch.Zero
+            && broker.LocalReplicas.EpochAt(beyond.Partition, new Offset(response.NextOffset.Value - 1)) != LeaderEpoch.Zero;
         return response.Error.Code == ErrorCode.LogTruncated
             ? new OffsetForLeaderEpochResponse.Partition
             {
                 Index = asked.Index,
                 Epoch = response.LastEpoch.Value,
-                End = response.NextOffset.Value,
+                End = (predatesLog ? response.HighWatermark : response.NextOffset).Value,
             }
             : new OffsetForLeaderEpochResponse.Partition { Index = asked.Index, Error = response.Error.Code.ToKafka() };
     }

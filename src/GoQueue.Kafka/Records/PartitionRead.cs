@@ -7,25 +7,41 @@ namespace GoQueue.Kafka.Records;
 
 /// <summary>
 /// Reads one partition for a fetch. Messages and transaction markers are sent as stored. Other state records are skipped, because some
-/// clients would show them as messages; the client sees offset gaps.
+/// clients would show them as messages. The reported end offset excludes trailing state records, but not the offsets of removed messages,
+/// so a <see cref="GapBatch"/> moves the consumer over those (docs/adr/0085).
 /// </summary>
-internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition asked, KafkaError error, TopicPartition partition)
-    : IDisposable
+internal sealed class PartitionRead(
+    FetchRequest request,
+    FetchRequest.Partition asked,
+    KafkaError error,
+    TopicPartition partition,
+    ILocalReplicas replicas
+) : IDisposable
 {
+    /// <summary>Older clients may show control records as messages.</summary>
+    private const short FirstVersionWithoutControlRecords = 11;
+
+    /// <summary>Older clients may refetch a batch forever that compaction has emptied.</summary>
+    private const short FirstVersionWithEmptyBatches = 12;
+
     /// <summary>The minimum size of a read that follows a read of only state records.</summary>
     private const int SkipBytes = 1 << 20;
 
     private readonly List<BufferSlice> batches = [];
     private Offset next = new(asked.Offset);
     private Offset endOfSent = new(asked.Offset);
+    private Offset endOfRemoved = new(asked.Offset); // follows the last offset that may have held a message, but is not sent
     private Offset lastStable = Offset.None;
     private FetchResponse.AbortedTransaction[] aborted = [];
 
-    /// <summary>Whether to send batches that compaction has emptied. Some older clients would refetch them forever.</summary>
-    public bool SendsEmptyBatches { get; init; }
+    /// <summary>The version of the Fetch request.</summary>
+    public short Version { get; init; }
+
+    /// <summary>The partition's leader epoch in this node's metadata.</summary>
+    public LeaderEpoch Epoch { get; init; }
 
     /// <summary>The id of the broker that the client should read from instead; null to read here.</summary>
-    public int? PreferredReplica { get; init; }
+    public int? PreferredReplica { get; set; }
 
     public KafkaError Error { get; private set; } = error;
 
@@ -56,66 +72,31 @@ internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition
     /// <param name="isResponseEmpty">Whether the first batch may exceed both size limits, so that the consumer advances (KIP-74).</param>
     public async ValueTask ReadAsync(ReadAhead partitions, int room, bool isResponseEmpty, CancellationToken cancellationToken)
     {
-        int before = Length;
-        int most = Math.Min(room, Math.Max(0, asked.MaxBytes) - Length);
-        IsFull |= (most <= 0 && !isResponseEmpty) || PreferredReplica is not null;
-        for (int round = 0; Error == KafkaError.None && Length == before && (!IsFull || HighWatermark.IsNone); round++)
+        Offset position = new(asked.Offset);
+        next = next == position ? partitions.Skipped.Skip(partition, Epoch, position) : next;
+        await ReadBatchesAsync(partitions, room, isResponseEmpty, cancellationToken);
+        if (Error == KafkaError.OffsetOutOfRange && next < LogStart && await TrySkipDeletedAsync())
         {
-            int bytes =
-                IsFull ? 1
-                : round > 0 ? Math.Max(most, SkipBytes)
-                : most;
-
-            // A Kafka fetch names no group, and a Kafka consumer cannot dead-letter, so no targeted redrive is meant for it.
-            using FetchResult read = TargetedBatches.Hide(await partitions.FetchAsync(RequestFor(bytes), cancellationToken), group: null);
-            (HighWatermark, lastStable, LogStart) = (
-                read.HighWatermark,
-                read.IsOk ? read.LastStable : read.HighWatermark,
-                read.LogStartOffset
-            );
-
-            // Only the leader may report that an offset was deleted, because the client then resets its position.
-            Error =
-                read.Error.Code == ErrorCode.OffsetNotAvailable && next < LogStart
-                    ? KafkaError.NotLeaderOrFollower
-                    : read.Error.Code.ToKafka();
-            if (!read.IsOk || IsFull)
-            {
-                return;
-            }
-
-            if (read.Aborted.Count > 0)
-            {
-                aborted =
-                [
-                    .. read.Aborted.Select(static one => new FetchResponse.AbortedTransaction
-                    {
-                        Producer = one.Producer.Value,
-                        FirstOffset = one.First.Value,
-                    }),
-                ];
-            }
-
-            foreach (BufferSlice slice in read.Slices)
-            {
-                Take(slice, before + most, isResponseEmpty);
-                if (IsFull)
-                {
-                    return;
-                }
-            }
-
-            if (read.NextOffset == next)
-            {
-                break;
-            }
-
-            next = read.NextOffset;
-            cancellationToken.ThrowIfCancellationRequested();
+            await ReadBatchesAsync(partitions, room, isResponseEmpty, cancellationToken);
         }
 
-        // Compaction could remove the abort marker before a further read, and the client would then discard committed messages.
-        IsFull |= aborted.Length > 0;
+        if (Error != KafkaError.None || Length > 0 || PreferredReplica is not null)
+        {
+            return;
+        }
+
+        endOfRemoved = Offset.Max(endOfRemoved, Offset.Min(LogStart, next));
+        if (endOfRemoved > position && !IsFull)
+        {
+            LeaderEpoch epoch = replicas.EpochAt(partition, new Offset(endOfRemoved.Value - 1));
+            SharedBuffer gap = GapBatch.Over(new OffsetRange(position, endOfRemoved), epoch, Version >= FirstVersionWithoutControlRecords);
+            batches.Add(new BufferSlice(gap, 0, gap.Length));
+            (Length, endOfSent) = (gap.Length, endOfRemoved);
+        }
+        else if (endOfRemoved == position && next > position)
+        {
+            partitions.Skipped.Record(partition, Epoch, new OffsetRange(position, next));
+        }
     }
 
     /// <summary>Discards the records that were read. Without an error, the client fetches the same offset again.</summary>
@@ -157,8 +138,99 @@ internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition
         batches.Clear();
     }
 
+    /// <summary>Continues at the log start if the consumer has missed no message. Returns whether it does.</summary>
+    private async ValueTask<bool> TrySkipDeletedAsync()
+    {
+        if (!(await replicas.HasNoMessagesAsync(partition, new OffsetRange(next, LogStart))).TryGet(out bool isEmpty, out _))
+        {
+            Error = KafkaError.NotLeaderOrFollower; // the client retries
+        }
+        else if (isEmpty)
+        {
+            // A follower would send the client back to this node.
+            (Error, next, PreferredReplica, IsFull, HighWatermark) = (KafkaError.None, LogStart, null, false, Offset.None);
+        }
+
+        return Error == KafkaError.None;
+    }
+
+    private async ValueTask ReadBatchesAsync(ReadAhead partitions, int room, bool isResponseEmpty, CancellationToken cancellationToken)
+    {
+        int before = Length;
+        int most = Math.Min(room, Math.Max(0, asked.MaxBytes) - Length);
+        IsFull |= (most <= 0 && !isResponseEmpty) || PreferredReplica is not null;
+        for (int round = 0; Error == KafkaError.None && Length == before && (!IsFull || HighWatermark.IsNone); round++)
+        {
+            int bytes =
+                IsFull ? 1
+                : round > 0 ? Math.Max(most, SkipBytes)
+                : most;
+
+            // A Kafka fetch names no group, and a Kafka consumer cannot dead-letter, so no targeted redrive is meant for it.
+            using FetchResult read = TargetedBatches.Hide(await partitions.FetchAsync(RequestFor(bytes), cancellationToken), group: null);
+            (HighWatermark, lastStable, LogStart) = (
+                read.HighWatermark,
+                read.IsOk ? read.LastStable : read.HighWatermark,
+                read.LogStartOffset
+            );
+
+            // Only the leader may report that an offset was deleted, because the client then resets its position.
+            Error =
+                read.Error.Code == ErrorCode.OffsetNotAvailable && next < LogStart
+                    ? KafkaError.NotLeaderOrFollower
+                    : read.Error.Code.ToKafka();
+            if (!read.IsOk || IsFull)
+            {
+                return;
+            }
+
+            if (read.Aborted.Count > 0)
+            {
+                aborted =
+                [
+                    .. read.Aborted.Select(static one => new FetchResponse.AbortedTransaction
+                    {
+                        Producer = one.Producer.Value,
+                        FirstOffset = one.First.Value,
+                    }),
+                ];
+            }
+
+            Offset from = next;
+            foreach (BufferSlice slice in read.Slices)
+            {
+                Take(slice, before + most, isResponseEmpty);
+                if (IsFull)
+                {
+                    return;
+                }
+            }
+
+            PassTo(read.NextOffset);
+            if (next == from)
+            {
+                break;
+            }
+
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
+        // Compaction could remove the abort marker before a further read, and the client would then discard committed messages.
+        IsFull |= aborted.Length > 0;
+    }
+
+    /// <summary>Passes the offsets whose batches compaction has removed.</summary>
+    private void PassTo(Offset offset)
+    {
+        if (offset > next)
+        {
+            next = endOfRemoved = offset;
+        }
+    }
+
     /// <summary>Lowers an end offset that the read has reached, so that the client sees that it has caught up.</summary>
-    private Offset WithoutStateRecords(Offset end) => Error == KafkaError.None && next >= end ? Offset.Min(end, endOfSent) : end;
+    private Offset WithoutStateRecords(Offset end) =>
+        Error == KafkaError.None && next >= end ? Offset.Min(end, Offset.Max(endOfSent, endOfRemoved)) : end;
 
     private Broker.Operations.FetchRequest RequestFor(int bytes) =>
         new(partition, next, Math.Max(1, bytes), TimeSpan.Zero)
@@ -178,15 +250,16 @@ internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition
         {
             RecordBatchHeader header = new(batch);
             int taken = Length + at - from;
-            if (header.IsControl ? !header.IsTransactional : header.RecordCount == 0 && !SendsEmptyBatches)
+            PassTo(header.BaseOffset);
+            if (header.IsControl ? !header.IsTransactional : header.RecordCount == 0 && Version < FirstVersionWithEmptyBatches)
             {
                 Send(slice, from, at);
                 from = at + batch.Length;
+                endOfRemoved = header.IsControl ? endOfRemoved : header.NextOffset;
             }
             else if (batch.Length > limit - taken && !(mayFirstExceed && taken == 0))
             {
                 IsFull = true;
-                next = header.BaseOffset > next ? header.BaseOffset : next;
                 break;
             }
             else
@@ -194,6 +267,7 @@ internal sealed class PartitionRead(FetchRequest request, FetchRequest.Partition
                 endOfSent = header.NextOffset;
             }
 
+            next = header.NextOffset;
             at += batch.Length;
         }
 

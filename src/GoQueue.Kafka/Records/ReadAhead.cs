@@ -18,6 +18,9 @@ internal sealed class ReadAhead(Func<Fetch, CancellationToken, ValueTask<FetchRe
     private readonly Dictionary<Fetch, Task<FetchResult>> reads = [];
     private long began;
 
+    /// <summary>The state records that earlier fetches have read beyond the consumer's positions.</summary>
+    public SkippedRecords Skipped { get; init; } = new();
+
     /// <summary>Returns the matching prefetched result, or starts a new read.</summary>
     public async ValueTask<FetchResult> FetchAsync(Fetch request, CancellationToken cancellationToken)
     {

@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Security;
+using GoQueue.Kafka.Transactions;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
@@ -148,7 +149,7 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     /// <param name="transaction">The internal name.</param>
     public KafkaError Transaction(string name, out string transaction)
     {
-        transaction = client.ToInternal(name);
+        transaction = EscapedTransactionalId.Of(name, client.ToInternal);
         return client.Authorize(AccessActions.Publish, ResourceKind.Transaction, transaction) is null
             ? KafkaError.None
             : KafkaError.TransactionalIdAuthorizationFailed;

@@ -37,6 +37,15 @@ public interface IKafkaBroker
     /// <summary>The partition count of a topic created without one.</summary>
     int DefaultPartitions { get; }
 
+    /// <summary>The longest transaction timeout that a producer may request.</summary>
+    int MaxTransactionTimeoutMillis { get; }
+
+    /// <summary>How long an unused group keeps its offsets.</summary>
+    TimeSpan OffsetsRetention { get; }
+
+    /// <summary>The listener's security protocol under Kafka's name, such as <c>SASL_SSL</c>.</summary>
+    string SecurityProtocol { get; }
+
     /// <summary>Returns this node's disk usage.</summary>
     NodeStorage Storage();
 

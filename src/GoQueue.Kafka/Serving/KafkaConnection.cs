@@ -29,7 +29,7 @@ internal sealed class KafkaConnection(
     private readonly RequestReader requests = new(connection.Input, client, limits, time);
     private readonly ClientNames names = new(listener.Broker, client);
     private readonly KeptTransactions transactions = new(listener.Broker.Transactions, () => listener.Broker.Image);
-    private readonly ShareSession shares = new(listener.Broker.Groups);
+    private readonly ShareSessions shares = new(listener.Broker, listener.ShareSessions);
     private readonly HeartbeatSession heartbeats = new();
     private readonly ReadAhead ahead = new((request, gone) => listener.Broker.Partitions.FetchAsync(request, gone), time);
     private readonly ProduceBackpressure backpressure = new(listener.Broker, client, time);
@@ -63,7 +63,7 @@ internal sealed class KafkaConnection(
             responses.Writer.TryComplete();
             await sending;
             await ahead.DropAsync();
-            await shares.EndAsync();
+            await shares.CloseAsync();
             requests.Dispose();
             ended.Dispose();
         }

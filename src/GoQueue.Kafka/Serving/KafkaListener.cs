@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.IO.Pipelines;
 using GoQueue.Broker.Transactions;
@@ -23,6 +24,8 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
 
     internal KafkaMetrics Metrics { get; } = new(meters);
 
+    internal ConcurrentDictionary<(string Group, string Member), ShareSession> ShareSessions { get; } = new();
+
     /// <summary>Serves a connection until it closes.</summary>
     /// <param name="gone">Cancelled when the client disconnects.</param>
     public Task ServeAsync(IDuplexPipe connection, IKafkaClient client, CancellationToken gone) =>
@@ -37,7 +40,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
         ClientNames names,
         IKafkaClient client,
         KeptTransactions transactions,
-        ShareSession shares,
+        ShareSessions shares,
         HeartbeatSession heartbeats,
         ReadAhead ahead,
         CancellationToken gone
@@ -150,6 +153,19 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             or DescribeUserScramCredentialsRequest
             or AlterUserScramCredentialsRequest:
                 return SecurityRequests.HandleAsync(request, to, broker, client, time, gone);
+            case WriteTxnMarkersRequest markers:
+                return markers.HandleAsync(to, broker, names, client, gone);
+            case AlterReplicaLogDirsRequest directories:
+                return directories.HandleAsync(to, broker, names, client, gone);
+            case DescribeTopicPartitionsRequest describe:
+                describe.Write(to, names, nodes);
+                return default;
+            case DescribeQuorumRequest quorum:
+                quorum.Write(to, broker, client, nodes, time);
+                return default;
+            case ListConfigResourcesRequest list:
+                list.Write(to, broker, names, client, nodes);
+                return default;
             case DescribeClusterRequest cluster:
                 cluster.Write(to, broker, names, nodes);
                 return default;

@@ -13,7 +13,7 @@ namespace GoQueue.Kafka.Shares;
 /// <summary>
 /// Maps share groups to the broker's queue groups: accept acknowledges a message, release returns it, and reject dead-letters it.
 /// </summary>
-internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSession session)
+internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSessions sessions)
 {
     private readonly SortedDictionary<(Guid Topic, int Partition), Outcome> outcomes = []; // grouped by topic
     private TimeSpan lease = TimeSpan.FromSeconds(30);
@@ -21,33 +21,35 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
     public async ValueTask HandleAsync(ShareRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
-        error = error == KafkaError.None ? await session.EnterAsync(request, group) : error;
+        (error, ShareSession? session) = error == KafkaError.None ? await sessions.EnterAsync(request, group) : (error, null);
         string? reason = null;
         PollResult? polled = null;
         try
         {
-            if (error == KafkaError.None)
+            if (error == KafkaError.None && session is not null)
             {
-                List<string> topics = Find(request, names);
+                List<string> topics = Find(session, request, names);
                 GroupSettings? settings = GroupConfigApi.SettingsOf(broker, group);
                 lease = settings?.VisibilityMillis is { } millis ? TimeSpan.FromMilliseconds(millis) : lease;
-                await SettleAsync(request, GroupConfig.AllowsRenewal(settings), names, gone);
-                if (request is { Fetch: { } fetch, Epoch: not -1 } && session.Partitions.Count > 0)
+                await SettleAsync(session, request, GroupConfig.AllowsRenewal(settings), names, gone);
+                if (request is { Fetch: { } fetch, Epoch: not -1 } && session.Partitions.Length > 0)
                 {
-                    (polled, error, reason) = await PollAsync(group, request.Member, fetch, topics, gone);
+                    (polled, error, reason) = await PollAsync(session, fetch, topics, gone);
                     to.Throttled = await client.CountAsync(
                         QuotaResource.ReadRate,
                         polled?.Partitions.Sum(static one => one.Slices.Sum(static slice => (long)slice.Length)) ?? 0,
                         gone
                     );
                     error =
-                        error == KafkaError.None && polled is not null ? await AuthorizeAgainAsync(request.Group, polled, names) : error;
+                        error == KafkaError.None && polled is not null
+                            ? await AuthorizeAgainAsync(session, request.Group, polled, names)
+                            : error;
                 }
             }
 
-            if (request.Epoch == -1)
+            if (request.Epoch == -1 && session is not null)
             {
-                await session.EndAsync();
+                await sessions.EndAsync(session);
             }
 
             Write(to, !request.IsAcknowledgement, error, names.ToExternalText(reason));
@@ -60,7 +62,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
 
     /// <summary>Adds the requested partitions to the session and checks their current leaders.</summary>
     /// <returns>The topics of the session.</returns>
-    private List<string> Find(ShareRequest request, ClientNames names)
+    private List<string> Find(ShareSession session, ShareRequest request, ClientNames names)
     {
         foreach ((Guid topic, int partition) in request.Forgotten)
         {
@@ -106,7 +108,13 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         return topics;
     }
 
-    private async ValueTask SettleAsync(ShareRequest request, bool allowsRenewal, ClientNames names, CancellationToken gone)
+    private async ValueTask SettleAsync(
+        ShareSession session,
+        ShareRequest request,
+        bool allowsRenewal,
+        ClientNames names,
+        CancellationToken gone
+    )
     {
         List<(TopicPartition, IReadOnlyList<Acknowledgement>)> all = [];
         foreach (SharedPartition one in request.Partitions.Where(static one => one.Acknowledged.Count > 0))
@@ -130,13 +138,13 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
     }
 
     private async ValueTask<(PollResult? Found, KafkaError Error, string? Why)> PollAsync(
-        string group,
-        string member,
+        ShareSession session,
         ShareFetch fetch,
         List<string> topics,
         CancellationToken gone
     )
     {
+        (string group, string member) = session.Key;
         PollRequest request = new(group, topics, Math.Min(fetch.MaxMessages, MaxMessages), fetch.MaxBytes, fetch.MaxWait, null)
         {
             Partitions = session.Partitions,
@@ -162,8 +170,14 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
 
             foreach (PolledPartition polled in found.Partitions)
             {
-                session.Hold(polled);
-                Of(polled.Partition).Found = polled;
+                if (session.TryHold(polled))
+                {
+                    Of(polled.Partition).Found = polled;
+                }
+                else
+                {
+                    await session.ReleaseAsync(polled);
+                }
             }
 
             return (found, KafkaError.None, null);
@@ -175,7 +189,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
     }
 
     /// <summary>Releases the leased messages if the session has ended, or an ACL has changed, while the fetch waited.</summary>
-    private async ValueTask<KafkaError> AuthorizeAgainAsync(string group, PollResult polled, ClientNames names)
+    private async ValueTask<KafkaError> AuthorizeAgainAsync(ShareSession session, string group, PollResult polled, ClientNames names)
     {
         KafkaError groupError = names.Group(group, AccessActions.Consume, out _);
         bool hasSessionEnded = client.HasSessionEnded;

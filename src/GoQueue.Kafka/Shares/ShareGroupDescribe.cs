@@ -48,10 +48,10 @@ internal sealed partial class ShareGroupDescribeRequest
     private static ShareGroupDescribeResponse.Member Show(MemberDescription member, ClientNames names) =>
         new()
         {
-            Id = member.Member,
+            Id = MemberProfiles.IdOf(member.Member, member.InstanceId, member.Profile),
             Epoch = member.Epoch,
             ClientId = MemberProfiles.ClientIdOf(member),
-            Host = member.ClientHost,
+            Host = MemberProfiles.HostOf(member),
             Topics = [.. member.Topics.Where(names.IsTopicVisible).Select(names.ToExternal)],
             Assignment = new ShareGroupDescribeResponse.Assignment
             {

@@ -1,73 +1,91 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
+using GoQueue.Kafka.Serving;
 
 namespace GoQueue.Kafka.Shares;
 
 /// <summary>
-/// The share session of one connection: its partitions and leased messages. When the connection closes, remaining leases are released
-/// immediately without counting as failures. Handles one request at a time.
+/// The share session of one member: its partitions and leased messages. When the session ends, the remaining leases are released without
+/// counting as deliveries. Thread-safe, because a member can acknowledge on one connection while it fetches on another.
 /// </summary>
-internal sealed class ShareSession(IGroupRequests groups)
+/// <param name="group">The internal group name.</param>
+internal sealed class ShareSession(IKafkaBroker broker, string group, string member)
 {
+    private readonly Lock gate = new();
     private readonly Dictionary<TopicPartition, HeldMessages> partitions = [];
     private readonly Dictionary<TopicPartition, HeldMessages> forgotten = []; // removed partitions that still have leases
-    private string group = string.Empty;
-    private string member = string.Empty;
-    private int next; // epoch of the next request; 0 while there is no session
+    private int next = 1; // epoch of the next request; 0 after the session has ended
 
-    public IReadOnlyCollection<TopicPartition> Partitions => partitions.Keys;
+    public (string Group, string Member) Key => (group, member);
+
+    /// <summary>A copy of the partitions that the session leases from.</summary>
+    public TopicPartition[] Partitions
+    {
+        get
+        {
+            lock (gate)
+            {
+                return [.. partitions.Keys];
+            }
+        }
+    }
 
     /// <summary>Whether a partition has joined the session since the start offsets were initialized.</summary>
     public bool HasNewPartitions { get; set; }
 
-    /// <summary>Opens or validates the session for a request.</summary>
-    /// <param name="inner">The internal group name.</param>
-    public async ValueTask<KafkaError> EnterAsync(ShareRequest request, string inner)
+    /// <summary>Validates the epoch of a request, and expects the following one next.</summary>
+    public KafkaError Advance(int epoch)
     {
-        if (request.Epoch == 0 && !request.IsAcknowledgement)
+        lock (gate)
         {
-            await EndAsync();
-            (group, member, next) = (inner, request.Member, 1);
+            if (next == 0 || (epoch != -1 && epoch != next))
+            {
+                return next == 0 ? KafkaError.ShareSessionNotFound : KafkaError.InvalidShareSessionEpoch;
+            }
+
+            next = next == int.MaxValue ? 1 : next + 1;
             return KafkaError.None;
         }
-
-        if (next == 0 || group != inner || member != request.Member)
-        {
-            return KafkaError.ShareSessionNotFound;
-        }
-
-        if (request.Epoch != -1 && request.Epoch != next)
-        {
-            return KafkaError.InvalidShareSessionEpoch;
-        }
-
-        next = next == int.MaxValue ? 1 : next + 1;
-        return KafkaError.None;
     }
 
     public void Add(TopicPartition partition)
     {
-        if (!partitions.ContainsKey(partition))
+        lock (gate)
         {
-            HasNewPartitions = true;
-            partitions.Add(partition, forgotten.Remove(partition, out HeldMessages? held) ? held : new HeldMessages());
+            if (!partitions.ContainsKey(partition))
+            {
+                HasNewPartitions = true;
+                partitions.Add(partition, forgotten.Remove(partition, out HeldMessages? held) ? held : new HeldMessages());
+            }
         }
     }
 
     /// <summary>Stops leasing from a partition. Existing leases can still be settled during the session.</summary>
     public void Forget(TopicPartition partition)
     {
-        if (partitions.Remove(partition, out HeldMessages? held) && held.All.Count > 0)
+        lock (gate)
         {
-            forgotten[partition] = held;
+            if (partitions.Remove(partition, out HeldMessages? held) && held.All.Count > 0)
+            {
+                forgotten[partition] = held;
+            }
         }
     }
 
-    public void Hold(PolledPartition polled)
+    /// <summary>Returns false if the session has ended. The caller must then release the messages.</summary>
+    public bool TryHold(PolledPartition polled)
     {
-        Add(polled.Partition);
-        partitions[polled.Partition].Add(polled.Leases);
+        lock (gate)
+        {
+            if (next != 0)
+            {
+                Add(polled.Partition);
+                partitions[polled.Partition].Add(polled.Leases);
+            }
+
+            return next != 0;
+        }
     }
 
     /// <summary>Settles messages by offset. A confirmed settlement survives any later failure.</summary>
@@ -83,20 +101,22 @@ internal sealed class ShareSession(IGroupRequests groups)
         Dictionary<Settlement, List<Receipt?>> orders = [];
         foreach ((TopicPartition partition, IReadOnlyList<Acknowledgement> acknowledged) in all)
         {
-            HeldMessages? held = partitions.GetValueOrDefault(partition) ?? forgotten.GetValueOrDefault(partition);
-            foreach (Acknowledgement one in acknowledged)
+            lock (gate)
             {
-                KafkaError error = !one.IsValid ? KafkaError.InvalidRequest : Take(held, partition, one, orders);
-                if (error != KafkaError.None)
+                foreach (Acknowledgement one in acknowledged)
                 {
-                    failed[partition] = error;
+                    KafkaError error = !one.IsValid ? KafkaError.InvalidRequest : Take(HeldIn(partition), partition, one, orders);
+                    if (error != KafkaError.None)
+                    {
+                        failed[partition] = error;
+                    }
                 }
             }
         }
 
         foreach ((Settlement settlement, List<Receipt?> receipts) in orders)
         {
-            Result<IReadOnlyList<SettleOutcome>> settled = await groups.SettleAsync(
+            Result<IReadOnlyList<SettleOutcome>> settled = await broker.Groups.SettleAsync(
                 new SettleRequest(group, settlement, receipts, settlement == Settlement.Extend ? lease : null),
                 gone
             );
@@ -110,9 +130,12 @@ internal sealed class ShareSession(IGroupRequests groups)
                         ? KafkaError.InvalidRecordState
                         : error.Code.ToKafka();
                 }
-                else if (settlement == Settlement.Extend && partitions.TryGetValue(receipt.Partition, out HeldMessages? held))
+                else if (settlement == Settlement.Extend)
                 {
-                    held.Add([new LeasedRange(receipt.First, receipt.Count, receipt.Delivery, 1)]);
+                    lock (gate)
+                    {
+                        HeldIn(receipt.Partition)?.Add([new LeasedRange(receipt.First, receipt.Count, receipt.Delivery, 1)]);
+                    }
                 }
             }
         }
@@ -120,28 +143,38 @@ internal sealed class ShareSession(IGroupRequests groups)
         return failed;
     }
 
-    /// <summary>Undoes <see cref="Hold"/>: releases the messages of one poll without counting a failed delivery.</summary>
+    /// <summary>Undoes <see cref="TryHold"/>: releases the messages of one poll without counting the delivery.</summary>
     public ValueTask ReleaseAsync(PolledPartition polled)
     {
-        foreach (LeasedRange lease in polled.Leases)
+        lock (gate)
         {
-            partitions[polled.Partition].Take(lease.First, new Offset(lease.First.Value + lease.Count), static _ => { });
+            foreach (LeasedRange lease in polled.Leases)
+            {
+                HeldIn(polled.Partition)?.Take(lease.First, new Offset(lease.First.Value + lease.Count), static _ => { });
+            }
         }
 
         return ReleaseAsync([.. polled.Leases.Select(lease => (Receipt?)ReceiptOf(polled.Partition, lease))]);
     }
 
-    /// <summary>Releases all leases and ends the session, if there is one.</summary>
-    public async ValueTask EndAsync()
+    /// <summary>Releases all leases and ends the session.</summary>
+    public ValueTask EndAsync()
     {
-        Receipt?[] left =
-        [
-            .. partitions.Concat(forgotten).SelectMany(static one => one.Value.All.Select(range => (Receipt?)ReceiptOf(one.Key, range))),
-        ];
-        partitions.Clear();
-        forgotten.Clear();
-        next = 0;
-        await ReleaseAsync(left);
+        Receipt?[] left;
+        lock (gate)
+        {
+            left =
+            [
+                .. partitions
+                    .Concat(forgotten)
+                    .SelectMany(static one => one.Value.All.Select(range => (Receipt?)ReceiptOf(one.Key, range))),
+            ];
+            partitions.Clear();
+            forgotten.Clear();
+            next = 0;
+        }
+
+        return ReleaseAsync(left);
     }
 
     private async ValueTask ReleaseAsync(Receipt?[] left)
@@ -149,9 +182,12 @@ internal sealed class ShareSession(IGroupRequests groups)
         if (left.Length > 0)
         {
             // If this fails, the messages are redelivered when their leases expire.
-            await groups.SettleAsync(new SettleRequest(group, Settlement.Extend, left, Delay: TimeSpan.Zero), CancellationToken.None);
+            await broker.Groups.SettleAsync(SettleRequest.ToWithdraw(group, left, broker.Image.Level), CancellationToken.None);
         }
     }
+
+    private HeldMessages? HeldIn(TopicPartition partition) =>
+        partitions.GetValueOrDefault(partition) ?? forgotten.GetValueOrDefault(partition);
 
     /// <summary>Converts each run of offsets with the same acknowledgement type into receipts.</summary>
     private static KafkaError Take(

@@ -163,6 +163,8 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
             {
                 return new Error(ErrorCode.InvalidConfiguration, invalid);
             }
+
+            patch = TopicConfig.WithSource(patch, change.Name, isSet: change.Operation != Unset);
         }
 
         return SchemaConfigs.Complete(patch, current);

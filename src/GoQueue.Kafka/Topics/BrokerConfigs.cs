@@ -61,6 +61,8 @@ internal static class BrokerConfigs
         yield return Entry("log.cleaner.enable", "true", TopicConfig.Boolean);
         yield return Entry("log.retention.hours", $"{retentionHours}", TopicConfig.Int32);
         yield return Entry("num.partitions", $"{broker.DefaultPartitions}", TopicConfig.Int32);
+        yield return Entry("offsets.retention.minutes", $"{(long)broker.OffsetsRetention.TotalMinutes}", TopicConfig.Int32);
+        yield return Entry("transaction.max.timeout.ms", $"{broker.MaxTransactionTimeoutMillis}", TopicConfig.Int32);
         yield return Entry("remote.log.storage.system.enable", broker.Tiering.Store is null ? "false" : "true", TopicConfig.Boolean);
         foreach (TopicConfig config in TopicConfig.All)
         {
@@ -72,6 +74,9 @@ internal static class BrokerConfigs
 
         if (nodes.Self() is { } self && brokerId == $"{self.Number}")
         {
+            string host =
+                self.At.Host.Contains(':', StringComparison.Ordinal) && self.At.Host[0] != '[' ? $"[{self.At.Host}]" : self.At.Host;
+            yield return Entry("advertised.listeners", $"{broker.SecurityProtocol}://{host}:{self.At.Port}", TopicConfig.Text, Configured);
             yield return Entry("broker.id", brokerId, TopicConfig.Int32, Configured);
             yield return Entry("broker.rack", self.Rack, TopicConfig.Text, self.Rack is null ? DescribeConfigsRequest.Unset : Configured);
             yield return Entry("node.id", brokerId, TopicConfig.Int32, Configured);

@@ -3,6 +3,7 @@ using System.Text;
 using GoQueue.Core;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Brokers;
+using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Topics;
 
@@ -94,6 +95,13 @@ internal sealed class ClusterNodes(IKafkaBroker broker)
 
         return best;
     }
+
+    /// <summary>Returns the leader's broker id, or -1 if clients cannot reach a leader.</summary>
+    public int LeaderOf(PartitionImage partition, IReadOnlyList<ReachableNode> reachable) =>
+        NumberOf(partition.Leader) is var leader && reachable.Any(node => node.Number == leader) ? leader : -1;
+
+    public int[] OfflineReplicasOf(PartitionImage partition) =>
+        NumbersOf(partition.Replicas.Where(node => !broker.Image.TryGetBroker(node, out BrokerImage? one) || one.IsFenced));
 
     public int NumberOf(NodeId? node) => Numbers.Of(node);
 

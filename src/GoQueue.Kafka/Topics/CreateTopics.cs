@@ -78,6 +78,8 @@ internal sealed partial class CreateTopicsRequest
             {
                 return (KafkaError.InvalidConfig, wrong, null);
             }
+
+            patch = TopicConfig.WithSource(patch, config.Name, isSet: true);
         }
 
         patch = SchemaConfigs.Complete(patch, TopicSettings.Default);

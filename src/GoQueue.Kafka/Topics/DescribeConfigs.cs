@@ -16,7 +16,9 @@ internal sealed partial class DescribeConfigsRequest
 
     /// <summary>Returns the config source. Unchanged settings must be reported as defaults, or tools detect configuration drift.</summary>
     public static byte SourceOf(TopicConfig config, TopicSettings topic, TopicSettings defaults) =>
-        config.Read(topic) != config.Default(topic, defaults) ? SetForTopic : DefaultSourceOf(config, topic, defaults);
+        topic.KafkaHints.IsExplicit(config.Name) || config.Read(topic) != config.Default(topic, defaults)
+            ? SetForTopic
+            : DefaultSourceOf(config, topic, defaults);
 
     public void Write(ResponseWriter to, IKafkaBroker broker, ClientNames names, IKafkaClient client, ClusterNodes nodes) =>
         new DescribeConfigsResponse { Resources = Array.ConvertAll(Resources, asked => Show(asked, broker, names, client, nodes)) }.Write(

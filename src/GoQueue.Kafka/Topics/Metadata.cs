@@ -1,8 +1,6 @@
-using GoQueue.Core;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Access;
-using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Kafka.Topics;
@@ -82,19 +80,16 @@ internal sealed class MetadataApi(IKafkaBroker broker, IKafkaClient client, Clus
 
     private MetadataResponse.Partition Show(PartitionImage partition, IReadOnlyList<ReachableNode> reachable)
     {
-        int leader = nodes.NumberOf(partition.Leader);
-        bool isReachable = reachable.Any(node => node.Number == leader);
+        int leader = nodes.LeaderOf(partition, reachable);
         return new MetadataResponse.Partition
         {
-            Error = isReachable ? KafkaError.None : KafkaError.LeaderNotAvailable,
+            Error = leader >= 0 ? KafkaError.None : KafkaError.LeaderNotAvailable,
             Index = partition.Index.Value,
-            Leader = isReachable ? leader : -1,
+            Leader = leader,
             LeaderEpoch = partition.LeaderEpoch.Value,
             Replicas = nodes.NumbersOf(partition.Replicas),
             InSync = nodes.NumbersOf(partition.InSync),
-            Offline = nodes.NumbersOf(
-                partition.Replicas.Where(node => !broker.Image.TryGetBroker(node, out BrokerImage? one) || one.IsFenced)
-            ),
+            Offline = nodes.OfflineReplicasOf(partition),
         };
     }
 

@@ -21,7 +21,7 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
             {
                 (KafkaError error, string? message) =
                     rejection == KafkaError.None
-                        ? await ReassignAsync(asked.Name, partition.Index, partition.Replicas, gone)
+                        ? await ReassignAsync(asked.Name, partition.Index, partition.Replicas, request.MayChangeFactor, gone)
                         : (rejection, null);
                 results.Add(
                     new()
@@ -36,7 +36,12 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
             topics.Add(new() { Name = asked.Name, Partitions = [.. results] });
         }
 
-        new AlterPartitionReassignmentsResponse { Error = rejection, Topics = [.. topics] }.Write(to);
+        new AlterPartitionReassignmentsResponse
+        {
+            MayChangeFactor = request.MayChangeFactor,
+            Error = rejection,
+            Topics = [.. topics],
+        }.Write(to);
     }
 
     public async ValueTask ListAsync(ListPartitionReassignmentsRequest request, ResponseWriter to, CancellationToken gone)
@@ -69,6 +74,7 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
         string name,
         int index,
         int[]? brokerIds,
+        bool mayChangeFactor,
         CancellationToken gone
     )
     {
@@ -85,8 +91,14 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
                 : (KafkaError.NoReassignmentInProgress, null);
         }
 
+        int factor = topic!.Partitions[index].Target.Count;
+        if (!mayChangeFactor && brokerIds.Length != factor)
+        {
+            return (KafkaError.InvalidReplicationFactor, $"the replication factor would change from {factor} to {brokerIds.Length}");
+        }
+
         return ReplicaAssignments.Resolve(brokerIds, nodes).TryGet(out NodeList? target, out Error invalid)
-            ? Translate(await StartAsync(broker.Cluster, new WantedReplicas(topic!.Name, index, target), gone))
+            ? Translate(await StartAsync(broker.Cluster, new WantedReplicas(topic.Name, index, target), gone))
             : Translate(invalid);
     }
 

@@ -136,7 +136,11 @@ internal sealed record TopicConfig(
             static (patch, text) => bool.TryParse(text, out bool value) ? patch with { UncleanLeaderElection = value } : null
         ),
         .. KafkaHint
-            .All.Where(static hint => hint != KafkaHint.CleanupOrder && hint.Name is not ("local.retention.ms" or "local.retention.bytes"))
+            .All.Where(static hint =>
+                hint != KafkaHint.CleanupOrder
+                && hint != KafkaHint.ExplicitConfigs
+                && hint.Name is not ("local.retention.ms" or "local.retention.bytes")
+            )
             .Select(Hint),
         .. SchemaConfigs.All,
     ];
@@ -176,6 +180,13 @@ internal sealed record TopicConfig(
         patch = changed with { UsesKafkaBounds = true };
         return null;
     }
+
+    /// <summary>Records that a client has set or deleted a config, so that its source does not depend on its value.</summary>
+    public static TopicSettingsPatch WithSource(TopicSettingsPatch patch, string name, bool isSet) =>
+        patch with
+        {
+            ExplicitChanges = [.. patch.ExplicitChanges, (name, isSet)],
+        };
 
     private static string ReadCleanupPolicy(TopicSettings topic) =>
         topic.CleanupPolicy switch

@@ -1,4 +1,6 @@
+using System.Text.RegularExpressions;
 using GoQueue.Core;
+using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Serving;
 using GoQueue.Kafka.Topics;
@@ -31,6 +33,13 @@ internal sealed class TransactionAdminApi(IKafkaBroker broker, IKafkaClient clie
             return;
         }
 
+        Regex? pattern = null;
+        if (request.Pattern is { Length: > 0 } && !TopicRegex.Compile(request.Pattern).TryGet(out pattern, out _))
+        {
+            new ListTransactionsResponse { Error = KafkaError.InvalidRegularExpression }.Write(to);
+            return;
+        }
+
         HashSet<string> states = [.. request.States];
         HashSet<long> producers = [.. request.Producers];
         long now = UnixMillis.From(time).Value;
@@ -41,11 +50,12 @@ internal sealed class TransactionAdminApi(IKafkaBroker broker, IKafkaClient clie
             where request.LongerThanMillis < 0 || (transaction.IsOpen && now - transaction.StartedAt.Value > request.LongerThanMillis)
             let entry = new ListTransactionsResponse.Transaction
             {
-                TransactionalId = names.ToExternal(transaction.Name),
+                TransactionalId = EscapedTransactionalId.ToId(names.ToExternal(transaction.Name)),
                 Producer = IdentityOf(transaction).Producer.Value,
                 State = StateOf(transaction),
             }
             where (states.Count == 0 || states.Contains(entry.State)) && (producers.Count == 0 || producers.Contains(entry.Producer))
+            where pattern?.IsMatch(entry.TransactionalId) != false
             where nodes.CoordinatorOf(entry.TransactionalId)?.Number == self
             select entry;
         new ListTransactionsResponse { UnknownStates = [.. states.Except(KafkaStates)], Transactions = [.. transactions] }.Write(to);
@@ -62,7 +72,7 @@ internal sealed class TransactionAdminApi(IKafkaBroker broker, IKafkaClient clie
 
     private DescribeTransactionsResponse.Transaction Describe(string id, Result<TransactionRegistry> registry)
     {
-        string name = names.ToInternal(id);
+        string name = EscapedTransactionalId.Of(id, names.ToInternal);
         if (client.Authorize(AccessActions.Describe, ResourceKind.Transaction, name) is not null)
         {
             return new() { TransactionalId = id, Error = KafkaError.TransactionalIdAuthorizationFailed };

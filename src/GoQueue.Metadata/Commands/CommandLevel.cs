@@ -5,6 +5,7 @@ using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Settings;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
+using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Metadata.Commands;
 
@@ -23,6 +24,7 @@ public static class CommandLevel
 
         if (
             command is RecordLossCommand or ClearLossCommand or AddDeadLetterSourceCommand
+            || UsesKafkaLevelThree(command)
             || (
                 command is AlterPartitionsCommand altering
                 && altering.Changes.Any(static change => change.Verification != Verification.None)
@@ -96,6 +98,14 @@ public static class CommandLevel
             return Fit(deadLetters with { Settings = deadLetters.Settings with { InheritsRetention = false } }, image, levelOf);
         }
 
+        switch (command)
+        {
+            case CreateTopicCommand { Settings.KafkaHints.HasExplicitConfigs: true } create:
+                return Fit(create with { Settings = WithoutExplicitConfigs(create.Settings) }, image, levelOf);
+            case AlterTopicCommand { Settings.KafkaHints.HasExplicitConfigs: true } alter:
+                return Fit(alter with { Settings = WithoutExplicitConfigs(alter.Settings) }, image, levelOf);
+        }
+
         MetadataCommand fitting = command switch
         {
             CreateTopicCommand create => create with { Creator = Creator.None },
@@ -121,6 +131,25 @@ public static class CommandLevel
                 + $"goqueue-server{(old.Length > 0 ? $"; upgrade {string.Join(", ", old)}" : string.Empty)}"
         );
     }
+
+    private static TopicSettings WithoutExplicitConfigs(TopicSettings settings) =>
+        settings with
+        {
+            KafkaHints = settings.KafkaHints.With(KafkaHint.ExplicitConfigs, string.Empty),
+        };
+
+    private static bool UsesKafkaLevelThree(MetadataCommand command) =>
+        command switch
+        {
+            CreateTopicCommand create => create.Settings.KafkaHints.HasExplicitConfigs,
+            AlterTopicCommand alter => alter.Settings.KafkaHints.HasExplicitConfigs,
+            RebalanceGroupCommand rebalance => rebalance.Joined.Any(static member => member.Profile?.KafkaId is not null),
+            UpdateMembersCommand update => update.Members.Any(static member => member.Profile?.KafkaId is not null),
+            AlterTransactionsCommand transactions => transactions.Changes.Any(static change =>
+                change is TransactionChange.Begin { TimeoutMillis: > TransactionImage.MaxLevelTwoTimeoutMillis }
+            ),
+            _ => false,
+        };
 
     private static bool IsKafkaAdministration(MetadataCommand command) =>
         command switch

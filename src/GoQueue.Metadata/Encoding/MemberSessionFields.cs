@@ -16,12 +16,16 @@ public static class MemberSessionFields
     /// <summary>A second flag, valid only together with the first.</summary>
     private const int JoinsRounds = 1 << 29;
 
+    /// <summary>A third flag, set if <see cref="MemberProfile.KafkaId"/> follows the profile.</summary>
+    private const int HasKafkaId = 1 << 28;
+
     public static void WriteMemberSession(this IBufferWriter<byte> to, MemberImage member)
     {
         to.WriteInt32(
             (int)member.SessionTimeout.TotalMilliseconds
                 | (member.Profile is null ? 0 : HasProfile)
                 | (member.JoinsRounds ? JoinsRounds : 0)
+                | (member.Profile?.KafkaId is null ? 0 : HasKafkaId)
         );
         if (member.Profile is { } profile)
         {
@@ -33,6 +37,10 @@ public static class MemberSessionFields
             to.WriteBoolean(profile.IsAssignedByBroker);
             to.WriteText(profile.TopicRegex);
             WriteTexts(to, profile.NamedTopics);
+            if (profile.KafkaId is { } id)
+            {
+                to.WriteText(id);
+            }
         }
     }
 
@@ -43,10 +51,11 @@ public static class MemberSessionFields
         return (field & HasProfile) == 0
             ? (TimeSpan.FromMilliseconds(field), null)
             : (
-                TimeSpan.FromMilliseconds(field & ~(HasProfile | JoinsRounds)),
+                TimeSpan.FromMilliseconds(field & ~(HasProfile | JoinsRounds | HasKafkaId)),
                 ReadProfile(ref from) with
                 {
                     JoinsRounds = (field & JoinsRounds) != 0,
+                    KafkaId = (field & HasKafkaId) == 0 ? null : from.ReadText(MemberProfile.MaxTextLength),
                 }
             );
     }

@@ -10,6 +10,8 @@ namespace GoQueue.Metadata.Groups;
 public readonly record struct MemberId(GroupId Group, int Number) : IComparable<MemberId>
 {
     private const int MarkLength = 6;
+    private const string UuidMiddle = "00-0000-4000-8000-";
+    private const int UuidDigits = 12;
 
     public int CompareTo(MemberId other) => (Group, Number).CompareTo((other.Group, other.Number));
 
@@ -29,8 +31,20 @@ public readonly record struct MemberId(GroupId Group, int Number) : IComparable<
         return isId;
     }
 
-    /// <summary>Removes the client id that precedes the id of a classic Kafka member, as in <c>billing-m-3-9f2c41</c>.</summary>
-    public static string WithoutClientId(string text) => text[(text.LastIndexOf("-m-", StringComparison.Ordinal) + 1)..];
+    /// <summary>Converts an id to the UUID that Kafka clients expect: <c>9f2c4100-0000-4000-8000-000000000003</c>.</summary>
+    public static string ToUuid(string id) =>
+        id.Split('-') is [_, string number, string mark] ? $"{mark}{UuidMiddle}{number.PadLeft(UuidDigits, '0')}" : id;
+
+    /// <summary>
+    /// Returns the id within the id of a classic Kafka member, which is the client id followed by the id or by its <see cref="ToUuid"/>.
+    /// </summary>
+    public static string WithoutClientId(string text)
+    {
+        int middle = text.Length - UuidDigits - UuidMiddle.Length;
+        return middle >= MarkLength && text.AsSpan(middle).StartsWith(UuidMiddle, StringComparison.Ordinal)
+            ? $"m-{text[^UuidDigits..].TrimStart('0')}-{text[(middle - MarkLength)..middle]}"
+            : text[(text.LastIndexOf("-m-", StringComparison.Ordinal) + 1)..];
+    }
 
     private static string Mark(GroupId group) => group.Value.ToString("N")[..MarkLength];
 }

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 
 namespace GoQueue.Metadata.Groups;
 
@@ -38,10 +39,25 @@ public sealed record MemberProfile
     /// <summary>The topics that are subscribed by name in addition to <see cref="TopicRegex"/>. Empty without an expression.</summary>
     public IReadOnlyList<string> NamedTopics { get; init; } = [];
 
+    /// <summary>
+    /// The member id that Kafka clients see. A member of the classic protocol has an empty text, because its id is derived from its number.
+    /// Null selects the native id. Requires format level 3.
+    /// </summary>
+    public string? KafkaId { get; init; }
+
     /// <summary>An upper bound of the encoded size. A text takes a 4-byte length and up to 3 bytes per character.</summary>
     public int MaxEncodedBytes => 16 + Texts.Sum(static text => 4 + (3 * text.Length));
 
-    private IEnumerable<string> Texts => [ClientId, ProtocolType, TopicRegex, .. Protocols, .. NamedTopics];
+    private IEnumerable<string> Texts => [ClientId, ProtocolType, TopicRegex, KafkaId ?? string.Empty, .. Protocols, .. NamedTopics];
+
+    /// <summary>Returns the part of the profile that a cluster with this format level can store.</summary>
+    public MemberProfile? At(byte level) =>
+        level switch
+        {
+            < FormatLevel.Two => null,
+            FormatLevel.Two => this with { KafkaId = null },
+            _ => this,
+        };
 
     /// <summary>Returns null if the profile is valid, or else the error.</summary>
     public Error? Validate() =>

@@ -14,9 +14,18 @@ public sealed record KafkaHint(string Name, TypeCode Type, string Default, strin
     /// <summary>The order in which a client listed the two cleanup policies. Tools compare the list as text.</summary>
     public static KafkaHint CleanupOrder { get; } = OneOf("cleanup.policy.order", "compact,delete", "delete,compact");
 
+    /// <summary>The names of the configs that Kafka clients have set on the topic, in ordinal order. Requires format level 3.</summary>
+    public static KafkaHint ExplicitConfigs { get; } =
+        new("explicit.configs", TypeCode.Object, string.Empty, "use a comma-separated list of config names", static text =>
+            text.All(static one => char.IsAsciiLetterLower(one) || one is '.' or ',')
+                ? string.Join(',', text.Split(',', StringSplitOptions.RemoveEmptyEntries).Distinct().Order(StringComparer.Ordinal))
+                : null
+        );
+
     public static IReadOnlyList<KafkaHint> All { get; } =
     [
         CleanupOrder,
+        ExplicitConfigs,
         OneOf("compression.type", "producer", "uncompressed", "gzip", "snappy", "lz4", "zstd"),
         OneOf("compression.gzip.level", "-1", "1", "2", "3", "4", "5", "6", "7", "8", "9") with
         {

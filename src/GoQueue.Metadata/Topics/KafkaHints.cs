@@ -18,6 +18,8 @@ public readonly record struct KafkaHints
 
     private KafkaHints(string[] sorted) => pairs = sorted.Length == 0 ? null : string.Join(';', sorted);
 
+    public bool HasExplicitConfigs => ValueOf(KafkaHint.ExplicitConfigs).Length > 0;
+
     public bool IsValid => pairs is not { Length: > MaxLength };
 
     /// <summary>Rejects unknown names, duplicate names and invalid values.</summary>
@@ -61,6 +63,18 @@ public readonly record struct KafkaHints
     {
         IEnumerable<string> others = Split().Where(pair => !IsOf(hint, pair));
         return new KafkaHints([.. (value == hint.Default ? others : others.Append($"{hint.Name}={value}")).Order(StringComparer.Ordinal)]);
+    }
+
+    /// <summary>Returns whether a Kafka client has set a config on the topic.</summary>
+    public bool IsExplicit(string config) => ValueOf(KafkaHint.ExplicitConfigs).Split(',').Contains(config);
+
+    public KafkaHints WithExplicit(string config, bool isSet)
+    {
+        IEnumerable<string> others = ValueOf(KafkaHint.ExplicitConfigs).Split(',').Where(name => name != config);
+        return With(
+            KafkaHint.ExplicitConfigs,
+            KafkaHint.ExplicitConfigs.Normalize(string.Join(',', isSet ? others.Append(config) : others))!
+        );
     }
 
     public override string ToString() => pairs ?? NoHints;

@@ -93,6 +93,9 @@ public sealed record TopicSettingsPatch
     /// <summary>Sets single hints to canonical values, in order. Concurrent changes to other hints are preserved.</summary>
     public IReadOnlyList<(KafkaHint Hint, string Value)> HintChanges { get; init; } = [];
 
+    /// <summary>The Kafka configs that become set on the topic, or return to their defaults.</summary>
+    public IReadOnlyList<(string Config, bool IsSet)> ExplicitChanges { get; init; } = [];
+
     /// <summary>Whether the values only have to be within Kafka's bounds, which are wider than those of the native interfaces.</summary>
     public bool UsesKafkaBounds { get; init; }
 
@@ -149,8 +152,9 @@ public sealed record TopicSettingsPatch
             Tiered = Tiered ?? settings.Tiered,
             LocalRetentionMillis = LocalRetentionMillis ?? settings.LocalRetentionMillis,
             LocalRetentionBytes = LocalRetentionBytes ?? settings.LocalRetentionBytes,
-            KafkaHints = HintChanges.Aggregate(KafkaHints ?? settings.KafkaHints, static (hints, change) =>
-                hints.With(change.Hint, change.Value)
+            KafkaHints = ExplicitChanges.Aggregate(
+                HintChanges.Aggregate(KafkaHints ?? settings.KafkaHints, static (hints, change) => hints.With(change.Hint, change.Value)),
+                static (hints, change) => hints.WithExplicit(change.Config, change.IsSet)
             ),
         };
 }

@@ -29,7 +29,11 @@ public sealed record TransactionImage
 
     public const int MinTimeoutMillis = 1000;
 
-    public const int MaxTimeoutMillis = 15 * 60 * 1000;
+    /// <summary>The longest timeout that can be stored. A node's options set a lower limit.</summary>
+    public const int MaxTimeoutMillis = 7 * 24 * 60 * 60 * 1000;
+
+    /// <summary>A longer timeout requires format level 3.</summary>
+    public const int MaxLevelTwoTimeoutMillis = 15 * 60 * 1000;
 
     /// <summary>The transactional id. A client that begins with it fences the previous producer.</summary>
     public required string Name { get; init; }

@@ -46,6 +46,12 @@ public sealed class CursorPart : IStatePart
     /// <summary>Returns the offset after the last message before <paramref name="end"/>, skipping trailing state records.</summary>
     public Offset EndOfMessages(Offset end) => hidden.BeginBefore(end);
 
+    /// <summary>Returns whether <c>[from, to)</c> is known to hold only state records and aborted messages.</summary>
+    public bool HasNoMessages(Offset from, Offset to) => hidden.Covers(from, to);
+
+    /// <summary>Returns the end of the run of state records or of aborted messages that contains the offset, or the offset itself.</summary>
+    public Offset SkipHidden(Offset offset) => hidden.Skip(offset);
+
     /// <summary>Returns whether only the log can tell if the offset holds a message.</summary>
     public bool IsApproximate(Offset offset) => hidden.IsApproximate(offset);
 

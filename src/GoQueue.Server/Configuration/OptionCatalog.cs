@@ -642,6 +642,15 @@ internal static class OptionCatalog
             + "timeout when it begins a transaction. An open transaction blocks read-committed consumers at its first message."
     );
 
+    public static readonly Option<TimeSpan> TransactionsMaxTimeout = OptionKinds.Duration(
+        "transactions.max-timeout",
+        "15m",
+        "15m",
+        "7d",
+        "The longest transaction timeout that a client may request (Kafka's transaction.max.timeout.ms). Flink's Kafka sink "
+            + "requests 1h by default."
+    );
+
     public static readonly Option<TimeSpan> TransactionsSessionTimeout = OptionKinds.Duration(
         "transactions.session-timeout",
         "30s",
@@ -752,6 +761,7 @@ internal static class OptionCatalog
         TracingCollector,
         TracingProtocol,
         TransactionsTimeout,
+        TransactionsMaxTimeout,
         TransactionsSessionTimeout,
         TransactionsIdleRetention,
         AdvertisePeer,

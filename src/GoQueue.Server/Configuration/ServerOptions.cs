@@ -160,6 +160,7 @@ internal sealed record ServerOptions
                 Transactions = new TransactionOptions
                 {
                     Timeout = values.Get(OptionCatalog.TransactionsTimeout),
+                    MaxTimeout = values.Get(OptionCatalog.TransactionsMaxTimeout),
                     SessionTimeout = values.Get(OptionCatalog.TransactionsSessionTimeout),
                     IdleRetention = values.Get(OptionCatalog.TransactionsIdleRetention),
                 },

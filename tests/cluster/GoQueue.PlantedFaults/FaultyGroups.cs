@@ -173,6 +173,9 @@ internal sealed class FaultyGroups(IGroupRequests groups, FaultSource source) : 
     public ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken) =>
         groups.LeaveAsync(group, member, cancellationToken);
 
+    public ValueTask<Error> RemoveMemberAsync(string group, string member, CancellationToken cancellationToken) =>
+        groups.RemoveMemberAsync(group, member, cancellationToken);
+
     public ValueTask<Result<IReadOnlyList<GroupSummary>>> ListAsync(CancellationToken cancellationToken) =>
         groups.ListAsync(cancellationToken);
 

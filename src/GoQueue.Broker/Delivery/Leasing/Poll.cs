@@ -71,10 +71,11 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
         isIsolated |= lease.History.IsSuspect;
     }
 
-    /// <summary>Returns whether a read would exceed the size limit, which ends the poll. The first read always fits.</summary>
+    /// <summary>Returns whether a read would exceed the size limit, which ends the poll. A response's first read always fits.</summary>
     public bool Overflows(FetchResult read)
     {
-        bool overflows = bytes > 0 && bytes + read.Slices.Sum(static slice => (long)slice.Length) > request.MaxBytes;
+        bool overflows =
+            (bytes > 0 || request.HasMessages) && bytes + read.Slices.Sum(static slice => (long)slice.Length) > request.MaxBytes;
         bytes = overflows ? request.MaxBytes : bytes;
         return overflows;
     }

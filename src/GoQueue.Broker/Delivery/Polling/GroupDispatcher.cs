@@ -371,6 +371,11 @@ internal sealed class GroupDispatcher(GroupId group)
             return;
         }
 
+        if (isEmpty && request.HasMessages && reply.Readiness is { Lanes: not 0 })
+        {
+            return; // its messages did not fit into the response, so the partition keeps its turn
+        }
+
         entry.Turns[visit.Lane is { } lane ? (int)lane : PartitionEntry.AnyLane] = ++events;
         entry.Width = isEmpty || entry.Readiness.Lanes == 0 ? 1 : Math.Min(entry.Width + 1, MaxWalking);
         if (!isEmpty)

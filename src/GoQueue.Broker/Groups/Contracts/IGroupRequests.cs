@@ -39,6 +39,9 @@ public interface IGroupRequests
     /// <summary>Leaves a group; returns None on success. Errors: UnknownGroup, UnknownMember.</summary>
     ValueTask<Error> LeaveAsync(string group, string member, CancellationToken cancellationToken);
 
+    /// <summary>Like <see cref="LeaveAsync"/>, but a static member does not keep its partitions for a successor.</summary>
+    ValueTask<Error> RemoveMemberAsync(string group, string member, CancellationToken cancellationToken);
+
     /// <summary>
     /// Commits offsets. Returns None on success, otherwise the first error: UnknownGroup, FencedMember, OffsetOutOfRange (beyond the end),
     /// UnknownPartition.

@@ -19,7 +19,10 @@ public interface IOffsetRequests
     /// </summary>
     ValueTask<Error> CommitAsync(OffsetCommit commit, CancellationToken cancellationToken);
 
-    /// <summary>Returns offsets that include every commit acknowledged before the call. Errors: UnknownGroup, MetadataUnavailable.</summary>
+    /// <summary>
+    /// Returns offsets that include every commit acknowledged before the call. An offset that points to state records is moved past them.
+    /// Errors: UnknownGroup, MetadataUnavailable.
+    /// </summary>
     /// <param name="partitions">Null selects the partitions in which the group has an offset.</param>
     ValueTask<Result<IReadOnlyList<FetchedOffset>>> FetchAsync(
         string group,

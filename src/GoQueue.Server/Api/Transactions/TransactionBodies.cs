@@ -17,7 +17,7 @@ internal sealed record BeginBody
     [JsonRequired]
     public required string TransactionalId { get; init; }
 
-    [Description("Transaction timeout, after which the broker aborts the transaction: 1000 to 900000. Default 60000.")]
+    [Description("Transaction timeout, after which the broker aborts the transaction: 1000 to transactions.max-timeout. Default 60000.")]
     public int? TimeoutMs { get; init; }
 }
 

@@ -13,12 +13,13 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
 using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 
 namespace GoQueue.Server.Protocols.Kafka;
 
 /// <summary>Adapts the broker for the Kafka listener.</summary>
-internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptions options) : IKafkaBroker
+internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptions options, Authorizer authorizer) : IKafkaBroker
 {
     public NodeId Self => broker.Self;
 
@@ -34,6 +35,12 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
     public bool AutoCreatesTopics => options.Broker.AutoCreatesTopics;
 
     public int DefaultPartitions => options.Broker.DefaultPartitions;
+
+    public int MaxTransactionTimeoutMillis => options.Broker.Transactions.MaxTimeoutMillisAt(Image.Level);
+
+    public TimeSpan OffsetsRetention => options.Broker.Groups.IdleRetention;
+
+    public string SecurityProtocol => (authorizer.IsOn ? "SASL_" : string.Empty) + (options.Tls.Kafka is null ? "PLAINTEXT" : "SSL");
 
     public NodeStorage Storage()
     {

@@ -22,6 +22,7 @@ internal static class AllScenarios
         BrokerScenarios.Queues,
         BrokerScenarios.Limits,
         BrokerScenarios.Jobs,
+        BrokerScenarios.Streams,
         BrokerScenarios.Journal,
         BrokerScenarios.Tiering,
         RestoreRun.Scenario,

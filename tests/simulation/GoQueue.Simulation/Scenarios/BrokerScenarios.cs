@@ -123,6 +123,22 @@ internal static class BrokerScenarios
             )
     );
 
+    /// <inheritdoc cref="Queues"/>
+    public static readonly Scenario Streams = new(
+        "streams",
+        "three whole brokers, a Kafka consumer reads the topic of a job queue",
+        (seed, options, built) =>
+            Run(
+                "streams",
+                3,
+                seed,
+                options,
+                built,
+                mix => mix with { ClockJump = false, RepeatedRequests = false },
+                static run => run.UseKafkaReader()
+            )
+    );
+
     public static readonly Scenario Members = new(
         "members",
         "three whole brokers, members of a group have partitions of their own",

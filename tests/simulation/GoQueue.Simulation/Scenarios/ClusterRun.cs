@@ -229,6 +229,13 @@ internal sealed class ClusterRun
         nemesis.HasRests = true;
     }
 
+    /// <summary>Adds a Kafka consumer to the job queue.</summary>
+    public void UseKafkaReader()
+    {
+        UseJobQueue();
+        clients.Add(new KafkaReader(world, FirstQueueClient + 1, JobClient.Topic));
+    }
+
     /// <summary>Runs the whole of it; what it did, in a few words.</summary>
     public string Run(RunOptions options)
     {

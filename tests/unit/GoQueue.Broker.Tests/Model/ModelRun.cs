@@ -36,6 +36,7 @@ internal sealed class ModelRun : IAsyncDisposable
     private readonly GroupOrder? order;
     private readonly List<(int Tick, ModelMessage Message, StoredMessage Position)> withIds = [];
     private readonly Dictionary<string, ModelPolicy> policies = [];
+    private readonly ModelKafkaReader kafkaReader;
     private TestBroker broker = TestBroker.Open();
     private int lastNumber;
 
@@ -47,6 +48,7 @@ internal sealed class ModelRun : IAsyncDisposable
         hasPriorities = OneIn(2);
         order = OneIn(3) ? GroupOrder.Key : null;
         model = new TopicModel(isCompacted);
+        kafkaReader = new ModelKafkaReader(version: (short)(10 + (seed % 3)));
     }
 
     /// <summary>Each seed uses a random subset.</summary>
@@ -93,6 +95,10 @@ internal sealed class ModelRun : IAsyncDisposable
             log(step.Method.Name);
             broker.Time.Advance(TimeSpan.FromMilliseconds(1));
             await WithRunningClockAsync(step());
+            if (i % 10 == 9)
+            {
+                await WithRunningClockAsync(kafkaReader.CatchUpAsync(broker, Topic));
+            }
         }
 
         await WithRunningClockAsync(RedriveAsync());
@@ -100,6 +106,8 @@ internal sealed class ModelRun : IAsyncDisposable
         {
             await WithRunningClockAsync(DrainAsync(group));
         }
+
+        await WithRunningClockAsync(kafkaReader.CatchUpAsync(broker, Topic));
     }
 
     public ValueTask DisposeAsync() => broker.DisposeAsync();

@@ -38,6 +38,9 @@ internal static class KafkaCalls
         Api<MetadataRequest, MetadataResponse>(AnyRole, s => new() { Topics = [new() { Id = Guid.Parse(s("topicId")) }] })
             .Read()
             .Hides("UnknownTopicId"),
+        Api<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(Authenticated, _ => new()).Read().With("topic"),
+        Api<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(AnyRole, s => new() { Topics = [new() { Name = s("topic") }] })
+            .Read(),
         Api<CreateTopicsRequest, CreateTopicsResponse>(Operators, s => new()
                 {
                     Topics =
@@ -266,6 +269,18 @@ internal static class KafkaCalls
                 new() { Topics = [new() { Name = s("topic"), Partitions = [new() { Replicas = [1] }] }] }
             ),
             Api<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(ClusterReaders, _ => new()).Read().With("topic"),
+            Api<DescribeQuorumRequest, DescribeQuorumResponse>(ClusterReaders, _ =>
+                new() { Topics = [new() { Name = "__cluster_metadata", Partitions = [new()] }] }
+            ),
+            Api<ListConfigResourcesRequest, ListConfigResourcesResponse>(ClusterReaders, _ => new()).Read().With("topic"),
+            Api<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(Operators, s =>
+                    new() { Directories = [new() { Path = "/other", Topics = [new() { Name = s("topic"), Partitions = [0] }] }] }
+                )
+                .Fails("LogDirNotFound"),
+            Api<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(Operators, s =>
+                    new() { Markers = [new() { Producer = 999_999, Topics = [new() { Name = s("topic"), Partitions = [0] }] }] }
+                )
+                .Fails("InvalidProducerIdMapping"),
             Api<DescribeLogDirsRequest, DescribeLogDirsResponse>(ClusterReaders, _ => new()).Read().With("topic"),
             Api<DescribeConfigsRequest, DescribeConfigsResponse>(ClusterReaders, _ => new() { Resources = [new() { Kind = 4 }] })
         ),

@@ -20,7 +20,7 @@ namespace GoQueue.Simulation.Clients.Groups;
 /// </summary>
 internal sealed class JobClient(ClientWorld world, int number) : QueueClient(world, number, "jobs")
 {
-    private const string Topic = "jobs";
+    public const string Topic = "jobs";
     private const string Group = "job-workers";
     private const int Partitions = 3;
     private const int Workers = 6;

@@ -1,0 +1,33 @@
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Offsets;
+using GoQueue.Partitions;
+
+namespace GoQueue.Broker.Positions;
+
+/// <summary>
+/// Moves stored offsets to a new log start if no message lies between. A fetch could decide this too, but only while the partition
+/// remembers the exact offsets of those state records (docs/adr/0085).
+/// </summary>
+internal static class DeletedStateRecords
+{
+    /// <summary>Call on the partition loop. Does not wait for the metadata log, and ignores its failures.</summary>
+    public static void MoveOffsets(IMetadataLog metadata, TopicPartition partition, PartitionState state, Offset start)
+    {
+        OffsetRegistry offsets = metadata.Image.Offsets;
+        OffsetChange[] changes =
+        [
+            .. from stored in offsets.In(partition)
+            where stored.Offset < start && state.Cursors.HasNoMessages(stored.Offset, start) && !offsets.IsPending(stored.Group, partition)
+            select new OffsetChange(OffsetChangeKind.Reset, stored.Group, [stored with { Offset = start, LeaderEpoch = -1 }])
+            {
+                SeenSequence = stored.Sequence,
+            },
+        ];
+        if (changes.Length > 0)
+        {
+            OffsetLog log = new(metadata);
+            Array.ForEach(changes, change => _ = log.ApplyAsync(change));
+        }
+    }
+}

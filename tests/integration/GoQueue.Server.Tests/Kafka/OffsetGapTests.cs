@@ -1,0 +1,161 @@
+using System.Text.Json;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Kafka.Protocol;
+using GoQueue.Kafka.Records;
+using GoQueue.Server.Tests.Fixtures;
+using GoQueue.Testing;
+
+namespace GoQueue.Server.Tests.Kafka;
+
+/// <summary>A Kafka consumer on a topic in which a queue's acknowledgements take offsets.</summary>
+public sealed class OffsetGapTests : IAsyncLifetime
+{
+    private TestNode node = null!;
+    private KafkaWire client = null!;
+
+    public async Task InitializeAsync()
+    {
+        node = await TestNode.StartAsync(["kafka-port=0"]);
+        client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+        await node.CreateTopicAsync("orders");
+    }
+
+    public async Task DisposeAsync()
+    {
+        client.Dispose();
+        await node.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(4)]
+    [InlineData(11)]
+    [InlineData(12)]
+    public async Task A_consumer_that_has_missed_no_message_moves_to_the_log_start(short version)
+    {
+        long position = await RunJobAsync() + 1;
+        await node.SendAsync("POST", "/v1/topics/orders/purge", "{}");
+        long start = await ListOffsetAsync(-2);
+        Assert.True(start > position);
+        Assert.Equal(KafkaError.OffsetOutOfRange, (await FetchAsync(position - 1, version)).Error);
+
+        FetchResponse.Partition gap = await FetchAsync(position, version);
+        Assert.Equal((KafkaError.None, start), (gap.Error, gap.HighWatermark));
+        byte[] batch = Assert.Single(gap.Records).Span.ToArray();
+        Assert.Equal(
+            (true, (version < 11 ? position : start) - 1, start),
+            (
+                new RecordBatchHeader(batch).IsControl,
+                new RecordBatchHeader(batch).BaseOffset.Value,
+                new RecordBatchHeader(batch).NextOffset.Value
+            )
+        );
+
+        long next = await node.PublishAsync("orders", """{"value":"new"}""");
+        Assert.Equal(next, new RecordBatchHeader((await FetchAsync(position, version)).Records[0].Span).BaseOffset.Value);
+    }
+
+    [Fact]
+    public async Task A_stopped_consumer_resumes_although_many_state_records_follow_a_purge()
+    {
+        Assert.Equal(KafkaError.None, await client.CommitAsync(await RunJobAsync() + 1, metadata: "kept"));
+        await node.SendAsync("POST", "/v1/topics/orders/purge", "{}");
+        long first = await RunJobAsync();
+        for (int i = 0; i < 300; i++)
+        {
+            await RunJobAsync();
+        }
+
+        GoQueue.Kafka.Groups.OffsetFetchResponse.Partition committed = await client.CommittedAsync();
+        FetchResponse.Partition read = await FetchAsync(committed.Offset);
+        Assert.Equal((KafkaError.None, "kept"), (read.Error, committed.Note));
+        Assert.Equal(first, new RecordBatchHeader(read.Records[0].Span).BaseOffset.Value);
+    }
+
+    [Fact]
+    public async Task The_lag_does_not_count_the_state_records_after_the_committed_offset()
+    {
+        long position = await RunJobAsync() + 1;
+        await client.CommitAsync(position);
+        Assert.Equal(
+            (position, position, 7),
+            (await ListOffsetAsync(-1), (await client.CommittedAsync()).Offset, (await client.CommittedAsync()).LeaderEpoch)
+        );
+
+        long unread = await node.PublishAsync("orders", """{"value":"unread"}""");
+        Assert.True(unread > position);
+        Assert.Equal(
+            (unread + 1, unread, -1),
+            (await ListOffsetAsync(-1), (await client.CommittedAsync()).Offset, (await client.CommittedAsync()).LeaderEpoch)
+        );
+    }
+
+    [Fact]
+    public async Task An_idle_consumer_does_not_make_the_broker_read_again()
+    {
+        long position = await RunJobAsync() + 1;
+        Assert.Empty((await FetchAsync(position)).Records);
+        string before = await FetchedBytesAsync();
+        for (int i = 0; i < 5; i++)
+        {
+            FetchResponse.Partition idle = await FetchAsync(position);
+            Assert.Equal((0, position), (idle.Records.Length, idle.HighWatermark));
+        }
+
+        Assert.Equal(before, await FetchedBytesAsync());
+
+        async Task<string> FetchedBytesAsync() =>
+            (await node.Http.GetStringAsync(new Uri($"http://{node.Host.Addresses.Metrics}/metrics")))
+                .Split('\n')
+                .Single(static line => line.StartsWith("goqueue_storage_fetched_bytes_total", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Leader_epoch_0_ends_at_the_end_of_a_partition_that_began_in_a_later_epoch()
+    {
+        long end = await node.PublishAsync("orders", """{"value":"a"}""") + 1;
+        OffsetForLeaderEpochResponse response = await client.AskAsync<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(
+            ApiKey.OffsetForLeaderEpoch,
+            4,
+            new() { Topics = [new() { Name = "orders", Partitions = [new() { Epoch = 0 }] }] }
+        );
+        Assert.Equal((0, end), (response.Topics[0].Partitions[0].Epoch, response.Topics[0].Partitions[0].End));
+    }
+
+    /// <summary>Publishes a message, lets a queue acknowledge it, and returns its offset.</summary>
+    private async Task<long> RunJobAsync()
+    {
+        long offset = await node.PublishAsync("orders", """{"value":"job"}""");
+        JsonElement polled = (await node.SendAsync("POST", "/v1/groups/workers/poll", """{"topic":"orders","waitMs":20000}""")).Json;
+        string receipt = polled.GetProperty("messages")[0].GetProperty("receipt").GetRawText();
+        await node.SendAsync("POST", "/v1/groups/workers/ack", $$"""{"receipts":[{{receipt}}]}""");
+        return offset;
+    }
+
+    private async Task<long> ListOffsetAsync(long time) =>
+        (
+            await client.AskAsync<ListOffsetsRequest, ListOffsetsResponse>(
+                ApiKey.ListOffsets,
+                7,
+                new() { Topics = [new() { Name = "orders", Partitions = [new() { Time = time }] }] }
+            )
+        )
+            .Topics[0]
+            .Partitions[0]
+            .Offset;
+
+    private async Task<FetchResponse.Partition> FetchAsync(long offset, short version = 12) =>
+        (
+            await client.AskAsync<FetchRequest, FetchResponse>(
+                ApiKey.Fetch,
+                version,
+                new()
+                {
+                    MaxBytes = 100_000,
+                    Topics = [new() { Name = "orders", Partitions = [new() { Offset = offset, MaxBytes = 100_000 }] }],
+                }
+            )
+        )
+            .Topics[0]
+            .Partitions[0];
+}
