@@ -166,8 +166,8 @@ public sealed record MetadataImage
             return group;
         }
 
-        return GroupRegistry.SpellingOf(name!) is { } spelling
-            ? new Error(ErrorCode.InvalidGroupName, GroupName.OtherCase(name!, spelling))
+        return GroupRegistry.SpellingOf(name!) is not null
+            ? new Error(ErrorCode.InvalidGroupName, GroupName.OtherCase(name!))
             : new Error(ErrorCode.UnknownGroup, $"group {name} does not exist");
     }
 

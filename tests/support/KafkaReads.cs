@@ -61,7 +61,11 @@ internal sealed class KafkaReads(string group, short version)
         await read.ReadAsync(new ReadAhead(node.Partitions.FetchAsync, time) { Skipped = skipped }, 1000, true, CancellationToken.None);
         FetchResponse.Partition response = read.ToResponse();
         (List<Offset>, Offset) parsed = Parse(response.Records, position);
-        Array.ForEach(response.Records, static slice => slice.Buffer.Release());
+        foreach (BufferSlice slice in response.Records)
+        {
+            slice.Buffer.Release();
+        }
+
         return response.Error == KafkaError.None
             ? parsed
             : new Error(

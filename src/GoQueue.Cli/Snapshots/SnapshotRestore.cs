@@ -48,6 +48,11 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
             await CheckAsync(topic);
         }
 
+        if (prefix.Length > 0)
+        {
+            await RenamedDenials.CopyAsync(client, topics.Select(static topic => topic.Name), prefix, say, cancel);
+        }
+
         await (registry?.RestoreAsync(client, say, cancel) ?? Task.CompletedTask);
         SnapshotGroup[] renamed = [.. groups.Select(group => group with { Name = prefix + group.Name })];
         foreach (SnapshotTopic topic in topics)

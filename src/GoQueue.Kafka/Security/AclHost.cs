@@ -19,11 +19,13 @@ public static class AclHost
 
     /// <summary>Returns null if the ACL is for all hosts, or for a host that can match. Code: InvalidArgument.</summary>
     public static Error? Validate(AccessRule rule) =>
-        rule.Host.Length == 0 || Parse(rule.Host) is not null
+        rule.Host.Length == 0 || (Parse(rule.Host) is { } address && !IsMulticast(address))
             ? null
             : new Error(
                 ErrorCode.InvalidArgument,
                 $"the host '{rule.Host}' can never match: use one IP address, such as 127.0.0.1, or * for all hosts. "
                     + "Host names, wildcards within an address and address ranges are not supported"
             );
+
+    private static bool IsMulticast(IPAddress address) => address.IsIPv6Multicast || address.GetAddressBytes() is [>= 224, _, _, _];
 }

@@ -115,7 +115,7 @@ public sealed class AccessPolicy
         AccessDecision decision = Match(caller, new Search(context, action, kind, name));
         if (decision.IsAllowed && kind == ResourceKind.Topic && DeadLetterTopic.IsDeadLetterTopic(name))
         {
-            return MatchSources(caller, context, action, name) ?? decision;
+            return MatchSources(caller, context, action, name) ?? MatchWildcard(caller, context, action, name, decision);
         }
 
         if (decision.Rule is not null || action != AccessActions.Create || kind != ResourceKind.Topic)
@@ -135,12 +135,14 @@ public sealed class AccessPolicy
     public bool EscapesDenyRule(string source, string target)
     {
         string tenant = tenants.OwnerOf(source);
-        if (!HasDenyRules || tenants.OwnerOf(target) != tenant)
+        if (!HasDenyRules)
         {
-            return false; // the principals of the source cannot access another tenant
+            return false;
         }
 
-        (HashSet<string> sources, HashSet<string> targets) = (Sources.Upstream(source), Sources.Upstream(target));
+        // No ACL of the source's tenant applies in another tenant.
+        HashSet<string> sources = Sources.Upstream(source);
+        HashSet<string> targets = tenants.OwnerOf(target) == tenant ? Sources.Upstream(target) : [];
         return !Denies(AccessSubject.Everyone, targets)
             && bySubject.Keys.Any(key => (key.Tenant ?? tenant) == tenant && Denies(key.Subject, sources) && !Denies(key.Subject, targets));
 
@@ -175,6 +177,31 @@ public sealed class AccessPolicy
         }
 
         return null;
+    }
+
+    /// <summary>
+    /// A user can name a dead-letter topic that its own prefix ACL covers, and any topic of the group can become a source. A prefix
+    /// therefore allows reading only if the caller may also read the sources.
+    /// </summary>
+    private AccessDecision MatchWildcard(
+        in Principal caller,
+        AccessContext context,
+        AccessActions action,
+        string name,
+        AccessDecision allowed
+    )
+    {
+        foreach (
+            string source in action == AccessActions.Consume && allowed.Rule is { IsPrefix: true, Name.Length: > 0 } ? Sources.Of(name) : []
+        )
+        {
+            if (Match(caller, new Search(context, action, ResourceKind.Topic, source)) is { IsAllowed: false } denied)
+            {
+                return denied;
+            }
+        }
+
+        return allowed;
     }
 
     /// <summary>An ACL can name a group by its Kafka group id, unless the id looks like the name of another tenant's group.</summary>
@@ -312,7 +339,7 @@ public sealed class AccessPolicy
                 // A literal name allows neither the dead-letter topic nor a topic pattern.
                 bool isMatch = context.Matches(rule, action) && (rule.IsDenied || rule.IsPrefix || (head is null && rule.Name != source));
                 denying ??= isMatch && rule.IsDenied ? rule : null;
-                allowing ??= isMatch && !rule.IsDenied ? rule : null;
+                allowing = isMatch && !rule.IsDenied ? Narrower(rule) : allowing;
                 return;
             }
 
@@ -327,9 +354,12 @@ public sealed class AccessPolicy
             }
             else if ((rule.Actions & action) != 0 || action == AccessActions.Describe)
             {
-                allowing ??= rule;
+                allowing = Narrower(rule);
             }
         }
+
+        private readonly AccessRule Narrower(AccessRule rule) =>
+            allowing is null || (allowing.IsPrefix && !rule.IsPrefix) ? rule : allowing;
     }
 
     /// <summary>Changes only while the policy is built.</summary>

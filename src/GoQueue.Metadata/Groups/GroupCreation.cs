@@ -13,7 +13,7 @@ internal static class GroupCreation
         {
             return new Error(
                 ErrorCode.PreconditionFailed,
-                spelling == command.Name ? $"group {spelling} already exists" : GroupName.OtherCase(command.Name, spelling)
+                spelling == command.Name ? $"group {spelling} already exists" : GroupName.OtherCase(command.Name)
             );
         }
 

@@ -26,9 +26,9 @@ public static class GroupName
                 : name
         );
 
-    /// <summary>Returns the error message for a name that differs only in case from an existing group's.</summary>
-    internal static string OtherCase(string name, string spelling) =>
-        $"group {spelling} exists, and {name} differs from it only in case; use the existing name or a clearly different one";
+    /// <summary>Returns the error message for a name that differs only in case from an existing group's, which it does not reveal.</summary>
+    internal static string OtherCase(string name) =>
+        $"{name} cannot be used, because a group's name differs from it only in case; use that name or a clearly different one";
 
     /// <summary>Validates the instance id of a static member.</summary>
     public static Error? ValidateInstance(string? id) =>

@@ -87,7 +87,8 @@ public static class TenantUsers
             from rule in image.Access.Rules
             where NamesNoTenant(rule, image) && (rule.IsDenied || tenants[rule.Subject.Name].Count() == 1)
             orderby rule.IsDenied descending // in case the limit of ACLs is reached
-            from tenant in tenants[rule.Subject.Name]
+            // The user of a token can belong to any tenant.
+            from tenant in rule.IsDenied ? image.Tenants.All.Select(static one => one.Name) : tenants[rule.Subject.Name]
             where tenant != TenantName.Default
             select CopyFor(rule, tenant);
         AccessRegistry access = image.Access;

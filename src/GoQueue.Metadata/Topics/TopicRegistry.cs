@@ -88,7 +88,9 @@ internal sealed class TopicRegistry
         {
             return new Error(
                 ErrorCode.TopicAlreadyExists,
-                spelling == name ? $"topic {spelling} already exists" : $"topic {spelling} exists, and {name} differs from it only in case"
+                spelling == name
+                    ? $"topic {spelling} already exists"
+                    : $"{name} cannot be used, because a topic's name differs from it only in case"
             );
         }
 

@@ -28,7 +28,7 @@ public sealed class SpentRates
     public IEnumerable<SpentRate> All => byKey.Select(static one => new SpentRate(one.Key, new UnixMillis(one.Value)));
 
     /// <summary>Returns time 0 for a key without an entry.</summary>
-    public UnixMillis UntilOf(long key) => new(byKey.GetValueOrDefault(key));
+    public UnixMillis UntilOf(long key) => new(byKey.TryGetValue(key, out long until) ? until : 0);
 
     internal static void Write(IBufferWriter<byte> to, int count, IEnumerable<SpentRate> rates)
     {

@@ -210,9 +210,15 @@ internal static class AccessCatalog
             key,
             fallback,
             $"{allowed}, without a user name or password",
-            static text => text.Trim().Length > 0 && !(Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && url.UserInfo.Length > 0),
+            static text => text.Trim().Length > 0 && !HasCredentials(text),
             summary
         );
+
+    /// <summary>A password with a slash or a number sign makes the URL invalid, and so hides the user information from the parser.</summary>
+    private static bool HasCredentials(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out Uri? url)
+            ? url.UserInfo.Length > 0
+            : text.Contains("://", StringComparison.Ordinal) && text.Contains('@', StringComparison.Ordinal);
 
     private static Option<string> File(string key, string fallback, string summary) =>
         OptionKinds.Text(key, fallback, $"{fallback}, or the path of a file", static text => text.Trim().Length is > 0 and < 4096, summary);

@@ -1,5 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
+using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Security.Audit;
 using GoQueue.Server.Security.Authentication;
 using Grpc.AspNetCore.Server;
@@ -55,6 +56,11 @@ internal sealed class AccessMiddleware(
         if (http.Features.Get<AuditTrail>() is not { } trail)
         {
             return ValueTask.CompletedTask;
+        }
+
+        if (http.Request.QueryString.HasValue && new QueryReader(http.Request.Query, [.. http.Request.Query.Keys]).Flag(PlannedCall.DryRun))
+        {
+            trail.Add("dry run");
         }
 
         if (!IsFrequent(http.GetEndpoint()))

@@ -93,7 +93,7 @@ internal sealed class Authorizer(
             ? new Error(
                 ErrorCode.PermissionDenied,
                 $"a deny ACL protects the messages of {source}, but not the topic {target}; "
-                    + $"an admin must first add the same ACL for {target}"
+                    + $"an admin must first add the same ACL for {target}, which must be in the same tenant"
             )
             : null;
     }
@@ -124,7 +124,7 @@ internal sealed class Authorizer(
             && DeadLetterTopic.IsDeadLetterTopic(name)
         )
         {
-            audit.RecordAggregated(http.Caller(), "redrive", name, "ok"); // a redrive consumes as a group named after the dead-letter topic
+            audit.RecordAggregated(http.Caller(), "redrive", name, "authorized"); // a redrive consumes as a group with the DLQ's name
         }
 
         return null;
@@ -259,6 +259,7 @@ internal sealed class Authorizer(
         string act = AccessRule.NameOf(action);
         string on = AccessRule.NameOf(kind);
         metrics.Denied(on);
+        name = AuditTrail.ShortName(name);
         audit.RecordAggregated(caller, act, name.Length == 0 ? on : $"{on} {name}", "denied");
         return new Error(
             ErrorCode.PermissionDenied,

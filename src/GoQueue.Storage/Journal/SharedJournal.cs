@@ -109,7 +109,7 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
                     isFull = !isDurable;
                 }
             }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or OutOfMemoryException)
+            catch (Exception failure) when (IsDiskFailure(failure) || failure is OutOfMemoryException)
             {
                 Stop(failure);
             }
@@ -309,7 +309,7 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
         {
             isFull = true;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (IsDiskFailure(failure))
         {
             Stop(failure);
         }
@@ -320,4 +320,7 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
         isStopped = true;
         OnFailure?.Invoke(failure);
     }
+
+    /// <summary>Includes a simulated power loss, which must not end the thread that writes the journal.</summary>
+    private static bool IsDiskFailure(Exception failure) => failure is IOException or UnauthorizedAccessException or VirtualCrashException;
 }

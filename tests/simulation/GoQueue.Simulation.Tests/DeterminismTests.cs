@@ -24,6 +24,8 @@ public sealed class DeterminismTests
         }
     }
 
+    public static TheoryData<string> Scenarios => [.. AllScenarios.List.Select(static scenario => scenario.Name)];
+
     [Theory]
     [MemberData(nameof(Seeds))]
     public void One_seed_gives_one_trace(string scenario, int seed)
@@ -37,17 +39,15 @@ public sealed class DeterminismTests
     }
 
     /// <summary>Hash codes of strings differ between processes: what depends on them shows here and nowhere else.</summary>
-    [Fact]
-    public async Task One_seed_gives_one_trace_in_another_process()
+    [Theory]
+    [MemberData(nameof(Scenarios))]
+    public async Task One_seed_gives_one_trace_in_another_process(string scenario)
     {
-        foreach (Scenario scenario in AllScenarios.List)
-        {
-            SeedOutcome here = SeedRunner.Run(scenario, 14, new RunOptions());
-            string there = await RunElsewhereAsync($"{scenario.Name}-14");
+        SeedOutcome here = SeedRunner.Run(AllScenarios.Named(scenario)[0], 14, new RunOptions());
+        string there = await RunElsewhereAsync($"{scenario}-14");
 
-            Assert.Null(here.Failure);
-            Assert.Contains(here.Report!.Digest.ToString("x16"), there, StringComparison.Ordinal);
-        }
+        Assert.Null(here.Failure);
+        Assert.Contains(here.Report!.Digest.ToString("x16"), there, StringComparison.Ordinal);
     }
 
     /// <summary>What a failure prints is enough to see it again: here, and in another process by the one command.</summary>

@@ -35,6 +35,19 @@ public sealed class DeadLetterSourceTests
         Assert.Equal(isAllowed, policy.EscapesDenyRule("salaries", topic));
     }
 
+    [Theory]
+    [InlineData(true, false, false)]
+    [InlineData(true, true, true)]
+    [InlineData(false, false, true)]
+    public void A_prefix_ACL_allows_reading_a_named_dead_letter_topic_only_with_its_sources(bool isPrefix, bool readsSource, bool isAllowed)
+    {
+        AccessRule deadLetters = Rule(AccessActions.Consume, isPrefix ? "sh" : "shared.dlq") with { IsPrefix = isPrefix };
+        AccessRule source = Rule(AccessActions.Consume, readsSource ? "salaries" : "other");
+        AccessPolicy policy = AccessPolicy.Of(StateAfter(Create(1, "shared.dlq"), Salaries, Add(deadLetters), Add(source)).Image);
+
+        Assert.Equal(isAllowed, policy.Decide("ada", [], "default", AccessActions.Consume, ResourceKind.Topic, "shared.dlq").IsAllowed);
+    }
+
     [Fact]
     public void Publishing_to_a_named_dead_letter_topic_needs_the_permission_on_its_sources()
     {

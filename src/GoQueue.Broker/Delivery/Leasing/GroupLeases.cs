@@ -22,9 +22,6 @@ namespace GoQueue.Broker.Delivery.Leasing;
 /// </remarks>
 internal sealed partial class GroupLeases
 {
-    /// <summary>How many finished deliveries are remembered, to distinguish expired receipts from unknown ones.</summary>
-    private const int MaxEnded = 10_000;
-
     private readonly Dictionary<long, List<Lease>> deliveries = [];
     private readonly PriorityQueue<Lease, TimeSpan> expiries = new();
     private readonly PriorityQueue<MessageRun, TimeSpan> waiting = new(); // in backoff
@@ -33,8 +30,7 @@ internal sealed partial class GroupLeases
     private readonly PriorityQueue<MessageRun, Offset> ready = new();
     private readonly PriorityQueue<MessageRun, (int Rank, Offset First)> suspects = new(); // ready for an isolated attempt
     private readonly PriorityQueue<MessageRun, TimeSpan> rejected = new(); // awaiting dead-lettering, by retry time
-    private readonly Dictionary<long, bool> ended = []; // value: whether any lease was revoked
-    private readonly Queue<long> endedInOrder = new();
+    private readonly EndedDeliveries ended = new();
     private readonly int[] inFlightIn = new int[5]; // by lane
     private readonly OffsetRange[] settledAhead; // never trimmed: a lane may scan below the other lanes' positions
     private Offset committed = Offset.Zero; // filters out runs that a poll was reading when a commit passed them
@@ -261,7 +257,7 @@ internal sealed partial class GroupLeases
     {
         if (!deliveries.TryGetValue(delivery, out List<Lease>? parts))
         {
-            return ended.TryGetValue(delivery, out bool wasTakenBack) && wasTakenBack ? Expired(first) : Unknown(first);
+            return ended.ErrorFor(delivery, first);
         }
 
         foreach (Lease lease in parts)
@@ -273,14 +269,14 @@ internal sealed partial class GroupLeases
 
             if (lease.ExpiresAt <= now)
             {
-                return Expired(first); // the next expiry check revokes the lease
+                return EndedDeliveries.Expired(first); // the next expiry check revokes the lease
             }
 
             Cut(parts, lease, first, count);
             return new MessageRun(first, count, lease.History);
         }
 
-        return ended.ContainsKey(delivery) ? Expired(first) : Unknown(first);
+        return ended.ErrorFor(delivery, first);
     }
 
     /// <summary>Leases messages again under the same receipt without counting a new delivery.</summary>
@@ -467,17 +463,9 @@ internal sealed partial class GroupLeases
             deliveries.Remove(delivery);
         }
 
-        if ((parts.Count == 0 || isTakenBack) && !ended.TryAdd(delivery, isTakenBack))
+        if (parts.Count == 0 || isTakenBack)
         {
-            ended[delivery] |= isTakenBack;
-        }
-        else if (parts.Count == 0 || isTakenBack)
-        {
-            endedInOrder.Enqueue(delivery);
-            if (endedInOrder.Count > MaxEnded)
-            {
-                ended.Remove(endedInOrder.Dequeue());
-            }
+            ended.Add(delivery, isTakenBack);
         }
     }
 
@@ -514,14 +502,4 @@ internal sealed partial class GroupLeases
             Next = range.End;
         }
     }
-
-    private static Error Expired(Offset first) =>
-        new(ErrorCode.LeaseExpired, $"the lease of message {first} has expired; the message was or will be redelivered");
-
-    private static Error Unknown(Offset first) =>
-        new(
-            ErrorCode.UnknownReceipt,
-            $"message {first} is not leased with this receipt: the message is already settled, or a different partition leader issued "
-                + "the receipt"
-        );
 }

@@ -118,6 +118,11 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
                 return wrong;
             }
 
+            if (CheckCanMatch(rule) is { } ineffective)
+            {
+                return ineffective;
+            }
+
             rules.Add(rule);
         }
 
@@ -211,4 +216,19 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
         broker.IfOpen?.Cluster is { } cluster
             ? await cluster.AlterAccessAsync(new AlterAccessCommand(changes, mayLeaveNoAdmin), cancellationToken)
             : new Error(ErrorCode.MetadataUnavailable, "this node has not joined a cluster yet; retry later");
+
+    /// <summary>Rejects a new deny ACL that could never apply, because its author would rely on it.</summary>
+    private Error? CheckCanMatch(AccessRule rule)
+    {
+        TenantRegistry tenants = broker.Image.Tenants;
+        string tenant = rule.Subject.Kind == SubjectKind.User ? tenants.OwnerOf(rule.Subject.Name) : TenantName.Default;
+        string? fault =
+            !rule.IsDenied || rule.Name.Length == 0 ? null
+            : rule is { Resource: ResourceKind.Topic, IsKafka: false } && rule.Name.Contains('*', StringComparison.Ordinal)
+                ? "only a trailing * is a wildcard, and a topic name cannot contain one"
+            : tenant != TenantName.Default && tenants.OwnerOf(rule.Name) != tenant
+                ? $"the user belongs to tenant {tenant}, so write the resource name as {TenantName.PrefixOf(tenant)}{TenantName.Unqualified(rule.Name)}"
+            : null;
+        return fault is null ? null : new Error(ErrorCode.InvalidArgument, $"the ACL '{rule}' can never match: {fault}");
+    }
 }

@@ -49,7 +49,16 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
         Error? rejection = access.Reauthorize(http, AccessActions.Consume, ResourceKind.Group, request.Group);
         foreach (PolledPartition partition in found.Partitions)
         {
-            rejection ??= access.Reauthorize(http, AccessActions.Consume, ResourceKind.Topic, partition.Topic);
+            if (rejection is null && access.Reauthorize(http, AccessActions.Consume, ResourceKind.Topic, partition.Topic) is { } denied)
+            {
+                bool mayName = denied.Code != ErrorCode.PermissionDenied || access.IsVisible(http, ResourceKind.Topic, partition.Topic);
+                rejection = mayName
+                    ? denied
+                    : denied with
+                    {
+                        Detail = $"{http.Caller()} may not consume a topic of group '{request.Group}'",
+                    };
+            }
         }
 
         if (rejection is null && !callerGone.IsCancellationRequested)

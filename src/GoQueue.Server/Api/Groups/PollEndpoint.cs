@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Rest.Json;
+using GoQueue.Server.Security;
 using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Groups;
@@ -103,7 +104,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
 
     private async Task<Result<PollResult>> PollAsync(HttpContext context, PollRequest request)
     {
-        bool waits = request.MaxWait > TimeSpan.Zero && polls.TryEnter();
+        bool waits = request.MaxWait > TimeSpan.Zero && polls.TryEnter(context.Caller().Tenant);
         using CancellationTokenSource gone = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, rest.Node.Draining);
         try
         {
@@ -122,7 +123,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
         {
             if (waits)
             {
-                polls.Leave();
+                polls.Leave(context.Caller().Tenant);
             }
         }
     }

@@ -59,6 +59,7 @@ internal sealed class AuditLog : IAsyncDisposable
             return;
         }
 
+        on = AuditTrail.ShortName(on);
         long count = 1;
         long now = time.GetTimestamp();
         lock (gate)

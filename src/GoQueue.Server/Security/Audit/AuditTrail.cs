@@ -9,6 +9,7 @@ namespace GoQueue.Server.Security.Audit;
 internal sealed class AuditTrail
 {
     private const int MaxNames = 100;
+    private const int MaxNameLength = 300;
     private const int MaxRequest = 1000;
 
     private const int MaxChanges = 100;
@@ -53,11 +54,15 @@ internal sealed class AuditTrail
         static string? Cut(string? text) => text is { Length: > MaxChangeText } ? text[..MaxChangeText] + "..." : text;
     }
 
+    /// <summary>Shortens a name that a client has sent, so that one request cannot fill the log.</summary>
+    public static string ShortName(string name) => name.Length <= MaxNameLength ? name : Shorten(name, MaxNameLength);
+
     public void Add(ResourceKind kind, string name) =>
         Add(name.Length == 0 ? AccessRule.NameOf(kind) : $"{AccessRule.NameOf(kind)} {name}");
 
     public void Add(string one)
     {
+        one = ShortName(one);
         if (resources.Count < MaxNames && !resources.Contains(one))
         {
             resources.Add(one);
@@ -72,9 +77,11 @@ internal sealed class AuditTrail
         }
     }
 
-    public void SetRequest(string request)
+    public void SetRequest(string request) => Request = Shorten(request, MaxRequest);
+
+    private static string Shorten(string original, int limit)
     {
-        string text = Secrets.Redact(request[..Math.Min(request.Length, 4 * MaxRequest)]); // before a cut can split a credential
-        Request = text.Length <= MaxRequest ? text : text[..MaxRequest] + "...";
+        string text = Secrets.Redact(original[..Math.Min(original.Length, 4 * limit)]); // before a cut can split a credential
+        return text.Length <= limit ? text : text[..(char.IsHighSurrogate(text[limit - 1]) ? limit - 1 : limit)] + "...";
     }
 }

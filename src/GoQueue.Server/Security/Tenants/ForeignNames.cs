@@ -112,13 +112,18 @@ internal sealed partial class ForeignNames(MetadataImage image, Authorizer acces
 
     public string Hide(string text) => access.Policy.HasDenyRules ? HideDenied(HideForeign(text)) : HideForeign(text);
 
+    /// <summary>Log lines name a partition as <c>TOPIC-NUMBER</c>.</summary>
+    private static string WithoutPartition(string word) =>
+        word.LastIndexOf('-') is > 0 and int dash && int.TryParse(word.AsSpan(dash + 1), out _) ? word[..dash] : word;
+
     private bool IsDenied(ResourceKind kind, string name) => access.IsHiddenByDenyRule(caller, kind, name);
 
     private string HideDenied(string text) =>
         Word()
             .Replace(text, word =>
-                image.TryGetTopic(word.Value, out TopicImage? topic) && IsDenied(ResourceKind.Topic, topic.Name)
-                    ? $"{AliasMark}{topic.Id}"
+                (image.TryGetTopic(word.Value, out TopicImage? topic) || image.TryGetTopic(WithoutPartition(word.Value), out topic))
+                && IsDenied(ResourceKind.Topic, topic.Name)
+                    ? $"{AliasMark}{topic.Id}{word.Value[topic.Name.Length..]}"
                     : word.Value
             );
 
@@ -126,7 +131,7 @@ internal sealed partial class ForeignNames(MetadataImage image, Authorizer acces
         access.Policy.HasDenyRules
         && Word()
             .Matches(line)
-            .Select(static word => word.Value)
+            .SelectMany(static word => new[] { word.Value, WithoutPartition(word.Value) })
             .Any(name =>
                 ((image.TryGetTopic(name, out _) || deleted.Contains(name)) && IsDenied(ResourceKind.Topic, name))
                 || (image.TryGetGroup(name, out _) && IsDenied(ResourceKind.Group, name))

@@ -217,6 +217,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [InlineData("10.0.0.0/8", false)]
     [InlineData("010.0.0.1", false)]
     [InlineData("0.0.0.0", false)]
+    [InlineData("224.0.0.1", false)]
     public async Task An_ACL_host_must_be_able_to_match(string host, bool isAccepted)
     {
         CreateAclsRequest.Acl acl = new()
@@ -255,6 +256,42 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
         {
             Assert.Contains(cause, (await request.SendAsync(Node, Node.AdminKey)).Text, StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData("unused", "*.secret")]
+    [InlineData("acme/unused", "payments")]
+    public async Task A_deny_ACL_that_can_never_match_is_rejected(string user, string topic)
+    {
+        string rule = $$"""{"rules":[{"user":"{{user}}","deny":true,"actions":["all"],"resource":"topic","name":"{{topic}}"}]}""";
+        Assert.Equal("INVALID_ARGUMENT", (await new RestRequest("POST", "/v1/admin/acls", rule).SendAsync(Node, Node.AdminKey)).Error);
+    }
+
+    [Fact]
+    public async Task A_denied_topic_cannot_be_restored_into_another_tenant()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("deletedTopic");
+        await DeniedKeyAsync(scene, scene["deletedTopic"]);
+        Assert.Equal(
+            Reply.Denied,
+            await ErrorAsync(Node.AdminKey, scene, "POST", "/v1/deleted-topics/$deletedTopic/restore", """{"newTopic":"acme/moved"}""")
+        );
+    }
+
+    [Fact]
+    public async Task The_audit_log_shortens_long_names_and_marks_a_dry_run()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic");
+        string body = $$"""{"name":"{{new string('x', 100_000)}}"}""";
+        Reply denied = await new RestRequest("POST", "/v1/topics", body).SendAsync(Node, cluster.Keys[Roles.NoRole]);
+        await RunAsync(scene, "DELETE", "/v1/topics/$topic?dryRun=true");
+
+        await Eventually.TrueAsync(
+            () => Node.AuditLines().Any(line => line.Contains($"{scene["topic"]}\",\"dry run\"", StringComparison.Ordinal)),
+            "the dry run is audited"
+        );
+        Assert.InRange(denied.Text.Length, 1, 2000);
+        Assert.All(Node.AuditLines(), static line => Assert.InRange(line.Length, 1, 50_000));
     }
 
     private async Task<string> DeniedKeyAsync(Scene scene, string topic, params string[] roles)

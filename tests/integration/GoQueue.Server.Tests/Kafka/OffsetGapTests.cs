@@ -99,7 +99,7 @@ public sealed class OffsetGapTests : IAsyncLifetime
         for (int i = 0; i < 5; i++)
         {
             FetchResponse.Partition idle = await FetchAsync(position);
-            Assert.Equal((0, position), (idle.Records.Length, idle.HighWatermark));
+            Assert.Equal((0, position), (idle.Records.Count, idle.HighWatermark));
         }
 
         Assert.Equal(before, await FetchedBytesAsync());

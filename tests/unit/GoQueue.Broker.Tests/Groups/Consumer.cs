@@ -65,7 +65,7 @@ internal sealed class Consumer(GroupNodes nodes, int node, string group)
     public void Leave()
     {
         Kill();
-        Assert.Equal(ErrorCode.None, nodes.Context.Await(() => nodes[Node].LeaveAsync(group, Member!, CancellationToken.None)).Code);
+        Assert.Equal(ErrorCode.None, nodes.Context.Await(() => nodes[Node].LeaveAsync(group, Member!, isFinal: false, CancellationToken.None)).Code);
     }
 
     private async Task RunAsync(string[] topics)

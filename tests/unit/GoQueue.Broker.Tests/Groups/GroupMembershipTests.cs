@@ -74,7 +74,7 @@ public sealed class GroupMembershipTests
         nodes.Until(() => one.Owned.Count == 4, 100, "the other one takes over");
         Assert.Equal(
             ErrorCode.FencedMember,
-            nodes.Context.Await(() => nodes[2].LeaveAsync("billing", other.Member!, CancellationToken.None)).Code
+            nodes.Context.Await(() => nodes[2].LeaveAsync("billing", other.Member!, isFinal: false, CancellationToken.None)).Code
         );
     }
 

@@ -146,7 +146,11 @@ public sealed class GroupStateTests
         ).Error!.Value;
         Error unknown = state.Image.FindGroup("BILLING").Error;
 
-        Assert.Contains("group billing exists, and Billing differs from it only in case", refused.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "Billing cannot be used, because a group's name differs from it only in case",
+            refused.Detail,
+            StringComparison.Ordinal
+        );
         Assert.Equal(ErrorCode.InvalidGroupName, unknown.Code);
         Assert.Contains("group billing exists", unknown.Detail, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.UnknownGroup, state.Image.FindGroup("other").Error.Code);

@@ -3,6 +3,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Api.Reading.Rest;
 
@@ -58,7 +59,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
             return;
         }
 
-        bool waits = query.Wait > TimeSpan.Zero && polls.TryEnter();
+        bool waits = query.Wait > TimeSpan.Zero && polls.TryEnter(context.Caller().Tenant);
         try
         {
             await ReadAsync(context, target, query, from.Value, waits ? query.Wait : TimeSpan.Zero);
@@ -67,7 +68,7 @@ internal sealed class MessagesEndpoint(RestContext rest, LongPolls polls)
         {
             if (waits)
             {
-                polls.Leave();
+                polls.Leave(context.Caller().Tenant);
             }
         }
     }

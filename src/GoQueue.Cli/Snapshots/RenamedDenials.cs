@@ -1,0 +1,91 @@
+using GoQueue.Cli.Failures;
+using GoQueue.Client;
+using GoQueue.Contracts.V1;
+using ErrorCode = GoQueue.Core.ErrorCode;
+
+namespace GoQueue.Cli.Snapshots;
+
+/// <summary>Copies the deny ACLs of a topic to the name under which a JSON snapshot restores it.</summary>
+internal static class RenamedDenials
+{
+    /// <summary>Call before the topics are created.</summary>
+    public static async Task CopyAsync(
+        GoQueueClient client,
+        IEnumerable<string> topics,
+        string prefix,
+        Action<string> say,
+        CancellationToken cancel
+    )
+    {
+        AccessRule[] denials;
+        try
+        {
+            denials =
+            [
+                .. (await client.Access.ListRulesAsync(cancel)).Rules.Where(static rule =>
+                    rule is { Deny: true, Resource: "topic" or "any" }
+                ),
+            ];
+        }
+        catch (GoQueueException refused) when (refused.Code == ErrorCode.PermissionDenied)
+        {
+            say("deny ACLs are not copied to the new topic names, because that requires the admin role");
+            return;
+        }
+
+        AddRulesRequest copies = new();
+        foreach (string topic in topics)
+        {
+            foreach (AccessRule denial in denials)
+            {
+                if (await IsDeniedAsync(client, denial, topic, cancel))
+                {
+                    copies.Rules.Add(Rename(denial, topic, prefix));
+                }
+            }
+        }
+
+        if (copies.Rules.Count > 0)
+        {
+            await client.Access.AddRulesAsync(copies, cancel);
+            say($"{copies.Rules.Count} deny ACLs copied to the new topic names");
+        }
+    }
+
+    /// <summary>Asks the broker, because a dead-letter topic also inherits the ACLs of its sources.</summary>
+    private static async Task<bool> IsDeniedAsync(GoQueueClient client, AccessRule denial, string topic, CancellationToken cancel)
+    {
+        if (denial.Name.EndsWith('*') ? topic.StartsWith(denial.Name[..^1], StringComparison.Ordinal) : denial.Name == topic)
+        {
+            return true;
+        }
+
+        TestRulesRequest test = new()
+        {
+            User = denial.HasUser ? denial.User[(denial.User.IndexOf('/', StringComparison.Ordinal) + 1)..] : "any-user",
+            Roles = { "consumer" },
+            Action = "consume",
+            Resource = "topic",
+            Name = topic,
+        };
+        test.Roles.Add(denial.HasRole ? [denial.Role] : []);
+        if (topic.Split('/') is [string tenant, _])
+        {
+            test.Tenant = tenant;
+        }
+
+        return topic.EndsWith(".dlq", StringComparison.Ordinal) && (await client.Access.TestRulesAsync(test, cancel)).Rule?.Id == denial.Id;
+    }
+
+    private static AccessRule Rename(AccessRule denial, string topic, string prefix)
+    {
+        AccessRule copy = denial.Clone();
+        (copy.Id, copy.Resource, copy.Name) = (0, "topic", prefix + topic);
+        return copy.Name.Split('/').SkipLast(1).SequenceEqual(topic.Split('/').SkipLast(1))
+            ? copy
+            : throw CommandFailure.Refused(
+                $"a deny ACL protects the messages of {topic}, and {copy.Name} would belong to another tenant",
+                "choose a prefix in the same tenant"
+            );
+    }
+}
