@@ -57,7 +57,7 @@ internal static class FailureTranslation
                 failure,
                 "create it with `goqueue topic create NAME`, or list the topics with `goqueue topic list`"
             ),
-            ErrorCode.TopicAlreadyExists => Refused(failure, "choose another name, or add --if-not-exists"),
+            ErrorCode.TopicAlreadyExists => Refused(failure, "choose another name; `goqueue topic create` also accepts --if-not-exists"),
             ErrorCode.UnknownPartition => Refused(failure, "list the partitions with `goqueue topic describe NAME`"),
             ErrorCode.OffsetOutOfRange => Refused(
                 failure,

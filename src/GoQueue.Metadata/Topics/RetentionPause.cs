@@ -13,5 +13,5 @@ public readonly record struct RetentionPause(long Millis, UnixMillis Until)
     /// </summary>
     /// <param name="retentionMillis">The retention time; -1 for unlimited.</param>
     public UnixMillis TimeFor(UnixMillis now, long retentionMillis) =>
-        Millis > 0 && now.Value - retentionMillis < Until.Value ? new UnixMillis(now.Value - Millis) : now;
+        Millis > 0 && now.Value - retentionMillis < Until.Value ? new UnixMillis(Math.Max(0, now.Value - Millis)) : now;
 }

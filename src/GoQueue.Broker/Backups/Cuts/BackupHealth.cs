@@ -38,9 +38,10 @@ internal sealed record BackupHealth
     {
         CutName? intact = audit.Damage.LastOrDefault(static one => one.Problems.Length == 0 && !one.Cut.IsIncomplete).Cut;
         bool isCurrent = audit.Damage is [.., var newest] && newest.Cut.Time >= VerifiedAt;
+        bool isRefuted = audit.Damage.Any(one => one.Problems.Length > 0 && one.Cut.Time == VerifiedAt);
         return this with
         {
-            VerifiedAt = intact?.Time > VerifiedAt ? intact.Time : VerifiedAt,
+            VerifiedAt = isRefuted || intact?.Time > VerifiedAt ? intact?.Time ?? default : VerifiedAt,
             Damage = isCurrent ? audit.Damage[^1].Problems : Damage,
             DamagedParts = [.. DamagedParts.Union(audit.DamagedParts, StringComparer.Ordinal)],
             DamagedBackups =

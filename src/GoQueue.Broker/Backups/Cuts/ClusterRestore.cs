@@ -256,7 +256,7 @@ internal sealed class ClusterRestore(
         state = state with { IsRestoring = false, Predecessor = own is null ? cut.Generation.Owner : Guid.Empty };
         await services.ImportAsync(
             [
-                .. topics.Select(topic => EntryOf(topic, cut)),
+                .. topics.Select(topic => EntryOf(topic)),
                 .. manifest.Image.DeletedTopics.All.Select(static deleted => BackupEntries.OfCancelled(deleted.Topic.Id)), // frees their ranges
                 CutMetadata.ProgressEntry(manifest.Image, state),
             ],
@@ -266,15 +266,17 @@ internal sealed class ClusterRestore(
         return true;
     }
 
-    /// <summary>Local segments restart their retention period when they are built. A pause does the same for tiered ranges.</summary>
-    private MetadataImage EntryOf(PlannedTopic topic, CutName cut)
+    /// <summary>
+    /// Local segments restart their retention period when they are built. A pause does the same for tiered ranges. It covers all time,
+    /// because an earlier restore or <c>keepUnsettled</c> can keep ranges of any age.
+    /// </summary>
+    private MetadataImage EntryOf(PlannedTopic topic)
     {
         MetadataImage entry = topic.Saved.ToEntry(topic.Plan.Id, topic.Plan.Partitions, new LeaderEpoch(topic.Epoch.Value + 1));
         TopicSettings settings = topic.Saved.Topic.Settings;
         UnixMillis now = UnixMillis.From(services.Time);
-        long millis = Math.Max(0, now.Value - cut.Time.Value) + Math.Clamp(settings.RetentionMillis, 0, cut.Time.Value);
         return settings.Tiered && services.HasLevelThree
-            ? BackupEntries.WithPause(entry, new RetentionPause(Math.Min(millis, now.Value), now))
+            ? BackupEntries.WithPause(entry, new RetentionPause(now.Value, now))
             : entry;
     }
 

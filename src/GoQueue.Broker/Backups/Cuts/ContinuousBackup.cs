@@ -150,6 +150,7 @@ internal sealed class ContinuousBackup(BackupServices services)
                 BackupLog.BackupsResumed(services.Environment.Logger, cut.Name.Id);
             }
 
+            string[] inherited = Array.FindAll(Health.Damage, problem => IsInherited(problem, damaged));
             Update(health =>
                 health with
                 {
@@ -157,11 +158,12 @@ internal sealed class ContinuousBackup(BackupServices services)
                     Outdated = outdated,
                     CompleteAt = cut.Name.IsIncomplete ? health.CompleteAt : cut.Name.Time,
                     Damage = Array.FindAll(health.Damage, problem => IsInherited(problem, damaged)),
+ DamagedBackups = inherited.Length > 0 ? [.. health.DamagedBackups, cut.Name.Id] : health.DamagedBackups,
                     DamagedParts = [.. health.DamagedParts.Except(damaged, StringComparer.Ordinal)],
                 }
             );
             await CollectAsync(store, cut.Name, cancellationToken);
-            return BackupReport.Of(cut) with { Damage = outdated };
+            return BackupReport.Of(cut) with { Damage = [.. outdated, .. BackupReport.Shorten(inherited)] };
         }
         catch (BackupException failure)
         {

@@ -212,7 +212,7 @@ internal sealed class StoreClaims(
             Array.Exists(generations, one => one.Owner == owner)
                 ? "was taken over by another cluster, so this cluster no longer writes to it; "
                     + "to take it back, stop that cluster and run `goqueue backup create --take-over`"
-            : !store.IsTieringStore ? "belongs to another cluster; use a new path"
+            : !store.IsTieringStore ? "belongs to another cluster; use a new path, or add --take-over if this cluster replaces that one"
             : generations[^1].Owner == metadata.Image.Backup?.Predecessor
                 ? "belongs to the cluster that this one replaces; this cluster takes it over if that cluster stays silent"
             : "belongs to another cluster; set tiering.url to an unused prefix, replace that cluster with `goqueue backup restore`, "

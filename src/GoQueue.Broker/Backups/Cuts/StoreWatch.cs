@@ -63,6 +63,11 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
         BackupHealth health = continuous.Health;
         UnixMillis stored = health.IsLoaded ? default : (await OwnerActivity.ReadAsync(store, own, cancellationToken))?.Verified ?? default;
         UnixMillis verified = stored > health.VerifiedAt ? stored : health.VerifiedAt;
+        if (health.Damage.Length + health.DamagedBackups.Length > 0)
+        {
+            verified = default; // only this controller knows the damage, so its successor must verify immediately
+        }
+
         Heartbeat heartbeat = new(UnixMillis.From(services.Time), services.HeartbeatPeriod, verified);
         await store.PutAsync(Generation.Root + own, heartbeat.Encode(services.Metadata.Image.ClusterId), cancellationToken);
         return true;

@@ -45,14 +45,14 @@ internal sealed class KafkaWire(TcpClient connection, Stream stream) : IDisposab
     public async Task<TResponse> AskAsync<TRequest, TResponse>(ApiKey key, short version, TRequest message)
         where TRequest : IMessage<TRequest>
         where TResponse : IMessage<TResponse> =>
-        Read<TResponse>((await TryAskAsync(key, version, message))!, version, hasPlainHeader: key == ApiKey.ApiVersions);
+        Read<TResponse>((await TryAskAsync(key, version, message))!, version, hasPlainHeader: key == ApiKey.ApiVersions, IsFlexible(key, version));
 
     /// <summary>Returns the response for <see cref="Read"/>, or null if the node closes the connection.</summary>
     public async Task<byte[]?> TryAskAsync<TRequest>(ApiKey key, short version, TRequest message)
         where TRequest : IMessage<TRequest>
     {
         Pipe pipe = new(new PipeOptions(pauseWriterThreshold: 0));
-        using ResponseWriter body = new(7, version, isFlexible: true, hasPlainHeader: true);
+        using ResponseWriter body = new(7, version, IsFlexible(key, version), hasPlainHeader: true);
         message.Write(body);
         await using ITimer patience = TimeProvider.System.CreateTimer(
             static _ => { },
@@ -64,15 +64,15 @@ internal sealed class KafkaWire(TcpClient connection, Stream stream) : IDisposab
         ReadOnlySequence<byte> written = (await pipe.Reader.ReadAsync()).Buffer.Slice(8); // behind length and correlation
         return await AskAsync((short)key, version, to =>
         {
-            to.Write("\0"u8); // no tagged fields in the header
+            to.Write(IsFlexible(key, version) ? "\0"u8 : []); // no tagged fields in the header
             to.Write(written.ToArray());
         });
     }
 
-    public static T Read<T>(byte[] answer, short version, bool hasPlainHeader = false)
+    public static T Read<T>(byte[] answer, short version, bool hasPlainHeader = false, bool isFlexible = true)
         where T : IMessage<T>
     {
-        BodyReader from = new(new ReadOnlySequence<byte>(answer), version, isFlexible: true);
+        BodyReader from = new(new ReadOnlySequence<byte>(answer), version, isFlexible);
         if (!hasPlainHeader)
         {
             from.End();
@@ -130,4 +130,6 @@ internal sealed class KafkaWire(TcpClient connection, Stream stream) : IDisposab
     }
 
     public void Dispose() => connection.Dispose();
+
+    private static bool IsFlexible(ApiKey key, short version) => GoQueue.Kafka.Protocol.Api.Find((short)key)!.IsFlexible(version);
 }

@@ -45,7 +45,10 @@ public sealed class NewestTransactionTests : IAsyncLifetime
             3,
             new ApiVersionsRequest { Software = "test", SoftwareVersion = "1" }
         );
-        Assert.Equal(("transaction.version", (short)2), (Assert.Single(versions.Active).Name, versions.Active[0].Highest));
+        Assert.Equal(
+            ["group.version 1", "metadata.version 27", "share.version 1", "transaction.version 2"],
+            versions.Active.Select(static feature => $"{feature.Name} {feature.Highest}")
+        );
         ProducerIdentity first = await BeginAsync(null);
 
         Assert.Equal(KafkaError.None, await ProduceAsync(first, "committed"));

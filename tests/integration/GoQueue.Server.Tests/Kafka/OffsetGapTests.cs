@@ -94,12 +94,12 @@ public sealed class OffsetGapTests : IAsyncLifetime
     public async Task An_idle_consumer_does_not_make_the_broker_read_again()
     {
         long position = await RunJobAsync() + 1;
-        Assert.Empty((await FetchAsync(position)).Records);
+        await FetchAsync(position);
         string before = await FetchedBytesAsync();
         for (int i = 0; i < 5; i++)
         {
             FetchResponse.Partition idle = await FetchAsync(position);
-            Assert.Equal((0, position), (idle.Records.Count, idle.HighWatermark));
+            Assert.Equal((0, position), (idle.Records.Sum(static slice => slice.Length), idle.HighWatermark));
         }
 
         Assert.Equal(before, await FetchedBytesAsync());

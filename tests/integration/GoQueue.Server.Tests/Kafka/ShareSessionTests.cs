@@ -92,7 +92,7 @@ public sealed class ShareSessionTests : IAsyncLifetime
         for (int epoch = 0; epoch < 4; epoch++)
         {
             ShareFetchResponse response = await FetchAsync(epoch, maxBytes: 15_000);
-            ShareFetchResponse.Partition only = Assert.Single(response.Topics[0].Partitions, static one => one.Records.Count > 0);
+            ShareFetchResponse.Partition only = Assert.Single(response.Topics[0].Partitions, static one => one.Leased.Length > 0);
             Assert.InRange(only.Records.Sum(static slice => slice.Length), ValueBytes, 15_000);
             served.Add(only.Index);
         }

@@ -106,7 +106,10 @@ internal sealed class RandomState(TestBroker broker, Random random)
             3 => RedrivenFor(TenantName.Unqualified($"{topic.Name}-{Pick(Enum.GetValues<GroupOrder>())}")),
             _ => Batches.Keyed(Enumerable.Range(0, random.Next(1, 5)).Select(_ => $"k{random.Next(4)}={Value()}")),
         };
-        Assert.Equal(default, (await broker.PublishAsync(partition, batch)).Error);
+        PublishReceipt receipt = TargetedBatch.GroupOf(batch.Span) is null
+            ? await broker.PublishAsync(partition, batch)
+            : await broker.PublishRedrivenAsync(partition, batch);
+        Assert.Equal(default, receipt.Error);
     }
 
     private static SharedBuffer RedrivenFor(string group)

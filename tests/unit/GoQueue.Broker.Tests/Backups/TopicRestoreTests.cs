@@ -122,6 +122,23 @@ public sealed class TopicRestoreTests
         Assert.Empty(await ReadRetainedAsync(target, orders));
     }
 
+    [Fact]
+    public async Task Retention_also_restarts_in_the_backup_of_a_restored_cluster()
+    {
+        await using TestBroker source = site.Open();
+        TopicSettingsPatch settings = new() { Tiered = true, RetentionMillis = 3_600_000 };
+        TopicPartition orders = await BackupSafetyTests.FillAsync(source, "orders", settings);
+        await BackUpAsync(source);
+        await using TestBroker first = site.Open(now: source.Time.GetUtcNow().AddDays(30));
+        await RestoreAsync(first);
+        await BackUpAsync(first);
+
+        await using TestBroker second = site.Open("other", now: first.Time.GetUtcNow().AddMinutes(5));
+        await RestoreAsync(second);
+        await PassAsync(second, TimeSpan.FromMinutes(50));
+        Assert.Equal(2, (await second.ReadAllAsync(orders)).Count);
+    }
+
     private static AccessRule Reading(string user, string topic) =>
         new()
         {

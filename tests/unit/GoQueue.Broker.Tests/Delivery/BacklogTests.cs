@@ -137,7 +137,7 @@ public sealed class BacklogTests
                 TargetedBatch.Mark(batch);
             }
 
-            Assert.Equal(default, (await broker.PublishAsync(partition, SharedBuffer.CopyOf(batch))).Error);
+            Assert.Equal(default, (await broker.PublishRedrivenAsync(partition, SharedBuffer.CopyOf(batch))).Error);
         }
 
         broker.Time.Advance(TimeSpan.FromMilliseconds(10));

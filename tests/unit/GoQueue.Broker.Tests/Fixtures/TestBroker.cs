@@ -173,6 +173,10 @@ internal sealed class TestBroker : IAsyncDisposable
         return await loop.Publish(batch, Acks.All, loop.LeadingEpoch);
     }
 
+    /// <summary>Publishes as a redrive does, so the batch may be targeted at one group.</summary>
+    public async Task<PublishReceipt> PublishRedrivenAsync(TopicPartition partition, SharedBuffer batch) =>
+        await LoopOf(partition).Publish(batch, Acks.All, isRepublished: true);
+
     public ITransactionRequests Transactions => node.Api.Transactions;
 
     public ILocalReplicas LocalReplicas => node.Api.LocalReplicas;

@@ -152,7 +152,8 @@ public sealed class GroupStateTests
             StringComparison.Ordinal
         );
         Assert.Equal(ErrorCode.InvalidGroupName, unknown.Code);
-        Assert.Contains("group billing exists", unknown.Detail, StringComparison.Ordinal);
+        Assert.Contains("only in case", unknown.Detail, StringComparison.Ordinal);
+        Assert.DoesNotContain("billing", unknown.Detail, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.UnknownGroup, state.Image.FindGroup("other").Error.Code);
         Assert.Equal(ErrorCode.InvalidGroupName, state.Image.FindGroup("a/b").Error.Code);
     }
