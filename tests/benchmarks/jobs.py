@@ -3,7 +3,17 @@
 
 usage: jobs.py BIN_DIR [SECONDS]
 """
-import asyncio, contextlib, json, os, resource, socket, statistics, subprocess, sys, tempfile, time
+import asyncio
+import contextlib
+import json
+import os
+import resource
+import socket
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
 
 BIN, SECONDS = sys.argv[1], float(sys.argv[2]) if len(sys.argv) > 2 else 10
 JOBS_PER_SECOND, IDLE_WORKERS, WAIT_MS = 100, 10_000, 30_000

@@ -25,7 +25,10 @@ export function BackupsScreen({ session }: { session: Session }) {
             <BackupList mayCreate={session.console === 'write'} />
           </>
         ) : (
-          <Empty title="This cluster has no backups, because it has no object store." command="goqueue-server --set tiering.url=s3://BUCKET/PREFIX" />
+          <Empty
+            title="This cluster has no backups, because it has no object store."
+            command="goqueue-server --set tiering.url=s3://BUCKET/PREFIX"
+          />
         )}
       </Loaded>
     </>
@@ -70,7 +73,11 @@ async function createPinned(): Promise<Job> {
 
 function BackupList({ mayCreate }: { mayCreate: boolean }) {
   const [created, setCreated] = useState<Job>();
-  const live = useLive(`v1/backups ${created?.backupId ?? ''}`, (signal) => call<Proto<'BackupsListResponse'>>('v1/backups', { signal }), 30_000);
+  const live = useLive(
+    `v1/backups ${created?.backupId ?? ''}`,
+    (signal) => call<Proto<'BackupsListResponse'>>('v1/backups', { signal }),
+    30_000,
+  );
   return (
     <>
       <h2>Available backups</h2>

@@ -4,16 +4,20 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Core.Records;
 using GoQueue.Partitions;
 
 namespace GoQueue.Broker.Positions;
 
 /// <summary>
-/// Finds the offset to report for a committed offset that points to state records. It selects the same messages, but its distance from the
-/// end offset does not count those records as lag (docs/adr/0085).
+/// Finds the offset to report for a committed offset that points to no visible message. It selects the same messages, but its distance
+/// from the end offset does not count state records, aborted or compacted messages, or other groups' redrives as lag (docs/adr/0085).
 /// </summary>
 internal static class StateRecordSkip
 {
+    private const int MaxReads = 4;
+    private const int BytesPerRead = 16 << 10;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Errors: those of <see cref="IPartitionRequests.OperateAsync"/>.</summary>
@@ -44,6 +48,17 @@ internal static class StateRecordSkip
     {
         Offset end = partition.Status.ReadableEnd;
         Result<Offset> next = committed > end ? committed : await partition.InspectAsync(state => Skip(state, committed, end));
+        for (int reads = 0; reads < MaxReads && next is { IsOk: true, Value: { IsNone: false } from } && from < end; reads++)
+        {
+            Offset found = Offset.Min(await FirstRecordAsync(partition, from, cancellationToken), end);
+            if (found <= from)
+            {
+                break;
+            }
+
+            next = await partition.InspectAsync(state => Skip(state, found, end));
+        }
+
         if (next is { IsOk: true, Value.IsNone: true })
         {
             Result<PartitionOffsets> range = await PartitionRequests.MessageRangeAsync(partition, cancellationToken);
@@ -59,12 +74,51 @@ internal static class StateRecordSkip
     private static Offset Skip(PartitionState state, Offset committed, Offset end)
     {
         Offset trailing = state.Cursors.EndOfMessages(end);
-        Offset next = trailing < end && committed >= trailing ? Offset.None : Offset.Min(state.Cursors.SkipHidden(committed), end);
+        return trailing < end && committed >= trailing ? Offset.None : Offset.Min(state.Cursors.SkipHidden(committed), end);
+    }
 
-        // A read-uncommitted consumer receives aborted messages.
-        return next != committed && state.Transactions.Aborted.Exists(one => one.First <= committed && committed < one.Marker)
-            ? committed
-            : next;
+    /// <summary>Passes over the offsets that the fold counts as messages. Downloads nothing, and does not move after an error.</summary>
+    private static async ValueTask<Offset> FirstRecordAsync(PartitionLoop partition, Offset from, CancellationToken cancellationToken)
+    {
+        if (from < partition.FirstKept)
+        {
+            return from;
+        }
+
+        FetchRequest request = new(default, from, BytesPerRead, TimeSpan.Zero) { MayReadUncommitted = true };
+        using FetchResult read = await partition.Reader.FetchAsync(request, cancellationToken);
+        return read.IsOk ? FirstRecordOf(read, from) : from;
+    }
+
+    private static Offset FirstRecordOf(FetchResult read, Offset from)
+    {
+        foreach (BufferSlice slice in read.Slices)
+        {
+            foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
+            {
+                RecordBatchHeader header = new(batch);
+                if (header.IsControl || header.NextOffset <= from || TargetedBatch.GroupOf(batch) is not null)
+                {
+                    continue;
+                }
+
+                if (header.RecordCount == header.NextOffset.Value - header.BaseOffset.Value)
+                {
+                    return Offset.Max(from, header.BaseOffset);
+                }
+
+                using RecordBatchReader compacted = RecordBatchReader.OpenStored(batch);
+                foreach (Record record in compacted)
+                {
+                    if (record.Offset >= from)
+                    {
+                        return record.Offset;
+                    }
+                }
+            }
+        }
+
+        return read.NextOffset;
     }
 
     private static ReadOnlyMemory<byte> Encode(Offset offset)

@@ -54,7 +54,10 @@ internal static class BackupDownloadCommand
         BackupJob job = await client.Backups.VerifyAsync(verify, BackupOutput.Progress(session), session.Cancel);
         if (job.Damage.Count > 0)
         {
-            throw CommandFailure.Refused(string.Join("; ", job.Damage), "run `goqueue backup verify` to repair what the nodes still have, and download a new or an older backup");
+            throw CommandFailure.Refused(
+                string.Join("; ", job.Damage),
+                "run `goqueue backup verify` to repair what the nodes still have, and download a new or an older backup"
+            );
         }
 
         // The manifest is last, so an interrupted download lists no backup.

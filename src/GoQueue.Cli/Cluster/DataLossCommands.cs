@@ -24,12 +24,14 @@ internal static class DataLossCommands
         };
         Option<string?> topic = OptionOf.Text("--topic", "Name of the topic, or its id if the cluster is not reachable.", "TOPIC");
         topic.Required = true;
+        Option<bool> log = new("--log") { Description = "Print the whole local log instead, for a topic whose creation was lost." };
         tree.Add(
             cluster,
             new Command("export-truncated", "Print the messages that a replica truncated although they may have been acknowledged.")
             {
                 data,
                 topic,
+                log,
             },
             new CommandText(
                 "The output has one JSON object per line, which goqueue produce reads. It omits aborted transactions. It may include "
@@ -37,11 +39,11 @@ internal static class DataLossCommands
                 ("goqueue cluster export-truncated /var/lib/goqueue --topic orders > lost.jsonl", "export the messages"),
                 ("goqueue produce orders --input json < lost.jsonl", "publish them again")
             ),
-            session => ExportAsync(session, session.Get(data)!, session.Get(topic)!)
+            session => ExportAsync(session, session.Get(data)!, session.Get(topic)!, session.Get(log))
         );
     }
 
-    private static async Task<ExitCode> ExportAsync(Session session, string data, string topic)
+    private static async Task<ExitCode> ExportAsync(Session session, string data, string topic, bool readsLog)
     {
         if (!Directory.Exists(Path.Join(data, "partitions")))
         {
@@ -57,7 +59,7 @@ internal static class DataLossCommands
 
         ExitCode Export(string topicId)
         {
-            TruncatedRecords records = new(topic, session.Results);
+            TruncatedRecords records = new(topic, session.Results, readsLog);
             records.PrintAll(Path.Join(data, "partitions"), topicId);
             session.Streams.Output.Flush();
             session.Notices.Info($"exported {records.Messages} messages from {records.Files} files");

@@ -11,8 +11,10 @@ using GoQueue.Core.Records;
 namespace GoQueue.Cli.Cluster;
 
 /// <summary>Prints the messages in the <c>lost-FROM-END.batches</c> files that a replica writes before it truncates its log.</summary>
-internal sealed class TruncatedRecords(string topic, ResultWriter results)
+/// <param name="readsLog">Whether to print the segments instead, for a topic that the metadata has lost.</param>
+internal sealed class TruncatedRecords(string topic, ResultWriter results, bool readsLog)
 {
+    private const int SegmentHeaderBytes = 4096;
     private const short AbortMarker = 0;
     private const short CommitMarker = 1;
 
@@ -32,9 +34,9 @@ internal sealed class TruncatedRecords(string topic, ResultWriter results)
     {
         IEnumerable<(string Path, int Partition)> files =
             from folder in Directory.EnumerateDirectories(partitions, topicId + "-*")
-            from path in Directory.EnumerateFiles(folder, "lost-*.batches")
+            from path in Directory.EnumerateFiles(folder, readsLog ? "*.log" : "lost-*.batches")
             let partition = (int)NumberIn(folder)
-            orderby partition, NumberIn(path)
+            orderby partition, NumberIn(path), Path.GetFileName(path)
             select (path, partition);
         foreach ((string path, int partition) in files)
         {
@@ -55,7 +57,7 @@ internal sealed class TruncatedRecords(string topic, ResultWriter results)
             : 0;
 
     /// <summary>Returns whether each transactional batch was committed, by its base offset.</summary>
-    private static Dictionary<long, bool> FindOutcomes(string path)
+    private Dictionary<long, bool> FindOutcomes(string path)
     {
         Dictionary<long, bool> outcomes = [];
         Dictionary<ProducerId, List<long>> open = [];
@@ -83,15 +85,21 @@ internal sealed class TruncatedRecords(string topic, ResultWriter results)
             ? BinaryPrimitives.ReadInt16BigEndian(key[2..])
             : null;
 
-    private static IEnumerable<byte[]> Batches(string path)
+    private IEnumerable<byte[]> Batches(string path)
     {
-        using FileStream file = File.OpenRead(path);
+        using FileStream file = new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        file.Position = readsLog ? SegmentHeaderBytes : 0;
         byte[] head = new byte[RecordBatchLayout.HeaderSize];
         while (file.Position < file.Length)
         {
             long position = file.Position;
             long size =
                 file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false) == head.Length ? new RecordBatchHeader(head).TotalSize : 0;
+            if (readsLog && !head.AsSpan().ContainsAnyExcept((byte)0))
+            {
+                yield break; // the preallocated end of a segment
+            }
+
             byte[] batch = size >= head.Length && size <= Math.Min(file.Length - position, Array.MaxLength) ? new byte[size] : [];
             file.Position = position;
             file.ReadExactly(batch);

@@ -87,6 +87,7 @@ internal enum KafkaError : short
     ShareSessionNotFound = 122,
     InvalidShareSessionEpoch = 123,
     InvalidRegularExpression = 128,
+    ShareSessionLimitReached = 133,
 }
 
 internal static class KafkaErrors

@@ -6,12 +6,14 @@ namespace GoQueue.Kafka.Shares;
 
 /// <summary>
 /// One connection's access to the node's share sessions. As in Kafka, a session belongs to a group and member, any connection can use it,
-/// and it ends with the connection that opened it. A connection opens one session at a time. Not thread-safe.
+/// and it ends with the connection that opened it. Not thread-safe.
 /// </summary>
 /// <param name="all">The sessions of all connections, by internal group name and member ID.</param>
 internal sealed class ShareSessions(IKafkaBroker broker, ConcurrentDictionary<(string Group, string Member), ShareSession> all)
 {
-    private ShareSession? opened;
+    private const int MaxPerConnection = 100;
+
+    private readonly List<ShareSession> opened = [];
 
     /// <summary>Opens a session, or finds the request's session and advances its epoch.</summary>
     /// <param name="group">The internal group name.</param>
@@ -24,17 +26,23 @@ internal sealed class ShareSessions(IKafkaBroker broker, ConcurrentDictionary<(s
                 : (KafkaError.ShareSessionNotFound, null);
         }
 
-        await CloseAsync();
-        opened = new ShareSession(broker, group, request.Member);
-        while (!all.TryAdd(opened.Key, opened))
+        ShareSession session = new(broker, group, request.Member);
+        opened.RemoveAll(one => all.GetValueOrDefault(one.Key) != one);
+        if (opened.Count(one => one.Key != session.Key) >= MaxPerConnection)
         {
-            if (all.TryGetValue(opened.Key, out ShareSession? replaced))
+            return (KafkaError.ShareSessionLimitReached, null);
+        }
+
+        opened.Add(session);
+        while (!all.TryAdd(session.Key, session))
+        {
+            if (all.TryGetValue(session.Key, out ShareSession? replaced))
             {
                 await EndAsync(replaced);
             }
         }
 
-        return (KafkaError.None, opened);
+        return (KafkaError.None, session);
     }
 
     public ValueTask EndAsync(ShareSession session)
@@ -43,6 +51,12 @@ internal sealed class ShareSessions(IKafkaBroker broker, ConcurrentDictionary<(s
         return session.EndAsync();
     }
 
-    /// <summary>Ends the session that this connection has opened, if there is one.</summary>
-    public ValueTask CloseAsync() => opened is null ? default : EndAsync(opened);
+    /// <summary>Ends the sessions that this connection has opened.</summary>
+    public async ValueTask CloseAsync()
+    {
+        foreach (ShareSession session in opened)
+        {
+            await EndAsync(session);
+        }
+    }
 }

@@ -73,6 +73,11 @@ internal sealed class TransactionAdminApi(IKafkaBroker broker, IKafkaClient clie
     private DescribeTransactionsResponse.Transaction Describe(string id, Result<TransactionRegistry> registry)
     {
         string name = EscapedTransactionalId.Of(id, names.ToInternal);
+        if (registry.IsOk && !registry.Value.TryGet(name, out _) && TransactionName.IsInternal(names.ToInternal(id)))
+        {
+            name = names.ToInternal(id); // a transaction of the brokers, as it is listed
+        }
+
         if (client.Authorize(AccessActions.Describe, ResourceKind.Transaction, name) is not null)
         {
             return new() { TransactionalId = id, Error = KafkaError.TransactionalIdAuthorizationFailed };

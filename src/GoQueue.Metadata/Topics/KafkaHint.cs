@@ -17,7 +17,7 @@ public sealed record KafkaHint(string Name, TypeCode Type, string Default, strin
     /// <summary>The names of the configs that Kafka clients have set on the topic, in ordinal order. Requires format level 3.</summary>
     public static KafkaHint ExplicitConfigs { get; } =
         new("explicit.configs", TypeCode.Object, string.Empty, "use a comma-separated list of config names", static text =>
-            text.All(static one => char.IsAsciiLetterLower(one) || one is '.' or ',')
+            text.All(static one => char.IsAsciiLetterLower(one) || char.IsAsciiDigit(one) || one is '.' or ',')
                 ? string.Join(',', text.Split(',', StringSplitOptions.RemoveEmptyEntries).Distinct().Order(StringComparer.Ordinal))
                 : null
         );

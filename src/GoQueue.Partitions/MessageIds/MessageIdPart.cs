@@ -133,7 +133,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
         number = begun;
         WindowMillis = window;
-        buckets.RemoveAll(bucket => bucket.Number < firstKept || window == 0);
+        buckets.RemoveAll(bucket => bucket.Number < firstKept || bucket.Number >= begun || window == 0);
         if (window > 0)
         {
             buckets.Add(new IdBucket(begun, record.Offset, new UnixMillis(record.Time.Value + WidthOf(window))));

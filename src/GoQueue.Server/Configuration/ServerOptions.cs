@@ -159,10 +159,10 @@ internal sealed record ServerOptions
                 Groups = new GroupOptions { IdleRetention = values.Get(OptionCatalog.GroupsIdleRetention) },
                 Transactions = new TransactionOptions
                 {
-                    Timeout = values.Get(OptionCatalog.TransactionsTimeout),
-                    MaxTimeout = values.Get(OptionCatalog.TransactionsMaxTimeout),
-                    SessionTimeout = values.Get(OptionCatalog.TransactionsSessionTimeout),
-                    IdleRetention = values.Get(OptionCatalog.TransactionsIdleRetention),
+                    Timeout = values.Get(TransactionOptionCatalog.Timeout),
+                    MaxTimeout = values.Get(TransactionOptionCatalog.MaxTimeout),
+                    SessionTimeout = values.Get(TransactionOptionCatalog.SessionTimeout),
+                    IdleRetention = values.Get(TransactionOptionCatalog.IdleRetention),
                 },
                 Replication = new ReplicationOptions
                 {

@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using GoQueue.Core;
-using GoQueue.Server.Api.Schemas;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Observability.Metrics;
 using GoQueue.Server.Protocols;
@@ -86,7 +85,7 @@ internal static class Pipelines
         branch.Use(
             async (context, next) =>
             {
-                RegistryRequest.RestoreSubject(context);
+                EncodedSlashes.Decode(context);
                 if (
                     (
                         await access.CheckAsync(context)

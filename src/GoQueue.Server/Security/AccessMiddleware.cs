@@ -1,6 +1,5 @@
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
-using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Security.Audit;
 using GoQueue.Server.Security.Authentication;
 using Grpc.AspNetCore.Server;
@@ -58,7 +57,7 @@ internal sealed class AccessMiddleware(
             return ValueTask.CompletedTask;
         }
 
-        if (http.Request.QueryString.HasValue && new QueryReader(http.Request.Query, [.. http.Request.Query.Keys]).Flag(PlannedCall.DryRun))
+        if (http.Request.QueryString.HasValue && bool.TryParse(http.Request.Query["dryRun"], out bool isDryRun) && isDryRun)
         {
             trail.Add("dry run");
         }

@@ -135,7 +135,7 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
         lock (gate)
         {
             isFull = false;
-            unrecovered.RemoveWhere(identity => !logs.Exists(identity.ToString()));
+            Attempt(() => unrecovered.RemoveWhere(identity => !logs.Exists(identity.ToString())));
             ResumeIfRecovered();
             bool isIdle = BufferedBytes == 0;
             if (IsWritable && (isIdle || disk.IsFull))

@@ -18,10 +18,10 @@ public sealed class OutboxTests : HostTest
     public async Task A_web_application_publishes_to_the_test_broker()
     {
         await using WebApplicationFactory<ShopDb> factory = new();
-        using HttpClient http = factory
+        WebApplicationFactory<ShopDb> shop = factory
             .WithWebHostBuilder(Broker.ConfigureWebHost)
-            .WithWebHostBuilder(web => web.UseSetting("ConnectionStrings:shop", Database))
-            .CreateClient();
+            .WithWebHostBuilder(web => web.UseSetting("ConnectionStrings:shop", Database));
+        using HttpClient http = shop.CreateClient();
 
         using HttpResponseMessage response = await http.PostAsJsonAsync("/orders", new { customer = "ann", amount = 12 });
 
@@ -29,6 +29,12 @@ public sealed class OutboxTests : HostTest
         await StartAsync(goqueue => goqueue.AddHandler<Shop.Messages.OrderPlaced>("orders", "billing", RecordAsync));
         await HandledAsync(1);
         Assert.Equal("ann", Assert.IsType<Shop.Messages.OrderPlaced>(Assert.Single(Handled)).Customer);
+
+        // The factory and the application both stop the host, and the factory does not wait for the application's call.
+        BackgroundService[] services = [.. shop.Services.GetServices<IHostedService>().OfType<BackgroundService>()];
+        await shop.DisposeAsync();
+        await Task.WhenAll(services.Select(static service => service.ExecuteTask!))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
     [Fact]

@@ -74,4 +74,12 @@ public sealed class TopicLogSettingsTests
     [InlineData("", null)]
     public void Hints_are_parsed_to_their_canonical_form_or_rejected(string text, string? expected) =>
         Assert.Equal(expected, KafkaHints.TryParse(text, out KafkaHints hints) ? hints.ToString() : null);
+
+    [Fact]
+    public void Every_Kafka_hint_can_be_marked_as_explicit()
+    {
+        string names = string.Join(',', KafkaHint.All.Select(static hint => hint.Name).Order(StringComparer.Ordinal));
+
+        Assert.Equal(names, KafkaHint.ExplicitConfigs.Normalize(names));
+    }
 }

@@ -275,9 +275,7 @@ internal sealed class ClusterRestore(
         MetadataImage entry = topic.Saved.ToEntry(topic.Plan.Id, topic.Plan.Partitions, new LeaderEpoch(topic.Epoch.Value + 1));
         TopicSettings settings = topic.Saved.Topic.Settings;
         UnixMillis now = UnixMillis.From(services.Time);
-        return settings.Tiered && services.HasLevelThree
-            ? BackupEntries.WithPause(entry, new RetentionPause(now.Value, now))
-            : entry;
+        return settings.Tiered && services.HasLevelThree ? BackupEntries.WithPause(entry, new RetentionPause(now.Value, now)) : entry;
     }
 
     private Task BuildReplicasAsync(StoredCut stored, Dictionary<TopicId, PlannedTopic> topics)

@@ -158,7 +158,7 @@ internal sealed class ContinuousBackup(BackupServices services)
                     Outdated = outdated,
                     CompleteAt = cut.Name.IsIncomplete ? health.CompleteAt : cut.Name.Time,
                     Damage = Array.FindAll(health.Damage, problem => IsInherited(problem, damaged)),
- DamagedBackups = inherited.Length > 0 ? [.. health.DamagedBackups, cut.Name.Id] : health.DamagedBackups,
+                    DamagedBackups = inherited.Length > 0 ? [.. health.DamagedBackups, cut.Name.Id] : health.DamagedBackups,
                     DamagedParts = [.. health.DamagedParts.Except(damaged, StringComparer.Ordinal)],
                 }
             );

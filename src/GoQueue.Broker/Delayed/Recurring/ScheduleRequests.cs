@@ -22,6 +22,9 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
     /// <summary>The most rounds in which a request removes the copies of concurrent requests.</summary>
     private const int MaxReconciliations = 50;
 
+    /// <summary>The rounds for which a new schedule in the lowest partition waits for concurrent requests to withdraw theirs.</summary>
+    private const int PatientRounds = 5;
+
     public IScheduleRequests By(string? producer) => new ScheduleRequests(routes, formats, time, producer);
 
     public ValueTask<Result<ScheduleDescription>> CreateAsync(
@@ -234,7 +237,8 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
     }
 
     /// <summary>
-    /// Leaves one schedule of the name when concurrent requests have stored it in different partitions: the copy in the lowest partition.
+    /// Leaves one schedule of the name when concurrent requests have stored it in different partitions. An upsert keeps the copy in the
+    /// lowest partition. A creation withdraws its own copy, because the other request may already have succeeded.
     /// Each request checks again after each of its changes, so the last request to finish sees exactly one copy.
     /// </summary>
     private async Task<Result<ScheduleDescription>> ReconcileAsync(
@@ -257,13 +261,21 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
                 return isUpsert || only.Partition == stored.Partition ? stored : RecurringTable.Exists(stored.Name);
             }
 
+            if (!isUpsert && copies.Length > 0 && Array.TrueForAll(copies, copy => copy.Partition != stored.Partition))
+            {
+                return RecurringTable.Exists(stored.Name);
+            }
+
             // A failed step leaves its copy as it was, and the next round retries.
             if (copies.Length == 0)
             {
                 await StoreAsync(new TopicPartition(topic.Id, stored.Partition), operation, CancellationToken.None);
             }
 
-            foreach (ScheduleDescription copy in copies.Skip(1))
+            bool waits = round < PatientRounds && copies is [var lowest, ..] && lowest.Partition == stored.Partition;
+            foreach (
+                ScheduleDescription copy in isUpsert ? copies.Skip(1) : copies.Where(one => !waits && one.Partition == stored.Partition)
+            )
             {
                 await QueryAsync(
                     new TopicPartition(topic.Id, copy.Partition),

@@ -81,9 +81,10 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
         }
 
         BacklogScan? scan = deliveries.Scans.Of(partition, group);
-        if (metadata.Image.Offsets.Find(group, partition.Partition) is not null && scan?.Filter is null)
+        bool receivesExpired = metadata.Image.Offsets.Find(group, partition.Partition) is not null && scan?.Filter is null;
+        if (receivesExpired && scan is null)
         {
-            return default(Backlog).ToReply(); // the offset was committed by a Kafka consumer, which also receives expired messages
+            return default(Backlog).ToReply(); // a Kafka consumer has committed the offset
         }
 
         Offset end = partition.StableEnd;
@@ -105,7 +106,7 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
         }
 
         OffsetRange[] expired =
-            first >= end
+            first >= end || receivesExpired
                 ? []
                 : await indexes
                     .GetOrAdd(key, static (_, _) => new ExpiryIndex(), 0)

@@ -32,6 +32,11 @@ internal sealed class LaneScheduler
     public PriorityLane Next(ReadOnlySpan<bool> hasMessages, in LaneShares shares, TimeSpan now)
     {
         UpdateStarvation(hasMessages, shares, now);
+        if (LongestStarved(now) is { } starved)
+        {
+            return starved; // ahead of the remaining bursts of other lanes
+        }
+
         foreach (PriorityLane lane in LaneShares.Order)
         {
             if (owed[(int)lane] > 0)
@@ -74,6 +79,21 @@ internal sealed class LaneScheduler
 
         passedOverSince[(int)lane] = null;
         owed[(int)lane] = Math.Max(0, owed[(int)lane] - 1);
+    }
+
+    private PriorityLane? LongestStarved(TimeSpan now)
+    {
+        PriorityLane? longest = null;
+        TimeSpan since = now - LongestWait + TimeSpan.FromTicks(1);
+        foreach (PriorityLane lane in LaneShares.Order)
+        {
+            if (isWaiting[(int)lane] && passedOverSince[(int)lane] is { } passed && passed < since)
+            {
+                (longest, since) = (lane, passed);
+            }
+        }
+
+        return longest;
     }
 
     private void UpdateStarvation(ReadOnlySpan<bool> hasMessages, in LaneShares shares, TimeSpan now)

@@ -45,6 +45,7 @@ internal sealed class GroupDelivery
     private readonly SemaphoreSlim owner = new(1, 1); // serializes an exclusive group's polls
     private readonly HashSet<long> running = []; // the deliveries of the requests in progress; guarded by gate
     private StateRecordSettler? stateRecords; // used only by ticks
+    private WaitingMessageReview? review; // used only by ticks
     private long newest; // id of the latest delivery to the owner; guarded by gate
     private TimeSpan nextSweep = TimeSpan.MinValue; // guarded by gate
     private volatile bool wasPolled; // set on the first lease request, which makes this the only active delivery
@@ -264,6 +265,7 @@ internal sealed class GroupDelivery
             Settler.DeadLetterRejected();
         }
 
+        (review ??= new WaitingMessageReview(state)).Tick();
         byLane.MeasureSettledAhead();
         state.Settlements.Flush();
         (stateRecords ??= new StateRecordSettler(partition, state.Group, state.Leadership, services.Time)).Tick();
@@ -356,7 +358,7 @@ internal sealed class GroupDelivery
 
             if (retires)
             {
-                leases.EndBackoffBelow(request.RetriesBelow);
+                leases.Backoffs.EndBelow(request.RetriesBelow);
             }
 
             if (!request.IsSweep)

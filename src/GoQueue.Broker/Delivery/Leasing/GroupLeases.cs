@@ -24,7 +24,6 @@ internal sealed partial class GroupLeases
 {
     private readonly Dictionary<long, List<Lease>> deliveries = [];
     private readonly PriorityQueue<Lease, TimeSpan> expiries = new();
-    private readonly PriorityQueue<MessageRun, TimeSpan> waiting = new(); // in backoff
 
     // Ready for redelivery, lowest offset first: a consumer must receive all earlier messages before it commits an offset.
     private readonly PriorityQueue<MessageRun, Offset> ready = new();
@@ -44,6 +43,8 @@ internal sealed partial class GroupLeases
         this.settledAhead = [.. settledAhead];
         SkipSettled();
     }
+
+    public BackoffQueue Backoffs { get; } = new();
 
     /// <summary>The first unscanned offset.</summary>
     public Offset Next { get; private set; }
@@ -72,7 +73,7 @@ internal sealed partial class GroupLeases
         get
         {
             TimeSpan? expiry = Keys?.NextEvent is { } token && !(token >= NextExpiry) ? token : NextExpiry;
-            return waiting.TryPeek(out _, out TimeSpan due) && !(due >= expiry) ? due : expiry;
+            return Backoffs.TryPeek(out _, out TimeSpan due) && !(due >= expiry) ? due : expiry;
         }
     }
 
@@ -136,9 +137,9 @@ internal sealed partial class GroupLeases
     /// <summary>Returns whether any message is ready for redelivery.</summary>
     public bool HasWaiting(TimeSpan now)
     {
-        while (waiting.TryPeek(out MessageRun run, out TimeSpan until) && until <= now)
+        while (Backoffs.TryPeek(out MessageRun run, out TimeSpan until) && until <= now)
         {
-            waiting.Dequeue();
+            Backoffs.Dequeue();
             if (run.History.IsSuspect)
             {
                 RequeueSuspect(run);
@@ -299,14 +300,6 @@ internal sealed partial class GroupLeases
     public List<MessageRun> TakeAll(long delivery) =>
         [.. Of(delivery).ToArray().Select(lease => Take(delivery, lease.First, lease.Count, TimeSpan.MinValue).Value)];
 
-    /// <summary>Ends the backoff of the runs that start below the position.</summary>
-    public void EndBackoffBelow(Offset position)
-    {
-        (MessageRun Run, TimeSpan Until)[] all = [.. waiting.UnorderedItems];
-        waiting.Clear();
-        waiting.EnqueueRange(all.Select(one => (one.Run, one.Run.First < position ? TimeSpan.Zero : one.Until)));
-    }
-
     /// <summary>Returns the lanes of the next redeliveries as bits. The lane of a later one is found when a poll sorts them.</summary>
     public int LanesOfWaiting(TimeSpan now)
     {
@@ -340,11 +333,11 @@ internal sealed partial class GroupLeases
         [
             .. ready.UnorderedItems.Select(static one => (one.Element, TimeSpan.Zero)),
             .. suspects.UnorderedItems.Select(static one => (one.Element, TimeSpan.Zero)),
-            .. waiting.UnorderedItems,
+            .. Backoffs.UnorderedItems,
         ];
         ready.Clear();
         suspects.Clear();
-        waiting.Clear();
+        Backoffs.Clear();
         foreach ((MessageRun run, TimeSpan until) in all)
         {
             Enqueue(run, until);
@@ -413,7 +406,7 @@ internal sealed partial class GroupLeases
         int below = (int)Math.Clamp(committed - run.First, 0, run.Count);
         if (below < run.Count)
         {
-            waiting.Enqueue(run with { First = run.First + below, Count = run.Count - below }, until);
+            Backoffs.Enqueue(run with { First = run.First + below, Count = run.Count - below }, until);
         }
     }
 

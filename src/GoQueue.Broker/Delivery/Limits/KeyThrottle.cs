@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
@@ -196,6 +197,24 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
         }
     }
 
+    /// <summary>Returns the next parked message of each key.</summary>
+    public IEnumerable<OffsetRange> FirstParked() =>
+        Parked == 0 ? [] : keys.Values.Where(static key => key.Runs > 0).Select(static key => new OffsetRange(key.First, key.First.Next));
+
+    /// <summary>Releases the next parked messages of each key while they are obsolete. They use no capacity.</summary>
+    public void Release(ObsoleteOffsets obsolete)
+    {
+        foreach (ThrottledKey key in keys.Values.Where(static key => key.Runs > 0).ToArray())
+        {
+            while (key.Runs > 0 && obsolete.Contains(key.First, out Offset end))
+            {
+                ReleaseNext(key, end);
+            }
+
+            Review(key);
+        }
+    }
+
     /// <summary>Returns the key hash of a leased or released message.</summary>
     public long? KeyOf(Offset message) => (leased.GetValueOrDefault(message) ?? released.GetValueOrDefault(message))?.Hash;
 
@@ -256,7 +275,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
     {
         while (key.Runs > 0 && key.Released < Math.Min(CapacityOf(key), MaxReleasedPerKey))
         {
-            ReleaseNext(key);
+            ReleaseNext(key, floor);
         }
 
         if (key.Runs > 0 && key.Bucket.NextTokenAt is var at && at > now && at < key.TimerAt)
@@ -278,10 +297,11 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
         }
     }
 
-    private void ReleaseNext(ThrottledKey key)
+    /// <param name="live">The messages below this offset will not be leased.</param>
+    private void ReleaseNext(ThrottledKey key, Offset live)
     {
         runs -= key.Runs;
-        MessageRun run = key.Take(floor);
+        MessageRun run = key.Take(live);
         runs += key.Runs;
         Parked -= run.Count;
         Invariant.Check(Parked >= runs && (Parked == 0) == (runs == 0), "every parked message is in one run", Parked, runs);
@@ -291,7 +311,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
         }
 
         // Deleted messages are released too, without using capacity: key ordering must see that they are gone.
-        key.Released += run.First >= floor && released.TryAdd(run.First, key) ? 1 : 0;
+        key.Released += run.First >= live && released.TryAdd(run.First, key) ? 1 : 0;
         release(run);
         hasNews = true;
     }

@@ -32,6 +32,9 @@ internal sealed class ThrottledKey(long hash)
 
     public int Runs => (older?.Count ?? 0) + (newestCount > 0 ? 1 : 0);
 
+    /// <summary>The next parked message; only valid while there is one.</summary>
+    public Offset First => new((long)(Head & ((1UL << RankShift) - 1)));
+
     private ulong Head =>
         Math.Min(
             newestCount > 0 ? newest : ulong.MaxValue,
@@ -55,10 +58,9 @@ internal sealed class ThrottledKey(long hash)
     /// <summary>Removes the first parked message or, if it is below the floor, all messages of its run that are.</summary>
     public MessageRun Take(Offset floor)
     {
-        ulong head = Head;
+        (ulong head, Offset first) = (Head, First);
         bool isNewest = newestCount > 0 && head == newest;
         int length = isNewest ? newestCount : older!.Dequeue();
-        Offset first = new((long)(head & ((1UL << RankShift) - 1)));
         int count = (int)Math.Clamp(floor - first, 1, length);
         if (isNewest)
         {

@@ -28,13 +28,12 @@ internal sealed class PollQueue(TopicPartition[] partitions, PartitionEntry[] en
     public Visit? Choose(PollTicket poll, WalkMode mode, int maxMessages, Func<TopicId, LaneShares> sharesOf, TimeSpan now)
     {
         int union = 0;
-        bool areAlike = true;
+
         bool isAnyFree = false;
         foreach (PartitionEntry entry in entries)
         {
             if (IsCandidate(entry, poll, mode))
             {
-                areAlike &= union == 0 || union == entry.Readiness.Lanes;
                 union |= entry.Readiness.Lanes;
                 isAnyFree |= !poll.WasWoken || mode == WalkMode.All || entry.Visitors < entry.Width;
             }
@@ -51,13 +50,8 @@ internal sealed class PollQueue(TopicPartition[] partitions, PartitionEntry[] en
             return new Visit(oldest, maxMessages);
         }
 
-        // Partitions with the same lanes divide their deliveries by the same weights, so rotating among them keeps the weights.
         LaneShares shares = sharesOf(oldest.Partition.Topic);
         bool isContested = BitOperations.PopCount((uint)union) > 1;
-        if (isContested && areAlike && !shares.IsStrict)
-        {
-            return new Visit(oldest, maxMessages);
-        }
 
         Span<bool> hasMessages = stackalloc bool[usualCost.Length];
         for (int i = 0; i < hasMessages.Length; i++)

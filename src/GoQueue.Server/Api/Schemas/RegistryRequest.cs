@@ -6,7 +6,6 @@ using GoQueue.Metadata.Schemas;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Rest.Json;
 using GoQueue.Server.Security;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Server.Api.Schemas;
 
@@ -16,27 +15,6 @@ internal static class RegistryRequest
     private static readonly JsonDocumentOptions Strict = new() { MaxDepth = StrictJson.MaxDepth, AllowDuplicateProperties = false };
 
     public static string SubjectOf(HttpContext context) => (string)context.Request.RouteValues["subject"]!;
-
-    /// <summary>
-    /// Sets the subject route value from the raw path, before authorization. In the server's decoded path, an encoded slash cannot be
-    /// distinguished from a literal <c>%2F</c> in the name.
-    /// </summary>
-    public static void RestoreSubject(HttpContext context)
-    {
-        if (
-            !context.Request.RouteValues.ContainsKey("subject")
-            || !context.Request.Path.StartsWithSegments("/schemas", StringComparison.Ordinal)
-        )
-        {
-            return;
-        }
-
-        string target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        string path = target.StartsWith('/') ? target.Split('?')[0] : new Uri(target).AbsolutePath;
-        string[] parts = path.Split('/');
-        int mark = Array.FindIndex(parts, 2, static part => part is "subjects" or "config" or "mode");
-        context.Request.RouteValues["subject"] = Uri.UnescapeDataString(parts[mark + 1]);
-    }
 
     /// <summary>Parses a boolean query parameter, ignoring case because some clients capitalize it.</summary>
     public static bool Flag(HttpContext context, string name, bool otherwise = false) =>

@@ -27,7 +27,7 @@ public sealed class FileDamageTests : IDisposable
             FileChange change = FileCorruption.Corrupt(file, data, Enum.Parse<CorruptionMethod>(how), new Random(seed));
 
             Assert.True(change.IsChanged, change.Words);
-            Assert.NotEqual(before, File.ReadAllBytes(file));
+            Assert.NotEqual(before, File.Exists(file) ? File.ReadAllBytes(file) : null);
         }
     }
 

@@ -140,6 +140,17 @@ public sealed class JavaToolTests : IAsyncLifetime
         Assert.Equal(KafkaError.InvalidRegularExpression, (await ListAsync("(")).Error);
     }
 
+    [Theory]
+    [InlineData("team/app")]
+    [InlineData("team%2Fapp")]
+    public async Task A_transactional_id_with_a_slash_is_described_over_REST(string id)
+    {
+        await InitAsync(id, OneHour);
+
+        JsonElement described = (await node.SendAsync("GET", $"/v1/transactions/{Uri.EscapeDataString(id)}")).Json;
+        Assert.Equal(id, described.GetProperty("transactionalId").GetString());
+    }
+
     [Fact]
     public async Task Long_transactional_ids_with_the_same_beginning_do_not_fence_each_other()
     {

@@ -45,7 +45,12 @@ internal sealed class KafkaWire(TcpClient connection, Stream stream) : IDisposab
     public async Task<TResponse> AskAsync<TRequest, TResponse>(ApiKey key, short version, TRequest message)
         where TRequest : IMessage<TRequest>
         where TResponse : IMessage<TResponse> =>
-        Read<TResponse>((await TryAskAsync(key, version, message))!, version, hasPlainHeader: key == ApiKey.ApiVersions, IsFlexible(key, version));
+        Read<TResponse>(
+            (await TryAskAsync(key, version, message))!,
+            version,
+            hasPlainHeader: key == ApiKey.ApiVersions,
+            IsFlexible(key, version)
+        );
 
     /// <summary>Returns the response for <see cref="Read"/>, or null if the node closes the connection.</summary>
     public async Task<byte[]?> TryAskAsync<TRequest>(ApiKey key, short version, TRequest message)

@@ -91,6 +91,39 @@ public sealed class OffsetGapTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_lag_does_not_count_an_aborted_transaction_after_the_committed_offset()
+    {
+        await client.CommitAsync(await node.PublishAsync("orders", """{"value":"read"}""") + 1);
+        JsonElement begun = (await node.SendAsync("POST", "/v1/transactions/begin", """{"transactionalId":"t"}""")).Json;
+        string identity = begun.GetRawText().Trim('{', '}');
+        await node.SendAsync("POST", "/v1/transactions/publish", $$"""{{{identity}},"topic":"orders","value":"aborted"}""");
+        await node.SendAsync("POST", "/v1/transactions/t/abort");
+        await Eventually.TrueAsync(async () => await ListOffsetAsync(-1) == 3, "the marker is written");
+
+        Assert.Equal(3, (await client.CommittedAsync()).Offset);
+    }
+
+    [Fact]
+    public async Task The_lag_does_not_count_a_redrive_for_another_group()
+    {
+        long position = await node.PublishAsync("orders", """{"value":"job"}""") + 1;
+        await client.CommitAsync(position);
+        JsonElement polled = (await node.SendAsync("POST", "/v1/groups/workers/poll", """{"topic":"orders","waitMs":20000}""")).Json;
+        string receipt = polled.GetProperty("messages")[0].GetProperty("receipt").GetRawText();
+        await node.SendAsync("POST", "/v1/groups/workers/reject", $$"""{"receipts":[{{receipt}}]}""");
+        await Eventually.TrueAsync(
+            async () =>
+                (await node.SendAsync("GET", "/v1/dead-letters")).Json.GetRawText().Contains("orders.dlq", StringComparison.Ordinal),
+            "the message is dead-lettered"
+        );
+        JsonElement plan = (await node.SendAsync("POST", "/v1/redrives", """{"topic":"orders.dlq"}""")).Json;
+        await node.SendAsync("POST", $"/v1/redrives/{plan.GetProperty("id")}/start");
+        await Eventually.TrueAsync(async () => await ListOffsetAsync(-1) > position, "the dead letter is redriven");
+
+        await Eventually.TrueAsync(async () => (await client.CommittedAsync()).Offset == await ListOffsetAsync(-1), "the lag is 0");
+    }
+
+    [Fact]
     public async Task An_idle_consumer_does_not_make_the_broker_read_again()
     {
         long position = await RunJobAsync() + 1;

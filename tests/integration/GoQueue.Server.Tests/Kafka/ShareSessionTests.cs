@@ -72,6 +72,17 @@ public sealed class ShareSessionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Members_that_share_a_connection_keep_their_sessions_and_leases()
+    {
+        await PublishAsync(0);
+        Assert.Single(Leases(await FetchAsync(epoch: 0)));
+        long second = await PublishAsync(0);
+
+        Assert.Equal(second, Assert.Single(Leases(await FetchAsync(epoch: 0, member: "other"))).First);
+        Assert.Equal(KafkaError.None, (await FetchAsync(epoch: -1)).Error);
+    }
+
+    [Fact]
     public async Task Closing_a_session_does_not_raise_the_delivery_count()
     {
         await PublishAsync(0);
@@ -106,14 +117,14 @@ public sealed class ShareSessionTests : IAsyncLifetime
     private Task<long> PublishAsync(int partition) =>
         node.PublishAsync("orders", $$"""{"partition":{{partition}},"value":"{{new string('x', ValueBytes)}}"}""");
 
-    private Task<ShareFetchResponse> FetchAsync(int epoch, int maxBytes = 100_000) =>
+    private Task<ShareFetchResponse> FetchAsync(int epoch, int maxBytes = 100_000, string member = "m") =>
         client.AskAsync<ShareFetchRequest, ShareFetchResponse>(
             ApiKey.ShareFetch,
             1,
             new()
             {
                 Group = "g",
-                MemberId = "m",
+                MemberId = member,
                 Epoch = epoch,
                 WaitMillis = 20_000,
                 MaxBytes = maxBytes,

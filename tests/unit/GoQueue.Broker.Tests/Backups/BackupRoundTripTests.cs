@@ -5,6 +5,8 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
@@ -67,6 +69,13 @@ public sealed class BackupRoundTripTests
             await new RandomState(source, random).BuildAsync(random.Next(20, 250), () =>
                 random.Next(20) == 0 ? backUp() : Task.CompletedTask
             );
+
+            // A restore replaces what a dead-letter topic inherits from its former sources by ACLs of that topic.
+            foreach (AccessRule denial in RestoredAccess.DenialsOfFormerSources(source.Metadata.Image))
+            {
+                Ok(await source.Metadata.ProposeAsync(new AlterAccessCommand([new AccessChange.AddRule(denial)], true), default));
+            }
+
             await backUp();
         }
 

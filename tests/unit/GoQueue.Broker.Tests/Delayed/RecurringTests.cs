@@ -288,6 +288,34 @@ public sealed class RecurringTests
         Assert.Single((await broker.Schedules.ListAsync(Topic(broker, partition), default)).Require());
     }
 
+    [Fact]
+    public async Task Of_concurrent_creations_for_different_partitions_exactly_the_stored_one_succeeds()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicImage topic = Topic(broker, await broker.CreateAsync("orders", partitions: 4));
+        using SharedBuffer built = Batches.Of("ping");
+        byte[] batch = built.Span.ToArray();
+        for (int round = 0; round < 50; round++)
+        {
+            string name = $"pulse-{round}";
+            Result<ScheduleDescription>[] results = await Task.WhenAll(
+                Enumerable
+                    .Range(0, 4)
+                    .Reverse()
+                    .Select(index =>
+                        Task.Run(async () =>
+                            await broker.Schedules.CreateAsync(topic, name, EveryMinute, new PartitionIndex(index), batch, default)
+                        )
+                    )
+            );
+
+            ScheduleDescription stored = Assert.Single((await broker.Schedules.ListAsync(topic, default)).Require(), one =>
+                one.Name == name
+            );
+            Assert.Equal(stored.Partition, Assert.Single(results, static one => one.IsOk).Value.Partition);
+        }
+    }
+
     private static async Task<Result<ScheduleDescription>> UpsertAsync(
         TestBroker broker,
         TopicPartition partition,

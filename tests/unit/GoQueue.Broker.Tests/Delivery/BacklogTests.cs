@@ -5,7 +5,9 @@ using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
 using GoQueue.Testing;
@@ -58,6 +60,66 @@ public sealed class BacklogTests
         }
     }
 
+    [Theory]
+    [InlineData("expired")]
+    [InlineData("filtered")]
+    [InlineData("compacted")]
+    public async Task A_message_that_ends_during_its_backoff_releases_its_key(string end)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicSettingsPatch settings = new() { CleanupPolicy = end == "compacted" ? CleanupPolicy.Compact : null, SegmentMillis = 1000 };
+        TopicPartition partition = await broker.CreateAsync("orders", settings);
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders, order: GroupOrder.Key);
+        await broker.PublishAsync(partition, OfKey(broker, "one", expires: end == "expired"));
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await worker.SettleAsync(Settlement.Return, await worker.PollAsync(), TimeSpan.FromHours(10));
+        await broker.PublishAsync(partition, OfKey(broker, "two", expires: false));
+        Assert.Empty(await worker.PollAsync());
+
+        if (end == "filtered")
+        {
+            await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Filter = "headers.name != 'one'" });
+        }
+        else if (end == "compacted")
+        {
+            await broker.CleanAsync("orders");
+        }
+
+        string received = string.Empty;
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                broker.Time.Advance(TimeSpan.FromSeconds(1));
+                return (received = await worker.PollValuesAsync()).Length > 0;
+            },
+            "the key is released"
+        );
+        Assert.Equal("two", received);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_message_that_expires_while_it_waits_does_not_hold_retention(bool isThrottled)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new TopicSettingsPatch { RetentionMillis = 60_000, KeepUnsettled = true }
+        );
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { KeyRate = isThrottled ? new(1, 86_400_000) : null });
+        await broker.PublishAsync(partition, OfKey(broker, "one", expires: true));
+        await broker.PublishAsync(partition, OfKey(broker, "two", expires: true));
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await (
+            isThrottled
+                ? worker.SettleAsync(Settlement.Acknowledge, await worker.PollAsync())
+                : worker.SettleAsync(Settlement.Return, await worker.PollAsync(), TimeSpan.FromDays(1))
+        );
+
+        await Eventually.TrueAsync(async () => await ExpireAsync(broker, TimeSpan.FromSeconds(5)) > 1, "retention proceeds");
+    }
+
     [Fact]
     public async Task Expired_messages_use_no_rate()
     {
@@ -100,6 +162,15 @@ public sealed class BacklogTests
         await broker.CleanAsync("orders");
 
         Assert.Equal(2, (await broker.Groups.PositionOfAsync()).Lag);
+
+        StoredOffset committed = new(partition, Offset.Zero, -1, string.Empty);
+        await broker.Groups.CommitAsync(new CommitRequest("kafka", null, [new CommittedPosition(partition, Offset.Zero)]), default);
+        GroupId kafka = broker.Metadata.Image.FindGroup("kafka").Require().Id;
+        await broker.Metadata.ProposeAsync(
+            new AlterOffsetsCommand([new OffsetChange(OffsetChangeKind.Commit, kafka, [committed])]),
+            default
+        );
+        Assert.Equal(2, (await broker.Groups.PositionOfAsync("kafka")).Lag);
     }
 
     private static async Task<TestBroker> OpenWithAsync(string kind, bool keepsUnsettled)
@@ -159,6 +230,15 @@ public sealed class BacklogTests
         broker.Time.Advance(time ?? TimeSpan.FromMinutes(2));
         await broker.LoopOf(partition).MaintainAsync();
         return (await broker.OffsetsAsync(partition)).LogStart.Value;
+    }
+
+    private static SharedBuffer OfKey(TestBroker broker, string value, bool expires)
+    {
+        using RecordBatchBuilder builder = new();
+        RecordHeader name = RecordHeader.OfText("name", value);
+        RecordHeader[] headers = expires ? [name, RecordHeader.OfText(RecordTtl.HeaderName, "5000")] : [name];
+        builder.TryAppend(UnixMillis.From(broker.Time), "k"u8, false, Encoding.UTF8.GetBytes(value), false, headers, int.MaxValue);
+        return builder.Build();
     }
 
     private static SharedBuffer Expiring(TestBroker broker, int count)

@@ -80,6 +80,27 @@ public sealed class DispatchTests
         Assert.InRange(normal, 20, 40); // the weights are 50 and 15
     }
 
+    [Fact]
+    public async Task Partitions_with_the_same_priorities_share_one_round()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.CreateAsync("orders", new TopicSettingsPatch { PriorityUnit = PriorityUnit.Messages }, partitions: 12);
+        foreach (TopicPartition partition in broker.PartitionsOf("orders"))
+        {
+            await broker.PublishAsync(partition, Batches.Of(PriorityLane.Critical, [.. Enumerable.Repeat("critical", 50)]));
+            await broker.PublishAsync(partition, Batches.Of(PriorityLane.Normal, [.. Enumerable.Repeat("normal", 50)]));
+        }
+
+        Worker worker = new(broker.Groups, "billing", "orders");
+        int normal = 0;
+        for (int i = 0; i < 65; i++)
+        {
+            normal += Assert.Single(await worker.PollAsync(max: 1)).Value == "normal" ? 1 : 0;
+        }
+
+        Assert.InRange(normal, 10, 20); // the weights are 50 and 15
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

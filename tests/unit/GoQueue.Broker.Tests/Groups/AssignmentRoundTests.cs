@@ -149,7 +149,10 @@ public sealed class AssignmentRoundTests : IDisposable
         Assert.Equal([order], nodes.Join(1, Group, "orders").Assignment);
 
         void Leave(string member) =>
-            Assert.Equal(ErrorCode.None, nodes.Context.Await(() => nodes[1].LeaveAsync(Group, member, isFinal: false, CancellationToken.None)).Code);
+            Assert.Equal(
+                ErrorCode.None,
+                nodes.Context.Await(() => nodes[1].LeaveAsync(Group, member, isFinal: false, CancellationToken.None)).Code
+            );
     }
 
     [Fact]

@@ -65,7 +65,10 @@ internal sealed class Consumer(GroupNodes nodes, int node, string group)
     public void Leave()
     {
         Kill();
-        Assert.Equal(ErrorCode.None, nodes.Context.Await(() => nodes[Node].LeaveAsync(group, Member!, isFinal: false, CancellationToken.None)).Code);
+        Assert.Equal(
+            ErrorCode.None,
+            nodes.Context.Await(() => nodes[Node].LeaveAsync(group, Member!, isFinal: false, CancellationToken.None)).Code
+        );
     }
 
     private async Task RunAsync(string[] topics)

@@ -12,7 +12,7 @@ internal sealed class ModelKafkaReader(short version)
     private readonly KafkaReads kafka = new("kafka-reader", version);
     private readonly Dictionary<TopicPartition, HashSet<Offset>> seen = [];
 
-    /// <summary>Asserts that the consumer sees each stored message once, reaches the end offset, and then has no lag.</summary>
+    /// <summary>Asserts that the consumer sees each committed message once, reaches the end offset, and then has no lag.</summary>
     public async Task CatchUpAsync(TestBroker broker, TopicImage topic)
     {
         foreach (TopicPartition partition in topic.Partitions.Select(one => new TopicPartition(topic.Id, one.Index)))
@@ -43,10 +43,11 @@ internal sealed class ModelKafkaReader(short version)
         HashSet<Offset> stored = [];
         for (Offset next = Offset.Zero; next < end; )
         {
-            FetchRequest request = new(partition, next, 1 << 20, TimeSpan.Zero) { MayReadUncommitted = true };
+            FetchRequest request = new(partition, next, 1 << 20, TimeSpan.Zero);
             using FetchResult read = TargetedBatches.Hide(await broker.Partitions.FetchAsync(request, default), group: null);
             Assert.Equal(ErrorCode.None, read.Error.Code);
             stored.UnionWith(KafkaReads.Parse(read.Slices, next).Messages.Where(offset => offset < end));
+            Assert.True(read.NextOffset > next, $"an open transaction hides offset {next}");
             next = read.NextOffset;
         }
 

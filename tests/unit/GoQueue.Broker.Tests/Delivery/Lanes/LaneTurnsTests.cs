@@ -92,6 +92,21 @@ public sealed class LaneTurnsTests
         }
     }
 
+    [Fact]
+    public void Bursts_of_other_lanes_do_not_starve_a_lane_that_is_polled_slowly()
+    {
+        LaneScheduler turns = new();
+        int[] servedAt = new int[5];
+        for (int second = 0; second < 250; second++)
+        {
+            PriorityLane lane = turns.Next(Only(LaneShares.Order), Strict, TimeSpan.FromSeconds(second));
+            turns.Spend(lane, 100, TimeSpan.FromSeconds(second));
+            servedAt[(int)lane] = second;
+
+            Assert.InRange(second - servedAt.Min(), 0, 35); // the five lanes may become due together
+        }
+    }
+
     private static void AssertFair(in LaneShares shares, bool[] hasMessages, long[] got, long largest)
     {
         long total = got.Sum();

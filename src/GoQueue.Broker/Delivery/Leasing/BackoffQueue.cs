@@ -1,0 +1,40 @@
+using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Core;
+using GoQueue.Partitions.Cursors;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>The messages that wait for their next attempt, by its time. The caller provides locking.</summary>
+internal sealed class BackoffQueue : PriorityQueue<MessageRun, TimeSpan>
+{
+    /// <summary>Returns the messages whose backoff ends after a time.</summary>
+    public IEnumerable<OffsetRange> DueAfter(TimeSpan time) =>
+        UnorderedItems.Where(one => one.Priority > time).Select(static one => new OffsetRange(one.Element.First, one.Element.End));
+
+    /// <summary>Ends the backoff of the runs that start below the position.</summary>
+    public void EndBelow(Offset position) =>
+        Replace([.. UnorderedItems.Select(one => (one.Element, one.Element.First < position ? TimeSpan.Zero : one.Priority))]);
+
+    /// <summary>Ends the backoff of the obsolete messages.</summary>
+    public void End(ObsoleteOffsets obsolete)
+    {
+        List<(MessageRun, TimeSpan)> all = [];
+        foreach ((MessageRun run, TimeSpan until) in UnorderedItems)
+        {
+            for (Offset first = run.First, end; first < run.End; first = end)
+            {
+                bool isObsolete = obsolete.Contains(first, out end);
+                end = Offset.Min(end, run.End);
+                all.Add((run with { First = first, Count = (int)(end - first) }, isObsolete ? TimeSpan.Zero : until));
+            }
+        }
+
+        Replace(all);
+    }
+
+    private void Replace(List<(MessageRun, TimeSpan)> all)
+    {
+        Clear();
+        EnqueueRange(all);
+    }
+}

@@ -1,0 +1,36 @@
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Delivery.Visibility;
+
+/// <summary>The offsets that were found to hold no message that a group can receive.</summary>
+internal sealed class ObsoleteOffsets
+{
+    private readonly List<Offset> bounds = []; // the first offset and the end of each range, ascending
+
+    /// <summary>Adds a range that starts at or after the end of all earlier ones.</summary>
+    public void Add(Offset first, Offset end)
+    {
+        if (first >= end)
+        {
+            return;
+        }
+
+        if (bounds is [.., var last] && last == first)
+        {
+            bounds[^1] = end;
+        }
+        else
+        {
+            bounds.AddRange(first, end);
+        }
+    }
+
+    /// <param name="end">The next offset for which the result differs.</param>
+    public bool Contains(Offset offset, out Offset end)
+    {
+        int found = bounds.BinarySearch(offset);
+        int next = found < 0 ? ~found : found + 1;
+        end = next < bounds.Count ? bounds[next] : new Offset(long.MaxValue);
+        return next % 2 == 1;
+    }
+}
