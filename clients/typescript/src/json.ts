@@ -26,6 +26,8 @@ export interface JsonTypeOptions<T> {
   name?: string;
   /** The names of the properties, at any depth, that hold a date and time. They are decoded as `Date`. */
   dates?: readonly string[];
+  /** The names of the properties, at any depth, that hold Base64. They are decoded as `Buffer`. */
+  bytes?: readonly string[];
   /** Checks a received value and throws if it has the wrong shape, such as the `parse` method of a Zod schema. */
   validate?: (value: unknown) => T;
 }
@@ -34,8 +36,9 @@ const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** @param options The options, or only the `validate` function. */
 export function jsonType<T>(options: JsonTypeOptions<T> | ((value: unknown) => T) = {}): JsonType<T> {
-  const { name, dates, validate = (value: unknown): T => value as T }: JsonTypeOptions<T> = typeof options === 'function' ? { validate: options } : options;
-  const revive = dates && ((key: string, value: unknown): unknown => (dates.includes(key) ? datesOf(key, value) : value));
+  const { name, dates, bytes, validate = (value: unknown): T => value as T }: JsonTypeOptions<T> = typeof options === 'function' ? { validate: options } : options;
+  const convert = (key: string, value: unknown): unknown => (dates?.includes(key) ? datesOf(key, value) : bytes?.includes(key) ? bytesOf(key, value) : value);
+  const revive = (dates ?? bytes) && convert;
   const decode = (message: Message): T => {
     try {
       if (message.value === null) throw new TypeError('the message is a tombstone');
@@ -48,7 +51,7 @@ export function jsonType<T>(options: JsonTypeOptions<T> | ((value: unknown) => T
     message: (value, message) => ({
       ...message,
       ...(name && { headers: { 'content-type': 'application/json', [typeHeader]: name, ...message?.headers } }),
-      value: JSON.stringify(value),
+      value: JSON.stringify(value, bytesAsBase64),
     }),
     decode,
     handler: (handle) => {
@@ -89,4 +92,17 @@ function datesOf(key: string, value: unknown): unknown {
   const date = new Date(isIso ? value.replace(/T[\d:.]+$/, '$&Z') : NaN);
   if (Number.isNaN(date.getTime())) throw new TypeError(`${key} is not an ISO 8601 date`);
   return date;
+}
+
+/** Reads the property itself, because `Buffer.toJSON` has already converted `value` to an object. */
+function bytesAsBase64(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  const original = this[key];
+  return original instanceof Uint8Array ? Buffer.from(original.buffer, original.byteOffset, original.byteLength).toString('base64') : value;
+}
+
+function bytesOf(key: string, value: unknown): unknown {
+  if (value === null) return null;
+  if (Array.isArray(value)) return value.map((item: unknown) => bytesOf(key, item));
+  if (typeof value !== 'string' || !/^[\w+/-]*={0,2}$/.test(value)) throw new TypeError(`${key} is not Base64`);
+  return Buffer.from(value, 'base64');
 }

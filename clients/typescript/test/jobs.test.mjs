@@ -18,6 +18,14 @@ async function deadLetters(topic, count) {
   }
 }
 
+test('bytes in a typed message are Base64', () => {
+  const File = jsonType({ bytes: ['data', 'parts'] });
+  const { value } = File.message({ data: Buffer.from([0, 255]), parts: [new Uint8Array([1])] });
+  assert.equal(value, '{"data":"AP8=","parts":["AQ=="]}');
+  assert.deepEqual(File.decode({ value: Buffer.from(value) }), { data: Buffer.from([0, 255]), parts: [Buffer.from([1])] });
+  assert.throws(() => File.decode({ value: Buffer.from('{"data":"not Base64"}') }), /data is not Base64/);
+});
+
 test('a schedule is replaced, publishes and is deleted', async () => {
   const { schedules } = broker.client;
   const topic = await broker.topic();
