@@ -10,11 +10,13 @@ namespace GoQueue.EntityFrameworkCore;
 /// <summary>
 /// The rows of one topic and key in a batch, which are published one after another. A row without a key is a run of its own.
 /// </summary>
-internal sealed class KeyRun(List<OutboxMessage> rows)
+/// <param name="isolation">Lets one rejected message at a time be published again.</param>
+internal sealed class KeyRun(List<OutboxMessage> rows, SemaphoreSlim isolation)
 {
     private readonly List<OutboxMessage> published = [];
     private long startedAt;
     private bool isVerified;
+    private volatile bool awaitsIsolation;
 
     public OutboxMessage First => rows[0];
 
@@ -25,6 +27,9 @@ internal sealed class KeyRun(List<OutboxMessage> rows)
 
     /// <summary>The time since the run started or the broker acknowledged one of its messages.</summary>
     public TimeSpan IdleTime => Stopwatch.GetElapsedTime(Volatile.Read(ref startedAt));
+
+    /// <summary>True while the run waits for other rejected messages, and not for the broker.</summary>
+    public bool AwaitsIsolation => awaitsIsolation;
 
     public IReadOnlyList<OutboxMessage> Published => published;
 
@@ -87,7 +92,7 @@ internal sealed class KeyRun(List<OutboxMessage> rows)
             {
                 current = row;
                 cancellationToken.ThrowIfCancellationRequested();
-                await publisher.PublishAsync(row.Topic, row.Payload, OptionsOf(row), cancellationToken).ConfigureAwait(false);
+                await PublishRowAsync(publisher, row, cancellationToken).ConfigureAwait(false);
                 published.Add(row);
                 Volatile.Write(ref startedAt, Stopwatch.GetTimestamp());
             }
@@ -95,6 +100,33 @@ internal sealed class KeyRun(List<OutboxMessage> rows)
         catch (Exception error)
         {
             Failure = (current, error);
+        }
+    }
+
+    /// <summary>The broker rejects a whole batch for one invalid message, so only a second rejection is attributed to the row.</summary>
+    private async Task PublishRowAsync(IMessagePublisher publisher, OutboxMessage row, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await publisher.PublishAsync(row.Topic, row.Payload, OptionsOf(row), cancellationToken).ConfigureAwait(false);
+            return;
+        }
+        catch (GoQueueException error)
+            when (error.Code is ErrorCode.SchemaMismatch or ErrorCode.InvalidArgument or ErrorCode.MessageTooLarge)
+        {
+            awaitsIsolation = true;
+        }
+
+        await isolation.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            Volatile.Write(ref startedAt, Stopwatch.GetTimestamp());
+            awaitsIsolation = false;
+            await publisher.PublishAsync(row.Topic, row.Payload, OptionsOf(row), cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            isolation.Release();
         }
     }
 }

@@ -25,16 +25,22 @@ internal sealed class OutboxRelay<TContext>(OutboxStore<TContext> store, IServic
     private readonly TimeProvider time = services.GetRequiredService<GoQueueClientOptions>().Time;
     private readonly Dictionary<(string Topic, string? Key, long Id), KeyRun> inFlight = [];
     private readonly Dictionary<string, Task<TopicDescription>> slowTopics = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SemaphoreSlim> isolations = new(StringComparer.Ordinal);
 
     /// <summary>Returns the number of rows that it read.</summary>
     public async Task<int> RelayBatchAsync(CancellationToken cancellationToken)
     {
         await RecordResultsAsync(cancellationToken).ConfigureAwait(false);
+        if (inFlight.Count == 0)
+        {
+            isolations.Clear();
+        }
+
         List<OutboxMessage> batch = await store.ReadBatchAsync(cancellationToken).ConfigureAwait(false);
         HashSet<(string Topic, int Partition)> stalled = FindStalledPartitions(cancellationToken);
         ILookup<bool, KeyRun> mustWait = batch
             .GroupBy(KeyRun.KeyOf)
-            .Select(static rows => new KeyRun([.. rows]))
+            .Select(rows => new KeyRun([.. rows], IsolationOf(rows.Key.Topic)))
             .ToLookup(run => inFlight.ContainsKey(KeyRun.KeyOf(run.First)) || (stalled.Count > 0 && stalled.Contains(PartitionOf(run))));
         foreach (IGrouping<(string Topic, int Partition), KeyRun> runs in mustWait[true].GroupBy(PartitionOf))
         {
@@ -71,6 +77,8 @@ internal sealed class OutboxRelay<TContext>(OutboxStore<TContext> store, IServic
         slow.ForEach(run => _ = WakeAfterAsync(run));
         await store.PostponeAsync(slow.Select(static run => run.First), null, cancellationToken).ConfigureAwait(false);
     }
+
+    private SemaphoreSlim IsolationOf(string topic) => isolations.GetValueOrDefault(topic) ?? (isolations[topic] = new SemaphoreSlim(1));
 
     private async Task WakeAfterAsync(KeyRun run)
     {
@@ -115,7 +123,12 @@ internal sealed class OutboxRelay<TContext>(OutboxStore<TContext> store, IServic
             slowTopics[topic] = Task.Run(() => client.Admin.DescribeTopicAsync(topic, cancellationToken), CancellationToken.None);
         }
 
-        return [.. inFlight.Values.Where(static run => !run.Completion.IsCompleted && run.IdleTime >= StalledAfter).Select(PartitionOf)];
+        return
+        [
+            .. inFlight
+                .Values.Where(static run => !run.Completion.IsCompleted && !run.AwaitsIsolation && run.IdleTime >= StalledAfter)
+                .Select(PartitionOf),
+        ];
     }
 
     /// <summary>The partition is -1 while the topic's partitions are unknown.</summary>

@@ -51,7 +51,7 @@ public static class GoQueueInboxBuilderExtensions
         services.TryAddSingleton<OutboxLog>();
         services.AddSingleton<Inbox<TContext>>();
         services.AddSingleton<InboxCleaner<TContext>>();
-        services.AddHostedService<InboxService<TContext>>();
+        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<InboxService<TContext>>(provider, services));
         return builder.UseMiddleware<Inbox<TContext>>();
     }
 }

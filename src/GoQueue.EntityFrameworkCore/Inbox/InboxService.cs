@@ -14,7 +14,8 @@ internal sealed class InboxService<TContext>(
     IOptions<GoQueueOptions> goqueue,
     IServiceScopeFactory scopes,
     IServiceProviderIsService registered,
-    InboxCleaner<TContext> cleaner
+    InboxCleaner<TContext> cleaner,
+    IServiceCollection registrations
 ) : BackgroundService, IHostedLifecycleService
     where TContext : DbContext
 {
@@ -38,9 +39,13 @@ internal sealed class InboxService<TContext>(
             );
         }
 
-        if (!registered.IsService(typeof(TContext)))
+        // With any other lifetime, the handler would write outside the inbox's transaction.
+        ServiceDescriptor? context = registrations.LastOrDefault(static one => one.ServiceType == typeof(TContext) && !one.IsKeyedService);
+        if (!registered.IsService(typeof(TContext)) || context is { Lifetime: not ServiceLifetime.Scoped })
         {
-            throw new InvalidOperationException($"The inbox shares a scoped {Name} with the handler: register it with AddDbContext");
+            throw new InvalidOperationException(
+                $"The inbox shares a scoped {Name} with the handler: register it with AddDbContext and the default lifetime"
+            );
         }
 
         AsyncServiceScope scope = scopes.CreateAsyncScope();

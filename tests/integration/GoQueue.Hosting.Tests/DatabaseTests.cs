@@ -202,6 +202,20 @@ public sealed class DatabaseTests : HostTest
             StartWithDatabaseAsync(goqueue => goqueue.AddHandler<OrderPlaced>("orders", "billing", RecordAsync).AddInbox<Db>("biling"))
         );
 
+    [Theory]
+    [InlineData(ServiceLifetime.Transient)]
+    [InlineData(ServiceLifetime.Singleton)]
+    public async Task An_inbox_whose_context_is_not_scoped_fails_at_startup(ServiceLifetime lifetime)
+    {
+        InvalidOperationException error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            StartAsync(goqueue =>
+                goqueue.AddInbox<Db>().Services.AddDbContext<Db>(options => options.UseSqlite(ConnectionStringOf("main")), lifetime)
+            )
+        );
+
+        Assert.Contains("scoped", error.Message);
+    }
+
     private static Task<int> SaveAsync(Db db, OrderPlaced order)
     {
         db.AddOutboxMessage("orders", order);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
 using GoQueue.Core.Records;
+using GoQueue.Core.Schemas;
 using GoQueue.EntityFrameworkCore;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.EntityFrameworkCore;
@@ -87,6 +88,24 @@ public sealed class OutboxTests : HostTest
             new HashSet<string> { id, request.Id!, "acme", "order.cancelled" },
             message.Headers.Select(header => System.Text.Encoding.UTF8.GetString(header.Value.Span)).ToHashSet()
         );
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_message_that_violates_the_schema_does_not_block_the_other_keys_of_its_batch()
+    {
+        IHost host = await StartOutboxAsync();
+        SchemaDescription schema = await Broker.Client.Schemas.RegisterAsync("orders-value", SchemaType.Json, """{"type":"object"}""");
+        await Broker.Client.Admin.AlterTopicAsync("orders", new TopicConfiguration { SchemaValidation = TopicSchemaValidation.Enforce });
+        await using ShopDb db = await host.Services.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContextAsync();
+        db.AddOutboxMessage("orders", new OrderPlaced(1), new() { Key = "ann" });
+        Dictionary<string, string> headers = new() { ["schema-id"] = $"{schema.Id}" };
+        db.AddOutboxMessage("orders", new OrderPlaced(2), new() { Key = "bob", Headers = headers });
+        await db.SaveChangesAsync();
+
+        await HandledAsync(1);
+        await Log.ContainsAsync("SCHEMA_MISMATCH");
+        Assert.Equal(2, Assert.IsType<OrderPlaced>(Assert.Single(Handled)).Id);
         await host.StopAsync();
     }
 
