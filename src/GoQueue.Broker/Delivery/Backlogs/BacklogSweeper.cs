@@ -15,7 +15,7 @@ namespace GoQueue.Broker.Delivery.Backlogs;
 /// <summary>
 /// Lets retention proceed without consumers. Where a group's backlog holds retention back, it settles the messages that the group would
 /// never receive, and dead-letters the failed messages that retention is about to delete. Elsewhere it leaves the backlog alone, so that a
-/// corrected filter still finds it.
+/// corrected filter still finds it. It also sweeps the backlog that an added partition waits for in its parent.
 /// </summary>
 internal sealed class BacklogSweeper(
     BrokerEnvironment environment,
@@ -31,6 +31,8 @@ internal sealed class BacklogSweeper(
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<TopicPartition, Task> running = [];
+    private readonly Dictionary<TopicPartition, Offset> splitEnds = []; // the highest split offset of each parent partition
+    private long splitsVersion = -1;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -45,10 +47,12 @@ internal sealed class BacklogSweeper(
                     await finished;
                 }
 
+                FindSplits(metadata.Image);
+
                 // Each partition has its own task, so that a blocked one delays no other.
                 foreach (PartitionLoop loop in partitions.InOrder().Where(loop => IsHeld(loop) && !running.ContainsKey(loop.Partition)))
                 {
-                    running.Add(loop.Partition, SweepAsync(loop));
+                    running.Add(loop.Partition, SweepAsync(loop, splitEnds.GetValueOrDefault(loop.Partition)));
                 }
             }
         }
@@ -58,17 +62,40 @@ internal sealed class BacklogSweeper(
         }
     }
 
-    private static bool IsHeld(PartitionLoop loop) =>
-        (loop.Retention.RetriesBelow > Offset.Zero || IsFilling(loop)) && loop.LeadingEpoch != LeaderEpoch.None;
-
     /// <summary>Starts at half the size limit, so that no publish is rejected first.</summary>
     private static bool IsFilling(PartitionLoop loop) =>
         loop.Retention.WaitsForGroups
         || (loop.Topic is { KeepUnsettled: true, RetentionBytes: >= 0 } topic && loop.SizeBytes >= topic.RetentionBytes / 2);
 
-    private async Task SweepAsync(PartitionLoop loop)
+    private static bool WaitsForParents(GroupImage group) =>
+        group.Type == GroupType.Exclusive || group.Order == GroupOrder.Key || group.Settings?.HasKeyLimits() == true;
+
+    private bool IsHeld(PartitionLoop loop) =>
+        (loop.Retention.RetriesBelow > Offset.Zero || IsFilling(loop) || splitEnds.GetValueOrDefault(loop.Partition) > loop.LogStart)
+        && loop.LeadingEpoch != LeaderEpoch.None;
+
+    private void FindSplits(MetadataImage image)
     {
-        Result<List<LeaseRequest>> found = await loop.InspectAsync(state => FindRequests(loop, state));
+        if (image.Version == splitsVersion)
+        {
+            return;
+        }
+
+        splitsVersion = image.Version;
+        splitEnds.Clear();
+        foreach (TopicImage topic in image.Topics)
+        {
+            foreach (PartitionOrigin origin in topic.Partitions.Select(static partition => partition.Origin).OfType<PartitionOrigin>())
+            {
+                TopicPartition parent = new(topic.Id, origin.Parent);
+                splitEnds[parent] = Offset.Max(origin.End, splitEnds.GetValueOrDefault(parent));
+            }
+        }
+    }
+
+    private async Task SweepAsync(PartitionLoop loop, Offset splitEnd)
+    {
+        Result<List<LeaseRequest>> found = await loop.InspectAsync(state => FindRequests(loop, state, splitEnd));
         foreach (LeaseRequest request in found.IsOk ? found.Value : [])
         {
             for (int requests = 0; requests < MaxRequestsPerPass; requests++)
@@ -82,7 +109,7 @@ internal sealed class BacklogSweeper(
         }
     }
 
-    private List<LeaseRequest> FindRequests(PartitionLoop loop, PartitionState state)
+    private List<LeaseRequest> FindRequests(PartitionLoop loop, PartitionState state, Offset splitEnd)
     {
         List<LeaseRequest> requests = [];
         MetadataImage image = metadata.Image;
@@ -103,7 +130,11 @@ internal sealed class BacklogSweeper(
 
             GroupBacklog backlog = new(state, cursor);
             bool retires = backlog.FirstRetry(loop.LogStart, retriesBelow) < retriesBelow && LeaderRetention.ProtectsRetries(group, topic);
-            if (retires || (IsFilling(loop) && backlog.First(loop.LogStart, end) < end))
+            Offset sweptBelow =
+                IsFilling(loop) ? end
+                : WaitsForParents(group) ? Offset.Min(splitEnd, end)
+                : Offset.Zero;
+            if (retires || (sweptBelow > loop.LogStart && backlog.First(loop.LogStart, sweptBelow) < sweptBelow))
             {
                 TimeSpan? visibility = group.Type == GroupType.Exclusive ? LeaseRequest.Forever : null;
                 requests.Add(

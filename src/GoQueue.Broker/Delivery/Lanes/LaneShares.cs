@@ -20,7 +20,7 @@ internal readonly record struct LaneShares(LaneWeights Weights, PriorityUnit Uni
     /// The cost of a message when shares are counted in messages. Chosen so that a round is about as long as with small messages counted in
     /// bytes.
     /// </summary>
-    private const long CostPerMessage = 128;
+    public const long CostPerMessage = 128;
 
     public bool IsStrict => Weights.IsStrict;
 

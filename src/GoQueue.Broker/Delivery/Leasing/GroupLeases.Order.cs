@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Core;
 using GoQueue.Core.Records;
@@ -40,9 +41,10 @@ internal sealed partial class GroupLeases
     public long? KeyOf(Offset message) => keyOf.TryGetValue(message, out long key) ? key : Keys?.KeyOf(message);
 
     /// <inheritdoc cref="KeyThrottle.Advance"/>
-    public bool AdvanceKeys(GroupSettings settings, IReadOnlySet<uint>? waiting, Offset start, TimeSpan now)
+    public bool AdvanceKeys(GroupSettings settings, LaneShares shares, IReadOnlySet<uint>? waiting, Offset start, TimeSpan now)
     {
         Keys = settings.HasKeyLimits() || Keys is { Parked: > 0 } ? Keys ?? NewThrottle() : null;
+        Keys?.Shares = shares;
         return Keys?.Advance(settings, waiting, Offset.Max(start, committed), now) ?? false;
     }
 

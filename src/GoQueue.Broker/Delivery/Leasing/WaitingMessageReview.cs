@@ -30,7 +30,7 @@ internal sealed class WaitingMessageReview(DeliveryState state)
     /// <summary>Starts a review in the background if one is due. Not thread-safe.</summary>
     public void Tick()
     {
-        if ((leases.IsOrdered || partition.Topic.KeepUnsettled) && running.IsCompleted && state.Now >= nextAt)
+        if ((leases.IsOrdered || leases.Keys is not null || partition.Topic.KeepUnsettled) && running.IsCompleted && state.Now >= nextAt)
         {
             running = ReviewAsync();
         }

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.PartitionLoops;
@@ -228,7 +229,8 @@ internal sealed class DeliveryLimiter(
     private GroupSettings AdvanceKeys()
     {
         GroupSettings settings = services.SettingsOf(group);
-        if (leases.AdvanceKeys(settings, settings.HasKeyLimits() ? inherited.Current : FrozenSet<uint>.Empty, partition.LogStart, Now))
+        IReadOnlySet<uint>? waiting = settings.HasKeyLimits() ? inherited.Current : FrozenSet<uint>.Empty;
+        if (leases.AdvanceKeys(settings, LaneShares.Of(partition.Topic), waiting, partition.LogStart, Now))
         {
             wake();
         }

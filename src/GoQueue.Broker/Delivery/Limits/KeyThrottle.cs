@@ -1,9 +1,11 @@
 using System.Runtime.InteropServices;
+using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery.Limits;
 
@@ -44,6 +46,9 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
 
     /// <summary>The number of messages that wait for their key's limit.</summary>
     public long Parked { get; private set; }
+
+    /// <summary>How the priorities of one key share its capacity.</summary>
+    public LaneShares Shares { get; set; } = new(LaneWeights.Default, PriorityUnit.Messages);
 
     public int KeyCount => keys.Count;
 
@@ -197,18 +202,23 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
         }
     }
 
-    /// <summary>Returns the next parked message of each key.</summary>
+    /// <summary>Returns the next parked message of each key and priority.</summary>
     public IEnumerable<OffsetRange> FirstParked() =>
-        Parked == 0 ? [] : keys.Values.Where(static key => key.Runs > 0).Select(static key => new OffsetRange(key.First, key.First.Next));
+        Parked == 0
+            ? []
+            : keys.Values.SelectMany(static key => key.Lanes).Select(static lane => new OffsetRange(lane.First, lane.First.Next));
 
     /// <summary>Releases the next parked messages of each key while they are obsolete. They use no capacity.</summary>
     public void Release(ObsoleteOffsets obsolete)
     {
         foreach (ThrottledKey key in keys.Values.Where(static key => key.Runs > 0).ToArray())
         {
-            while (key.Runs > 0 && obsolete.Contains(key.First, out Offset end))
+            foreach (ParkedOffsets lane in key.Lanes)
             {
-                ReleaseNext(key, end);
+                while (lane.Runs > 0 && obsolete.Contains(lane.First, out Offset end))
+                {
+                    ReleaseNext(key, lane, end);
+                }
             }
 
             Review(key);
@@ -275,7 +285,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
     {
         while (key.Runs > 0 && key.Released < Math.Min(CapacityOf(key), MaxReleasedPerKey))
         {
-            ReleaseNext(key, floor);
+            ReleaseNext(key, key.Choose(floor, Shares, now), floor);
         }
 
         if (key.Runs > 0 && key.Bucket.NextTokenAt is var at && at > now && at < key.TimerAt)
@@ -298,11 +308,11 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
     }
 
     /// <param name="live">The messages below this offset will not be leased.</param>
-    private void ReleaseNext(ThrottledKey key, Offset live)
+    private void ReleaseNext(ThrottledKey key, ParkedOffsets lane, Offset live)
     {
-        runs -= key.Runs;
-        MessageRun run = key.Take(live);
-        runs += key.Runs;
+        runs -= lane.Runs;
+        MessageRun run = lane.Take(live);
+        runs += lane.Runs;
         Parked -= run.Count;
         Invariant.Check(Parked >= runs && (Parked == 0) == (runs == 0), "every parked message is in one run", Parked, runs);
         for (Offset message = run.First; attempts.Count > 0 && message < run.End; message = message.Next)

@@ -1,20 +1,14 @@
 using GoQueue.Broker.Delivery.Lanes;
-using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 
 namespace GoQueue.Broker.Delivery.Limits;
 
-/// <summary>The limit state of one message key, and its parked messages in order of priority and offset.</summary>
+/// <summary>The limit state of one message key, and its parked messages. Priorities share the key's capacity by their weights.</summary>
 internal sealed class ThrottledKey(long hash)
 {
-    /// <summary>Offsets are below 2^61, so a position holds the priority rank in its top three bits.</summary>
-    private const int RankShift = 61;
-
-    // Runs as lengths by position. The newest run is stored inline, so that it can grow and most keys need no queue.
-    private PriorityQueue<int, ulong>? older;
-    private ulong newest;
-    private int newestCount;
+    private ParkedOffsets? parked;
+    private LaneScheduler? scheduler; // null until two priorities wait at the same time
 
     public long Hash => hash;
 
@@ -30,50 +24,90 @@ internal sealed class ThrottledKey(long hash)
 
     public bool IsQueuedForRemoval { get; set; }
 
-    public int Runs => (older?.Count ?? 0) + (newestCount > 0 ? 1 : 0);
-
-    /// <summary>The next parked message; only valid while there is one.</summary>
-    public Offset First => new((long)(Head & ((1UL << RankShift) - 1)));
-
-    private ulong Head =>
-        Math.Min(
-            newestCount > 0 ? newest : ulong.MaxValue,
-            older is not null && older.TryPeek(out _, out ulong first) ? first : ulong.MaxValue
-        );
-
-    public bool HasParkedBefore(Offset message, PriorityLane lane) => Runs > 0 && Head < PositionOf(message, lane);
-
-    public void Park(Offset message, PriorityLane lane)
+    public int Runs
     {
-        ulong position = PositionOf(message, lane);
-        if (newestCount > 0 && (position != newest + (ulong)newestCount || newestCount == int.MaxValue))
+        get
         {
-            (older ??= new()).Enqueue(newestCount, newest);
-            newestCount = 0;
-        }
+            int runs = 0;
+            for (ParkedOffsets? one = parked; one is not null; one = one.Next)
+            {
+                runs += one.Runs;
+            }
 
-        newest = newestCount++ == 0 ? position : newest;
+            return runs;
+        }
     }
 
-    /// <summary>Removes the first parked message or, if it is below the floor, all messages of its run that are.</summary>
-    public MessageRun Take(Offset floor)
+    /// <summary>The priorities that have parked messages.</summary>
+    public IEnumerable<ParkedOffsets> Lanes
     {
-        (ulong head, Offset first) = (Head, First);
-        bool isNewest = newestCount > 0 && head == newest;
-        int length = isNewest ? newestCount : older!.Dequeue();
-        int count = (int)Math.Clamp(floor - first, 1, length);
-        if (isNewest)
+        get
         {
-            (newest, newestCount) = (head + (ulong)count, length - count);
+            for (ParkedOffsets? one = parked; one is not null; one = one.Next)
+            {
+                if (one.Runs > 0)
+                {
+                    yield return one;
+                }
+            }
         }
-        else if (count < length)
-        {
-            older!.Enqueue(length - count, head + (ulong)count);
-        }
-
-        return new MessageRun(first, count, new DeliveryAttempts { Lane = LaneShares.Order[head >> RankShift] });
     }
 
-    private static ulong PositionOf(Offset message, PriorityLane lane) =>
-        ((ulong)Array.IndexOf(LaneShares.Order, lane) << RankShift) | (ulong)message.Value;
+    /// <summary>Returns true if an earlier message of the priority is parked, or a message of another priority.</summary>
+    public bool HasParkedBefore(Offset message, PriorityLane lane)
+    {
+        for (ParkedOffsets? one = parked; one is not null; one = one.Next)
+        {
+            if (one.Runs > 0 && (one.Lane != lane || one.First < message))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    public void Park(Offset message, PriorityLane lane) => (Find(lane) ?? (parked = new ParkedOffsets(lane, parked))).Add(message);
+
+    /// <summary>Returns the priority whose turn it is, and charges it for one message. A message must be parked.</summary>
+    /// <param name="floor">Messages below this offset are deleted. They go first and cost nothing.</param>
+    public ParkedOffsets Choose(Offset floor, in LaneShares shares, TimeSpan now)
+    {
+        Span<bool> hasMessages = stackalloc bool[LaneShares.Order.Length];
+        (ParkedOffsets? last, int waiting) = (null, 0);
+        for (ParkedOffsets? one = parked; one is not null; one = one.Next)
+        {
+            if (one.Runs > 0 && one.First < floor)
+            {
+                return one;
+            }
+
+            if (one.Runs > 0)
+            {
+                (hasMessages[(int)one.Lane], last) = (true, one);
+                waiting++;
+            }
+        }
+
+        if (waiting == 1)
+        {
+            scheduler?.Served(scheduler.Next(hasMessages, shares, now), now);
+            return last!;
+        }
+
+        PriorityLane next = (scheduler ??= new LaneScheduler()).Next(hasMessages, shares, now);
+        scheduler.Spend(next, LaneShares.CostPerMessage, now);
+        return Find(next)!;
+    }
+
+    private ParkedOffsets? Find(PriorityLane lane)
+    {
+        ParkedOffsets? one = parked;
+        while (one is not null && one.Lane != lane)
+        {
+            one = one.Next;
+        }
+
+        return one;
+    }
 }

@@ -7,6 +7,7 @@ using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
 using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Delivery;
@@ -116,6 +117,56 @@ public sealed class DeliveryLimitTests
         Assert.Empty(await worker.PollAsync());
         await worker.AckAsync(running);
         Assert.Equal(urgent, Assert.Single(await worker.PollAsync()).Offset);
+    }
+
+    [Fact]
+    public async Task The_priorities_of_a_throttled_key_share_its_capacity_by_weight()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { KeyConcurrency = 1 });
+        await broker.PublishAsync(partition, Repeated("k"u8, PriorityLane.High, 500));
+        Offset firstLow = (await broker.PublishAsync(partition, Repeated("k"u8, PriorityLane.Low, 500))).BaseOffset;
+
+        int low = 0;
+        for (int i = 0; i < 200; i++)
+        {
+            Delivered job = Assert.Single(await worker.PollAsync());
+            low += job.Offset >= firstLow ? 1 : 0;
+            await worker.AckAsync(job);
+        }
+
+        (double lowWeight, double highWeight) = (LaneWeights.Default.Of(PriorityLane.Low), LaneWeights.Default.Of(PriorityLane.High));
+        Assert.InRange(low - (200 * lowWeight / (lowWeight + highWeight)), -5, 5);
+    }
+
+    [Theory]
+    [InlineData(GroupOrder.None, 1)]
+    [InlineData(GroupOrder.Key, null)]
+    public async Task A_filtered_retry_in_the_parent_does_not_block_an_added_partition(GroupOrder order, int? keyConcurrency)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.PublishAsync(await broker.CreateAsync("orders"), Batches.Keyed("z=z1", "y=y1"));
+        GroupSettings settings = DeclaredGroups.OfOrders with { KeyConcurrency = keyConcurrency };
+        await broker.GroupAdmin.DeclareAsync(settings with { Filter = "key != 'y'" }, order: order);
+        Worker worker = new(broker.Groups, "billing", "orders");
+        await worker.SettleAsync(Settlement.Return, await worker.PollAsync(), TimeSpan.FromHours(10));
+        await broker.GroupAdmin.DeclareAsync(settings with { Filter = "key == 'x'" });
+        await broker.WhileTimePassesAsync(async () =>
+        {
+            (await broker.Topics.AddPartitionsAsync("orders", 2, null, default)).Require();
+            await Eventually.TrueAsync(
+                async () => (await broker.PublishAsync(broker.PartitionsOf("orders")[1], Batches.Keyed("x=x1"))).IsOk,
+                "the split ends"
+            );
+
+            await Eventually.TrueAsync(
+                async () => (await broker.Groups.DescribeAsync("billing", default)).Value.Partitions[0].Committed >= new Offset(2),
+                "the parent is settled without a poll"
+            );
+            Assert.Equal("x1", (await worker.NextAsync(Long)).Value);
+        });
     }
 
     [Fact]
