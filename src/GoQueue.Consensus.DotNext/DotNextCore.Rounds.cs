@@ -9,7 +9,7 @@ namespace GoQueue.Consensus.DotNext;
 /// majority.</content>
 internal sealed partial class DotNextCore
 {
-    /// <summary>How long the disk may block the loop of a leader before the leader steps down.</summary>
+    /// <summary>How long the disk may block the loop before this member stops leading and rejects requests.</summary>
     private static readonly TimeSpan MaxLoopStall = TimeSpan.FromSeconds(5);
 
     private readonly PeerStreams streams;
@@ -19,7 +19,6 @@ internal sealed partial class DotNextCore
     private RaftCluster? cluster;
     private Task running = Task.CompletedTask;
     private long startedRound;
-    private long steppedAt;
 
     /// <summary>Until then only an <see cref="EarlyElection"/> can replace this leader. A sole voter's lease never expires.</summary>
     public TimeSpan LeaseUntil
@@ -34,6 +33,7 @@ internal sealed partial class DotNextCore
     public void Begin()
     {
         streams.ResponseTimeout = () => IsElected() ? System.Threading.Timeout.InfiniteTimeSpan : DotNextSetup.VoteTimeout(options);
+        streams.IsStalled = IsStalled;
         RaftCluster.CustomTransportConfiguration configuration = DotNextSetup.Configure(Self, streams, options, environment, mayVote);
         lock (gate)
         {
@@ -112,7 +112,7 @@ internal sealed partial class DotNextCore
                 return;
             }
 
-            if (pendingWork.Count > 0 && environment.Time.GetElapsedTime(steppedAt) > MaxLoopStall && !Active.IsSoleVoter(Self))
+            if (IsStalled() && !Active.IsSoleVoter(Self))
             {
                 EnterStandby(); // DotNext would keep sending heartbeats for a leader that cannot write its log.
                 return;
@@ -193,6 +193,16 @@ internal sealed partial class DotNextCore
     }
 
     private void RequestRound() => roundRequested.Set();
+
+    /// <summary>A member that abstains because of its disk gets only one election timeout.</summary>
+    private bool IsStalled()
+    {
+        lock (gate)
+        {
+            TimeSpan limit = abstention.IsWanted ? options.ElectionTimeoutMax : MaxLoopStall;
+            return pendingWork.Count > 0 && environment.Time.GetElapsedTime(pendingSince) > limit;
+        }
+    }
 
     private bool IsElected() => cluster is not null && cluster.TryGetLeaseToken(out _);
 

@@ -36,6 +36,7 @@ internal sealed partial class DotNextCore : IRaftEngine
     private TimeSpan announcedDeadline = TimeSpan.MaxValue;
     private List<RaftEffect> effects = [];
     private long announcedApply;
+    private long pendingSince;
     private bool isBegun;
 
     public DotNextCore(RaftStart start, RaftOptions options, RaftEnvironment environment, Action wake)
@@ -97,7 +98,6 @@ internal sealed partial class DotNextCore : IRaftEngine
 
             now = at;
             effects = into;
-            steppedAt = environment.Time.GetTimestamp();
             if (!isBegun)
             {
                 isBegun = true;
@@ -143,6 +143,7 @@ internal sealed partial class DotNextCore : IRaftEngine
     {
         lock (gate)
         {
+            pendingSince = pendingWork.Count == 0 ? environment.Time.GetTimestamp() : pendingSince;
             pendingWork.Enqueue(work);
         }
 

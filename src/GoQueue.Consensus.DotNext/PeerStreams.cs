@@ -43,6 +43,11 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
     /// <summary>Returns how long a request that is sent now may wait for a response. DotNext's own timeout also applies.</summary>
     public Func<TimeSpan> ResponseTimeout { get; set; } = static () => Timeout.InfiniteTimeSpan;
 
+    /// <summary>
+    /// Returns true while this member cannot process requests. They are then rejected, so that no other member waits for its disk.
+    /// </summary>
+    public Func<bool> IsStalled { get; set; } = static () => false;
+
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         peers?.OnCall(PeerMessageKind.RaftStream, OnPieceAsync);
@@ -144,6 +149,12 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
         if (new Guid(piece.Span[2..18], bigEndian: true) != self.Incarnation)
         {
             return new Error(ErrorCode.Unreachable, "the stream chunk is for an earlier incarnation of this node");
+        }
+
+        if (!isOurs && IsStalled())
+        {
+            open.GetValueOrDefault((peer, number, isOurs))?.Abort();
+            return new Error(ErrorCode.Unreachable, "the disk of this node blocks its metadata log");
         }
 
         if (!open.TryGetValue((peer, number, isOurs), out PeerStream? stream))
