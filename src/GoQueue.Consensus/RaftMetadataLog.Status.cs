@@ -7,10 +7,12 @@ namespace GoQueue.Consensus;
 public sealed partial class RaftMetadataLog
 {
     private readonly Feed<StatusFacts> status;
+    private readonly bool hasLostVote;
 
     public QuorumStatus Status =>
         QuorumView.StatusOf(status.Newest, Now()) with
         {
+            HasLostVote = hasLostVote,
             IsUnconfirmed = restartGate.IsUnconfirmed,
             MissedUnconfirmedStart = environment.MissedUnconfirmedStart,
             Engine = core is IRaftEngine ? MetadataEngine.DotNext : MetadataEngine.Builtin,

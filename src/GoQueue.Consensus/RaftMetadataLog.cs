@@ -66,6 +66,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         this.options = options;
         this.environment = environment;
         self = recovered.Start.Self;
+        hasLostVote = !recovered.Start.MayVote;
         boot = recovered.Boot;
         disk = recovered.Disk;
         state = recovered.State;

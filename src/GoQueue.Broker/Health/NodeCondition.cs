@@ -17,6 +17,9 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
 
     public static readonly NodeCondition Sound = new(TimeSpan.Zero, false, false, 0, NodeList.Empty);
 
+    /// <summary>The node is a voter whose vote state was corrupt.</summary>
+    public bool HasLostVote { get; init; }
+
     /// <summary>Returns null if the bytes are malformed. Later releases may append fields.</summary>
     public static NodeCondition? Decode(ReadOnlySpan<byte> bytes)
     {
@@ -31,7 +34,13 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
             unreachable[i] = new NodeId(from.ReadName(ClusterName.MaxLength));
         }
 
-        return from.IsBroken ? null : new NodeCondition(latency, isHung, isWithdrawn, unserved, NodeList.From(unreachable.Distinct()));
+        bool hasLostVote = from.ReadBoolean();
+        return from.IsBroken
+            ? null
+            : new NodeCondition(latency, isHung, isWithdrawn, unserved, NodeList.From(unreachable.Distinct()))
+            {
+                HasLostVote = hasLostVote,
+            };
     }
 
     public SharedBuffer Encode()
@@ -47,6 +56,7 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
             to.WriteName(node.Value);
         }
 
+        to.WriteBoolean(HasLostVote);
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
@@ -64,9 +74,22 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
         }
     }
 
-    public IEnumerable<string> Problems(NodeId node) =>
-        Unserved > 0
-            ? Unavailability(node)
-                .Append($"node {node} cannot use the logs of {Unserved} partitions that it leads: see its log, and restart it")
-            : Unavailability(node);
+    public IEnumerable<string> Problems(NodeId node)
+    {
+        foreach (string problem in Unavailability(node))
+        {
+            yield return problem;
+        }
+
+        if (Unserved > 0)
+        {
+            yield return $"node {node} cannot use the logs of {Unserved} partitions that it leads: see its log, and restart it";
+        }
+
+        if (HasLostVote)
+        {
+            yield return $"node {node} cannot vote because its file metadata/raft-state was corrupt, so the quorum tolerates one failure "
+                + "less: stop the node and start it with an empty data directory";
+        }
+    }
 }

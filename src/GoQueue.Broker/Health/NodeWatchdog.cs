@@ -153,7 +153,12 @@ internal sealed class NodeWatchdog
             withdrawnUntil is not null,
             Clock - servedAt >= ReportAfter ? unserved : 0,
             isIsolated ? NodeList.Empty : FindUnreachable(image)
-        );
+        )
+        {
+            HasLostVote =
+                quorum.Status is { HasLostVote: true } status
+                && status.Members.Any(member => member.Role == QuorumRole.Voter && member.Member.Node == peers.Self),
+        };
         exchange.Own = now;
 
         // A probe that is still running asks for the other disks early, so that the responses are there when it times out.

@@ -73,6 +73,11 @@ internal static class SafeToStopCommand
             return "the remaining voters would not form a quorum (see `goqueue cluster brokers`)";
         }
 
+        if (StopSafety.FindMissingVote((await admin.GetClusterAsync(session.Cancel)).Quorum ?? new Quorum(), node) is { } missing)
+        {
+            return $"voter {missing} is not caught up or cannot vote (see `goqueue cluster health`)";
+        }
+
         int suffering = 0;
         PartitionStatus? first = null;
         ListPartitionsRequest page = new() { Node = node, PageSize = PageSize };

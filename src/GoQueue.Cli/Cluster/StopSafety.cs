@@ -26,6 +26,16 @@ internal static class StopSafety
         return voters.Length < 3 || voters.Count(broker => broker.Node != node && broker.State == BrokerState.Online) > voters.Length / 2;
     }
 
+    /// <summary>Returns a voter that is needed for a majority without the node, but lags or has lost its vote. Null if there is none.</summary>
+    public static string? FindMissingVote(Quorum quorum, string node)
+    {
+        QuorumMember[] voters = [.. quorum.Members.Where(static member => member.Role == QuorumRole.Voter)];
+        QuorumMember[] others = [.. voters.Where(member => member.Node != node)];
+        return voters.Length < 3 || others.Count(static member => member.CaughtUp) > voters.Length / 2
+            ? null
+            : others.First(static member => !member.CaughtUp).Node;
+    }
+
     /// <summary>Returns whether the node is a voter, and the quorum would lose its majority if all drained nodes stopped.</summary>
     public static bool NeedsVoteOfDrained(IReadOnlyCollection<Broker> brokers, string node)
     {

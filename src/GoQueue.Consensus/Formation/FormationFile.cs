@@ -23,18 +23,21 @@ public sealed class FormationFile(ILogDirectory directory)
     private const int Crc = 4; // uint32, CRC-32C of everything after it
     private const int HeaderSize = 8;
 
+    public SpareCopy Spare { get; } = new(directory, Name, static bytes => Decode(bytes).IsOk);
+
     /// <summary>Reads the record. Returns null if the file does not exist.</summary>
     /// <exception cref="MetadataLogUnusableException">
     /// The file is unreadable. The node must not guess which proposal it accepted.
     /// </exception>
     public FormationRecord? Load()
     {
-        if (!directory.Exists(Name))
+        string name = Spare.Choose();
+        if (!directory.Exists(name))
         {
             return null;
         }
 
-        using ILogFile file = directory.Open(Name, writable: false);
+        using ILogFile file = directory.Open(name, writable: false);
         byte[] bytes = new byte[(int)Math.Min(file.Length, MaxSize + 1)];
         int length = file.Read(0, bytes);
         return Decode(bytes.AsSpan(0, length)).TryGet(out FormationRecord? record, out Error problem)
@@ -54,6 +57,7 @@ public sealed class FormationFile(ILogDirectory directory)
             file.Flush();
         }
 
+        Spare.Discard();
         directory.Rename(TemporaryName, Name);
         directory.Sync();
     }

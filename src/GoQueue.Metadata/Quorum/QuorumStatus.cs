@@ -37,6 +37,9 @@ public sealed record QuorumStatus
     /// <summary>True if this node was that absent voter. Whatever it truncates from before its start may have been committed.</summary>
     public bool MissedUnconfirmedStart { get; init; }
 
+    /// <summary>True if this node's vote state was corrupt. The node follows the quorum, but no longer counts towards a majority.</summary>
+    public bool HasLostVote { get; init; }
+
     /// <summary>The members, sorted by node id.</summary>
     public required IReadOnlyList<QuorumMemberStatus> Members { get; init; }
 }

@@ -115,6 +115,8 @@ internal sealed class ClusterComposition(
             await metadata.ReadIndexAsync(cancellationToken); // the image begins at the last snapshot
         }
 
+        ILogger storageLog = logging.CreateLogger("GoQueue.Storage");
+        StartLoop(stopping => StartupFiles.RepairAsync(claim.Directory, metadata, storageLog, stopping), closing);
         return new OpenedCluster(transport, metadata, self);
     }
 

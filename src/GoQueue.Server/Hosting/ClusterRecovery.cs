@@ -57,7 +57,10 @@ internal sealed class ClusterRecovery
     public static JsonObject Run(string dataDirectory, string clusterId, bool isDryRun)
     {
         string path = Path.GetFullPath(dataDirectory);
-        if (!File.Exists(Path.Combine(path, DataDirectoryIdentity.FileName)))
+        if (
+            !File.Exists(Path.Combine(path, DataDirectoryIdentity.FileName))
+            && !File.Exists(Path.Combine(path, DataDirectoryIdentity.FileName + SpareCopy.Suffix))
+        )
         {
             throw Rejected($"{path} is not a node's data directory, or this user cannot read it");
         }

@@ -83,9 +83,14 @@ internal sealed class DataDirectoryClaim : IDisposable
 
     public void Dispose() => held.Dispose();
 
+    public static SpareCopy SpareOf(ILogDirectory directory) =>
+        new(directory, DataDirectoryIdentity.FileName, static bytes => DataDirectoryIdentity.TryDecode(bytes, out _, out _));
+
+    private static bool HasIdentity(ILogDirectory directory) => directory.Exists(SpareOf(directory).Choose());
+
     private static DataDirectoryIdentity ReadOrMake(ILogDirectory directory, NodeId node, UnixMillis now)
     {
-        if (!directory.Exists(DataDirectoryIdentity.FileName))
+        if (!HasIdentity(directory))
         {
             return Make(directory, node, now);
         }
@@ -114,7 +119,7 @@ internal sealed class DataDirectoryClaim : IDisposable
     /// <exception cref="StartupException">The identity file is unreadable.</exception>
     public static DataDirectoryIdentity Read(ILogDirectory directory)
     {
-        using ILogFile file = directory.Open(DataDirectoryIdentity.FileName, writable: false);
+        using ILogFile file = directory.Open(SpareOf(directory).Choose(), writable: false);
         byte[] bytes = new byte[(int)Math.Min(file.Length, DataDirectoryIdentity.MaxSize + 1)];
         int read = file.Read(0, bytes);
         return DataDirectoryIdentity.TryDecode(bytes.AsSpan(0, read), out DataDirectoryIdentity? identity, out string? problem)

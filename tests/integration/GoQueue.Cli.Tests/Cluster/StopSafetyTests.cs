@@ -54,4 +54,28 @@ public sealed class StopSafetyTests
         );
         Assert.Equal(expected, StopSafety.QuorumHolds(brokers, "n1"));
     }
+
+    [Theory]
+    [InlineData("+++", null)]
+    [InlineData("-++", null)]
+    [InlineData("++-", "n3")]
+    [InlineData("++-++", null)]
+    [InlineData("+-", null)]
+    public void A_voter_that_is_not_caught_up_does_not_count(string voters, string? missing)
+    {
+        Quorum quorum = new();
+        quorum.Members.AddRange(
+            voters.Select(
+                (state, i) =>
+                    new QuorumMember
+                    {
+                        Node = $"n{i + 1}",
+                        Role = QuorumRole.Voter,
+                        CaughtUp = state == '+',
+                    }
+            )
+        );
+
+        Assert.Equal(missing, StopSafety.FindMissingVote(quorum, "n1"));
+    }
 }

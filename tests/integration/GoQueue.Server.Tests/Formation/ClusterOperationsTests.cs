@@ -111,6 +111,47 @@ public sealed class ClusterOperationsTests : IAsyncLifetime, IDisposable
         await Eventually.TrueAsync(async () => await ValuesAsync() == "committed next", "the transaction no longer blocks readers");
     }
 
+    [Theory]
+    [InlineData("node.identity", true)]
+    [InlineData("node.identity", false)]
+    [InlineData("formation.state", true)]
+    [InlineData("formation.state", false)]
+    public async Task A_lost_startup_file_is_restored_from_its_copy(string name, bool isDeleted)
+    {
+        await StartAsync(0);
+        await First.CreateTopicAsync("orders");
+        await First.PublishAsync("orders", """{"value":"kept"}""");
+        string file = Path.Combine(DataOf(0), name);
+        await Eventually.TrueAsync(() => File.Exists(file + ".copy"), "the copy exists");
+        await StopAsync(0);
+        byte[] intact = await File.ReadAllBytesAsync(file);
+        File.Delete(file);
+        if (!isDeleted)
+        {
+            await File.WriteAllBytesAsync(file, new byte[intact.Length]);
+        }
+
+        await StartAsync(0);
+
+        Assert.Equal("kept", await ValuesAsync());
+        await Eventually.TrueAsync(() => File.Exists(file) && File.ReadAllBytes(file).SequenceEqual(intact), "the file is restored");
+    }
+
+    [Fact]
+    public async Task Every_node_reports_a_voter_that_has_lost_its_vote()
+    {
+        await StartClusterAsync("dotnext");
+        await StopAsync(2);
+        File.Delete(Path.Combine(DataOf(2), "metadata", "raft-state"));
+
+        await StartAsync(2, $"peers=n0={First.Host.Addresses.Peer}");
+
+        await Eventually.TrueAsync(
+            async () => $"{await GetAsync("/v1/admin/health")}".Contains("node n2 cannot vote", StringComparison.Ordinal),
+            "health names the node"
+        );
+    }
+
     [Fact]
     public async Task Only_a_node_with_current_metadata_reports_that_a_resource_does_not_exist()
     {
