@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
+using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Core.Schemas;
 using GoQueue.EntityFrameworkCore;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.EntityFrameworkCore;
