@@ -9,9 +9,6 @@ namespace GoQueue.Consensus.DotNext;
 /// majority.</content>
 internal sealed partial class DotNextCore
 {
-    /// <summary>How long the disk may block the loop before this member stops leading and rejects requests.</summary>
-    private static readonly TimeSpan MaxLoopStall = TimeSpan.FromSeconds(5);
-
     private readonly PeerStreams streams;
     private readonly Abstention abstention = new();
     private readonly AsyncAutoResetEvent roundRequested = new(initialState: false);
@@ -195,14 +192,7 @@ internal sealed partial class DotNextCore
     private void RequestRound() => roundRequested.Set();
 
     /// <summary>A member that abstains because of its disk gets only one election timeout.</summary>
-    private bool IsStalled()
-    {
-        lock (gate)
-        {
-            TimeSpan limit = abstention.IsWanted ? options.ElectionTimeoutMax : MaxLoopStall;
-            return pendingWork.Count > 0 && environment.Time.GetElapsedTime(pendingSince) > limit;
-        }
-    }
+    private bool IsStalled() => pendingWork.IsOlderThan(abstention.IsWanted ? options.ElectionTimeoutMax : PendingWork.MaxStall);
 
     private bool IsElected() => cluster is not null && cluster.TryGetLeaseToken(out _);
 

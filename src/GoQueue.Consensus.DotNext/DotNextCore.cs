@@ -26,7 +26,7 @@ internal sealed partial class DotNextCore : IRaftEngine
     private readonly Action wake;
     private readonly bool mayVote;
     private readonly Lock gate = new();
-    private readonly Queue<Action> pendingWork = new();
+    private readonly PendingWork pendingWork;
     private readonly CancellationTokenSource ended = new();
     private HardState hard;
     private long durableTerm;
@@ -36,7 +36,6 @@ internal sealed partial class DotNextCore : IRaftEngine
     private TimeSpan announcedDeadline = TimeSpan.MaxValue;
     private List<RaftEffect> effects = [];
     private long announcedApply;
-    private long pendingSince;
     private bool isBegun;
 
     public DotNextCore(RaftStart start, RaftOptions options, RaftEnvironment environment, Action wake)
@@ -44,6 +43,7 @@ internal sealed partial class DotNextCore : IRaftEngine
         this.options = options;
         this.environment = environment;
         this.wake = wake;
+        pendingWork = new PendingWork(gate, environment.Time);
         Self = start.Self;
         mayVote = start.MayVote;
         abstention.IsWanted = start.Abstains;
@@ -141,12 +141,7 @@ internal sealed partial class DotNextCore : IRaftEngine
 
     private void Post(Action work)
     {
-        lock (gate)
-        {
-            pendingSince = pendingWork.Count == 0 ? environment.Time.GetTimestamp() : pendingSince;
-            pendingWork.Enqueue(work);
-        }
-
+        pendingWork.Enqueue(work);
         wake();
     }
 
