@@ -11,7 +11,7 @@ internal sealed record SettingTextFormat(Func<object, string> Format, Func<strin
     private static readonly Dictionary<Type, SettingTextFormat> Parsed = new()
     {
         [typeof(CleanupPolicy)] = OfCleanupPolicy(),
-        [typeof(KafkaHints)] = OfParser<KafkaHints>(KafkaHints.TryParse, KafkaHints.Expected),
+        [typeof(KafkaHints)] = OfKafkaHints(),
         [typeof(LaneWeights)] = OfParser<LaneWeights>(LaneWeights.TryParse, LaneWeights.Expected),
         [typeof(SchemaSubject)] = OfParser<SchemaSubject>(SchemaSubject.TryParse, SchemaSubject.Expected),
         [typeof(TraceSampling)] = OfParser<TraceSampling>(TraceSampling.TryParse, TraceSampling.Expected),
@@ -31,6 +31,13 @@ internal sealed record SettingTextFormat(Func<object, string> Format, Func<strin
                 text.Contains(',', StringComparison.Ordinal) ? CleanupPolicies.ParseList(text.ToLowerInvariant()) : names.Parse(text),
         };
     }
+
+    /// <summary>Omits the names of the explicit configs, so that setting another config does not change this setting.</summary>
+    private static SettingTextFormat OfKafkaHints() =>
+        OfParser<KafkaHints>(KafkaHints.TryParse, KafkaHints.Expected) with
+        {
+            Format = static value => ((KafkaHints)value).With(KafkaHint.ExplicitConfigs, string.Empty).ToString(),
+        };
 
     private static SettingTextFormat OfEnum(object[] values) =>
         new(
