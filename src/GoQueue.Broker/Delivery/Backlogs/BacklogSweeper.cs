@@ -15,7 +15,7 @@ namespace GoQueue.Broker.Delivery.Backlogs;
 /// <summary>
 /// Lets retention proceed without consumers. Where a group's backlog holds retention back, it settles the messages that the group would
 /// never receive, and dead-letters the failed messages that retention is about to delete. Elsewhere it leaves the backlog alone, so that a
-/// corrected filter still finds it. It also sweeps the backlog that an added partition waits for in its parent.
+/// corrected filter still finds it. It also sweeps a parent partition while a poll of an added partition waits for it.
 /// </summary>
 internal sealed class BacklogSweeper(
     BrokerEnvironment environment,
@@ -31,8 +31,6 @@ internal sealed class BacklogSweeper(
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<TopicPartition, Task> running = [];
-    private readonly Dictionary<TopicPartition, Offset> splitEnds = []; // the highest split offset of each parent partition
-    private long splitsVersion = -1;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -47,12 +45,14 @@ internal sealed class BacklogSweeper(
                     await finished;
                 }
 
-                FindSplits(metadata.Image);
-
                 // Each partition has its own task, so that a blocked one delays no other.
-                foreach (PartitionLoop loop in partitions.InOrder().Where(loop => IsHeld(loop) && !running.ContainsKey(loop.Partition)))
+                ILookup<TopicPartition, (GroupId Group, Offset End)> awaited = deliveries.Awaited.Take();
+                foreach (PartitionLoop loop in partitions.InOrder())
                 {
-                    running.Add(loop.Partition, SweepAsync(loop, splitEnds.GetValueOrDefault(loop.Partition)));
+                    if (IsHeld(loop, awaited.Contains(loop.Partition)) && !running.ContainsKey(loop.Partition))
+                    {
+                        running.Add(loop.Partition, SweepAsync(loop, awaited[loop.Partition].ToDictionary()));
+                    }
                 }
             }
         }
@@ -62,40 +62,17 @@ internal sealed class BacklogSweeper(
         }
     }
 
+    private static bool IsHeld(PartitionLoop loop, bool isAwaited) =>
+        (isAwaited || loop.Retention.RetriesBelow > Offset.Zero || IsFilling(loop)) && loop.LeadingEpoch != LeaderEpoch.None;
+
     /// <summary>Starts at half the size limit, so that no publish is rejected first.</summary>
     private static bool IsFilling(PartitionLoop loop) =>
         loop.Retention.WaitsForGroups
         || (loop.Topic is { KeepUnsettled: true, RetentionBytes: >= 0 } topic && loop.SizeBytes >= topic.RetentionBytes / 2);
 
-    private static bool WaitsForParents(GroupImage group) =>
-        group.Type == GroupType.Exclusive || group.Order == GroupOrder.Key || group.Settings?.HasKeyLimits() == true;
-
-    private bool IsHeld(PartitionLoop loop) =>
-        (loop.Retention.RetriesBelow > Offset.Zero || IsFilling(loop) || splitEnds.GetValueOrDefault(loop.Partition) > loop.LogStart)
-        && loop.LeadingEpoch != LeaderEpoch.None;
-
-    private void FindSplits(MetadataImage image)
+    private async Task SweepAsync(PartitionLoop loop, Dictionary<GroupId, Offset> awaited)
     {
-        if (image.Version == splitsVersion)
-        {
-            return;
-        }
-
-        splitsVersion = image.Version;
-        splitEnds.Clear();
-        foreach (TopicImage topic in image.Topics)
-        {
-            foreach (PartitionOrigin origin in topic.Partitions.Select(static partition => partition.Origin).OfType<PartitionOrigin>())
-            {
-                TopicPartition parent = new(topic.Id, origin.Parent);
-                splitEnds[parent] = Offset.Max(origin.End, splitEnds.GetValueOrDefault(parent));
-            }
-        }
-    }
-
-    private async Task SweepAsync(PartitionLoop loop, Offset splitEnd)
-    {
-        Result<List<LeaseRequest>> found = await loop.InspectAsync(state => FindRequests(loop, state, splitEnd));
+        Result<List<LeaseRequest>> found = await loop.InspectAsync(state => FindRequests(loop, state, awaited));
         foreach (LeaseRequest request in found.IsOk ? found.Value : [])
         {
             for (int requests = 0; requests < MaxRequestsPerPass; requests++)
@@ -109,7 +86,7 @@ internal sealed class BacklogSweeper(
         }
     }
 
-    private List<LeaseRequest> FindRequests(PartitionLoop loop, PartitionState state, Offset splitEnd)
+    private List<LeaseRequest> FindRequests(PartitionLoop loop, PartitionState state, Dictionary<GroupId, Offset> awaited)
     {
         List<LeaseRequest> requests = [];
         MetadataImage image = metadata.Image;
@@ -130,10 +107,7 @@ internal sealed class BacklogSweeper(
 
             GroupBacklog backlog = new(state, cursor);
             bool retires = backlog.FirstRetry(loop.LogStart, retriesBelow) < retriesBelow && LeaderRetention.ProtectsRetries(group, topic);
-            Offset sweptBelow =
-                IsFilling(loop) ? end
-                : WaitsForParents(group) ? Offset.Min(splitEnd, end)
-                : Offset.Zero;
+            Offset sweptBelow = IsFilling(loop) ? end : Offset.Min(awaited.GetValueOrDefault(group.Id, Offset.Zero), end);
             if (retires || (sweptBelow > loop.LogStart && backlog.First(loop.LogStart, sweptBelow) < sweptBelow))
             {
                 TimeSpan? visibility = group.Type == GroupType.Exclusive ? LeaseRequest.Forever : null;

@@ -52,6 +52,8 @@ internal sealed class DeliveryTable(DeliveryServices services) : ITransactionalD
 
     public BacklogScans Scans { get; } = new(services);
 
+    public AwaitedBacklogs Awaited { get; } = new();
+
     public ActivityRegistry Activity => services.Activity;
 
     public int InFlightOf(TopicPartition partition, GroupId group) => deliveries.GetValueOrDefault((partition, group))?.InFlight ?? 0;
@@ -106,9 +108,7 @@ internal sealed class DeliveryTable(DeliveryServices services) : ITransactionalD
             GroupQuery.Read(call.Body) is { } group ? ReturnAsync(call.Partition, group) : call.RejectAsync()
         );
         operations.Add(OperationKind.CountUnsettled, call =>
-            UnsettledQuery.Read(call.Body) is { } query
-                ? CursorQueries.CountAsync(call.Partition, query, call.Cancellation)
-                : call.RejectAsync()
+            UnsettledQuery.Read(call.Body) is { } query ? CountUnsettledAsync(call.Partition, query, call.Cancellation) : call.RejectAsync()
         );
         operations.Add(OperationKind.DescribeMessages, call =>
             GroupMessagesQuery.Read(call.Body) is { } groupMessagesQuery
@@ -137,9 +137,7 @@ internal sealed class DeliveryTable(DeliveryServices services) : ITransactionalD
             PermitUsageQuery.Read(call.Body) is { } query ? CountPermitsAsync(call.Partition, query) : call.RejectAsync()
         );
         operations.Add(OperationKind.FindUnsettledKeys, call =>
-            UnsettledKeysQuery.Read(call.Body) is { } query
-                ? query.RunAsync(new GroupView(call.Partition, query.Group, services), services)
-                : call.RejectAsync()
+            UnsettledKeysQuery.Read(call.Body) is { } query ? FindUnsettledKeysAsync(call.Partition, query) : call.RejectAsync()
         );
         operations.Add(OperationKind.CountLeased, call =>
             LeasedQuery.Read(call.Body) is { } leasedQuery
@@ -156,6 +154,22 @@ internal sealed class DeliveryTable(DeliveryServices services) : ITransactionalD
                 deliveries.GetValueOrDefault((call.Partition.Partition, group))
             )
         );
+    }
+
+    private ValueTask<OperationReply> CountUnsettledAsync(
+        PartitionLoop partition,
+        UnsettledQuery query,
+        CancellationToken cancellationToken
+    )
+    {
+        Awaited.Add(partition.Partition, query.Group, query.Before);
+        return CursorQueries.CountAsync(partition, query, cancellationToken);
+    }
+
+    private ValueTask<OperationReply> FindUnsettledKeysAsync(PartitionLoop partition, UnsettledKeysQuery query)
+    {
+        Awaited.Add(partition.Partition, query.Group, query.UpTo);
+        return query.RunAsync(new GroupView(partition, query.Group, services), services);
     }
 
     public Task DecideAsync(TopicPartition partition, GroupId group) =>

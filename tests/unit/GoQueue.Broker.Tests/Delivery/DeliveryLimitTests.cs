@@ -161,10 +161,6 @@ public sealed class DeliveryLimitTests
                 "the split ends"
             );
 
-            await Eventually.TrueAsync(
-                async () => (await broker.Groups.DescribeAsync("billing", default)).Value.Partitions[0].Committed >= new Offset(2),
-                "the parent is settled without a poll"
-            );
             Assert.Equal("x1", (await worker.NextAsync(Long)).Value);
         });
     }
