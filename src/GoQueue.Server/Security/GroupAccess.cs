@@ -2,6 +2,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
 using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Security;
@@ -71,7 +72,7 @@ internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
             return error;
         }
 
-        error = isNewTarget ? access.Authorize(http, AccessActions.Create, ResourceKind.Topic, target) : null;
+        error = isNewTarget ? AuthorizeTarget(http, target, after) : null;
         if (error is not null || !MayConsume(http, target) || MayConsume(http, access.ToInternal(http, "*")))
         {
             return error;
@@ -84,6 +85,22 @@ internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
                 isNewTarget ? await AuthorizeTopicsAsync(http, group, topic => MayConsume(http, topic), "consume", cancellationToken) : null
             );
     }
+
+    /// <summary>A new source restricts who can read a dead-letter topic, so a topic that is in use also needs consume or alter.</summary>
+    private Error? AuthorizeTarget(HttpContext http, string target, GroupSettings settings)
+    {
+        bool isInUse =
+            broker.Image.TryGetTopic(target, out _)
+            || (DeadLetterTopic.SourceOf(target) is { } source && broker.Image.TryGetTopic(source, out _));
+        bool addsSource =
+            settings.Topics.Count == 0 || !settings.Topics.All(topic => broker.Image.DeadLetterSources.Contains(target, topic));
+        return access.Authorize(http, AccessActions.Create, ResourceKind.Topic, target)
+            ?? (isInUse && addsSource ? AuthorizeUse(http, ResourceKind.Topic, target) : null);
+    }
+
+    /// <summary>Authorizes a change to a group's offsets in one topic, which discards messages or holds back retention.</summary>
+    public static Error? AuthorizeOffsets(HttpContext http, string topic) =>
+        http.RequestServices.GetRequiredService<GroupAccess>().AuthorizeUse(http, ResourceKind.Topic, topic);
 
     /// <summary>Operators declare groups and so do consumers, so either the alter or the consume permission suffices.</summary>
     public Error? AuthorizeUse(HttpContext http, ResourceKind kind, string name)

@@ -19,6 +19,11 @@ internal static class GroupReset
         CancellationToken cancellationToken
     )
     {
+        if (GroupAccess.AuthorizeOffsets(http, request.Topic) is { } denied)
+        {
+            return denied;
+        }
+
         Result<IReadOnlyList<PositionChange>> moved = await broker.Api.Groups.ResetOffsetsAsync(
             request with
             {

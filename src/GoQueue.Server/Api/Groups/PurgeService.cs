@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Planning;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
 using GoQueue.Server.Security.Audit;
 using V1 = GoQueue.Contracts.V1;
 
@@ -16,11 +17,18 @@ internal sealed class PurgeService(BrokerPorts broker)
         V1.GroupsPurgeRequest request,
         HttpContext http,
         CancellationToken cancellationToken
-    ) =>
-        new V1.GroupsPurgeResponse
+    )
+    {
+        if (GroupAccess.AuthorizeOffsets(http, request.Topic) is { } denied)
+        {
+            return denied;
+        }
+
+        return new V1.GroupsPurgeResponse
         {
             Partitions = { await PurgeAsync(new(request.Topic, request.Group, request.DryRun), request.Planned, http, cancellationToken) },
         };
+    }
 
     public async ValueTask<Result<V1.GroupsPurgeTopicResponse>> PurgeTopicAsync(
         V1.GroupsPurgeTopicRequest request,

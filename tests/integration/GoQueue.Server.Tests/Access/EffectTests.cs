@@ -42,6 +42,45 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
         Assert.DoesNotContain(scene["topic"], reply.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("reset-offsets", """{"topic":"$topic","to":"latest"}""")]
+    [InlineData("purge", """{"topic":"$topic"}""")]
+    public async Task The_describe_permission_on_a_topic_does_not_allow_moving_offsets_in_it(string call, string body)
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "idleGroup");
+        string user = $"user-{scene.Number}";
+        string key = await Node.CreateKeyAsync(user, "viewer");
+        await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["alter"],"resource":"group","name":"{{scene["idleGroup"]}}"}""");
+
+        Assert.Equal(Reply.Denied, await ErrorAsync(key, scene, "POST", $"/v1/groups/$idleGroup/{call}", body));
+        await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["consume"],"resource":"topic","name":"{{scene["topic"]}}"}""");
+        Assert.Null(await ErrorAsync(key, scene, "POST", $"/v1/groups/$idleGroup/{call}", body));
+    }
+
+    [Fact]
+    public async Task The_create_permission_does_not_allow_naming_the_dead_letter_topic_of_another_topic()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
+        string user = $"user-{scene.Number}";
+        string key = await Node.CreateKeyAsync(user, "viewer");
+        await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
+        await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["all"],"resource":"group","name":"{{scene["newGroup"]}}"}""");
+        await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["all"],"resource":"topic","name":"{{scene["newTopic"]}}"}""");
+        await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["create"],"resource":"topic","name":"*"}""");
+
+        Assert.Equal(Reply.Denied, await DeclareAsync("$topic.dlq"));
+        Assert.Null(await DeclareAsync("unused-$topic.dlq"));
+
+        Task<string?> DeclareAsync(string target) =>
+            ErrorAsync(
+                key,
+                scene,
+                "PUT",
+                "/v1/groups/$newGroup",
+                $$$"""{"settings":{"topics":["$newTopic"],"deadLetterTopic":"{{{target}}}"}}"""
+            );
+    }
+
     [Fact]
     public async Task An_operator_cannot_route_dead_letters_or_restore_a_topic_to_a_name_that_it_may_read()
     {
