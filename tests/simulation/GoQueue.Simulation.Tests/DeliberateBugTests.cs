@@ -25,7 +25,7 @@ public sealed class DeliberateBugTests
             { "cluster", "TruncateToHighWatermark", 60 },
             { "cluster", "ForgetProducerState", 60 },
             { "cluster", "ForgetMessageIds", 60 },
-            { "cluster", "OneRoundOfEpochTruncation", 400 },
+            { "disks", "OneRoundOfEpochTruncation", 400 },
             { "cluster", "TellOwnStart", 60 },
             { "cluster", "RefuseStored", 60 },
             { "cluster", "AlterBody", 20 },
