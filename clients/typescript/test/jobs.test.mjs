@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Buffer } from 'node:buffer';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { address, fresh, until, useClient } from '../build/fixture.js';
