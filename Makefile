@@ -74,7 +74,7 @@ test: solution ## all unit and integration tests and the simulator; needs only t
 
 acceptance: solution ## stock tools against real brokers, faults on real clusters, and the seed searches for planted bugs
 	@tests/acceptance/run --prepare & trap wait EXIT; $(MAKE) --no-print-directory build
-	@$(SIMULATE) --count 40
+	@$(SIMULATE) --from 11 --count 30
 	@.ci/quiet "seed searches for planted bugs" $(TEST) tests/simulation/GoQueue.Simulation.Tests --filter 'Speed=SeedSearch'
 	@GOQUEUE_TEST_HTTPCLIENT=1 .ci/quiet "client tests over HttpClient" $(TEST) tests/integration/GoQueue.Client.Tests
 	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
