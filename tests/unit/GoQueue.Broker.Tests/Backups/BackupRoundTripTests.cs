@@ -10,6 +10,7 @@ using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
+using GoQueue.Testing;
 using static GoQueue.Broker.Tests.Backups.TestBackup;
 
 namespace GoQueue.Broker.Tests.Backups;
@@ -38,7 +39,7 @@ public sealed class BackupRoundTripTests
         await using (TestBroker source = TestBroker.Open(originalDisk))
         {
             await new RandomState(source, random).BuildAsync(random.Next(20, 250));
-            backup = await CreateAsync(source.Api);
+            backup = await BackUpAtRestAsync(source, () => CreateAsync(source.Api));
         }
 
         VirtualDisk restoredDisk = new();
@@ -64,7 +65,7 @@ public sealed class BackupRoundTripTests
         (VirtualDisk originalDisk, VirtualDisk restoredDisk) = (new(), new());
         await using (TestBroker source = site.Open(tier: null, originalDisk))
         {
-            Func<Task> backUp = async () =>
+            Func<Task<BackupReport>> backUp = async () =>
                 Ok(await source.Api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Create, BackupSite.OneOff), default));
             await new RandomState(source, random).BuildAsync(random.Next(20, 250), () =>
                 random.Next(20) == 0 ? backUp() : Task.CompletedTask
@@ -76,7 +77,7 @@ public sealed class BackupRoundTripTests
                 Ok(await source.Metadata.ProposeAsync(new AlterAccessCommand([new AccessChange.AddRule(denial)], true), default));
             }
 
-            await backUp();
+            await BackUpAtRestAsync(source, backUp);
         }
 
         await using (TestBroker target = site.Open(tier: null, restoredDisk))
@@ -87,6 +88,29 @@ public sealed class BackupRoundTripTests
         List<string> expected = await ObserveAsync(originalDisk);
         expected[0] = string.Join(' ', expected[0].Split(' ').Select(SkipAhead));
         Compare(expected, await ObserveAsync(restoredDisk));
+    }
+
+    /// <summary>
+    /// Returns a backup during which the broker appended nothing. The broker records expired leases, dead letters and skipped offsets in
+    /// the background, so an earlier backup is not the final state of its disk.
+    /// </summary>
+    private static async Task<T> BackUpAtRestAsync<T>(TestBroker broker, Func<Task<T>> backUp)
+    {
+        while (true)
+        {
+            await Eventually.TrueAsync(IsAtRest, "expired leases and dead letters are recorded");
+            List<PartitionOffsets> before = await OffsetsAsync();
+            T backup = await backUp();
+            if (IsAtRest() && before.SequenceEqual(await OffsetsAsync()))
+            {
+                return backup;
+            }
+        }
+
+        bool IsAtRest() => !broker.Leader.Deliveries.IsExpiring && broker.Metadata.Image.Transactions.OpenCount == 0;
+
+        async Task<List<PartitionOffsets>> OffsetsAsync() =>
+            [.. await Task.WhenAll(broker.Metadata.Image.Topics.SelectMany(PartitionsOf).Select(broker.OffsetsAsync))];
     }
 
     /// <summary>Adds the gap by which a restore from a cut fences the clients of the original cluster.</summary>
@@ -124,7 +148,11 @@ public sealed class BackupRoundTripTests
                 facts.Add($"{topic.Name}/{partition.Partition} from {start}: {string.Join(' ', messages)}");
                 facts.Add(Ok(await broker.LoopOf(partition).InspectAsync(state => Format((state.Cursors.All, state.Transactions), image))));
             }
+        }
 
+        // Polls change the state, also that of other topics, so they follow all reads.
+        foreach (TopicImage topic in image.Topics)
+        {
             foreach (GroupImage group in image.Groups.Where(group => group.Name == $"{topic.Name}-{group.Order}"))
             {
                 facts.Add(
