@@ -77,7 +77,7 @@ internal sealed class JournalLoop : ITurn, ITurnScheduler, IDisposable
                 environment.Metrics.Journal.Failed();
             },
             OnDamage = LogDamageOnce,
-            CopiesManifest = () => metadata.Image.Level >= FormatLevel.Three,
+            WritesCopies = () => metadata.Image.Level >= FormatLevel.Three,
         };
         environment.Metrics.Journal.Observe(Journal);
     }

@@ -141,8 +141,7 @@ public sealed class JournalLink
         if (marker is { } attached)
         {
             isMarkerDurable = false;
-            directory.Delete(attached.FileName);
-            directory.Sync();
+            attached.Delete(directory);
             marker = null;
             Volatile.Write(ref durableEnd, 0);
             journal.Detached();
@@ -169,9 +168,9 @@ public sealed class JournalLink
 
         try
         {
-            if (!directory.Exists(attached.FileName))
+            foreach (string name in attached.FileNames.Take(journal.WritesCopies() ? 2 : 1).Where(name => !directory.Exists(name)))
             {
-                directory.Create(attached.FileName).Dispose();
+                directory.Create(name).Dispose();
             }
 
             directory.Sync();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using GoQueue.Storage.Files;
 
 namespace GoQueue.Storage.Journal;
 
@@ -10,10 +11,28 @@ namespace GoQueue.Storage.Journal;
 internal readonly record struct JournalMarker(Guid Journal, long From)
 {
     private const string Suffix = ".journal";
+    private const string CopySuffix = "-copy";
 
     public string FileName => $"{Journal:n}-{From}{Suffix}";
 
+    /// <summary>The marker and its copy. Either of them is enough, because a missing marker looks like a truncation.</summary>
+    public string[] FileNames => [FileName, FileName + CopySuffix];
+
     public static JournalMarker? TryParse(string name) =>
+        TryParseOriginal(name.EndsWith(CopySuffix, StringComparison.Ordinal) ? name[..^CopySuffix.Length] : name);
+
+    /// <summary>Durably deletes the marker and its copy.</summary>
+    public void Delete(LogFolder log)
+    {
+        foreach (string name in FileNames.Where(log.Exists))
+        {
+            log.Delete(name);
+        }
+
+        log.Sync();
+    }
+
+    private static JournalMarker? TryParseOriginal(string name) =>
         name.EndsWith(Suffix, StringComparison.Ordinal)
         && name[..^Suffix.Length].Split('-') is [var id, var sequence]
         && Guid.TryParseExact(id, "n", out Guid journal)

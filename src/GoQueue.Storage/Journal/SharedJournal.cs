@@ -40,8 +40,8 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
     /// <summary>Called with the path of a journal file that a replay finds corrupt or missing. Must be fast.</summary>
     public Action<string>? OnDamage { get; init; }
 
-    /// <summary>Returns whether the manifest is stored twice, which requires format level 3.</summary>
-    public Func<bool> CopiesManifest { get; init; } = static () => false;
+    /// <summary>Returns whether the manifest and the markers are stored twice, which requires format level 3.</summary>
+    public Func<bool> WritesCopies { get; init; } = static () => false;
 
     /// <summary>Whether appends can be journaled now.</summary>
     public bool IsAvailable => IsWritable && !disk.IsFull && BufferedBytes < options.BufferBytes;
@@ -173,7 +173,7 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
     /// <summary>Opens a log's files, after replaying its entries if it has a marker.</summary>
     internal static RecoveredLog Recover(LogFolder log, PartitionLogOptions options, UnixMillis now)
     {
-        JournalMarker[] markers = [.. log.FileNames.Select(JournalMarker.TryParse).OfType<JournalMarker>()];
+        JournalMarker[] markers = [.. log.FileNames.Select(JournalMarker.TryParse).OfType<JournalMarker>().Distinct()];
         JournaledEnd end = new(options.KnownEnd, IsUncertain: false);
         foreach (JournalMarker marker in markers)
         {
@@ -187,8 +187,7 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
         {
             foreach (JournalMarker marker in markers)
             {
-                log.Delete(marker.FileName);
-                log.Sync();
+                marker.Delete(log);
             }
         }
         catch (IOException)
@@ -288,7 +287,7 @@ public sealed class SharedJournal(ILogDirectory data, ILogDirectory logs, Journa
         DeleteFiles();
         ILogDirectory directory = data.Subdirectory(DirectoryName);
         data.Sync();
-        files = new JournalFiles(directory, newId(), options, disk, CopiesManifest);
+        files = new JournalFiles(directory, newId(), options, disk, WritesCopies);
     }
 
     private void DeleteFiles()

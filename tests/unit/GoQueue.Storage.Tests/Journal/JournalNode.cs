@@ -35,6 +35,8 @@ internal sealed class JournalNode(int seed = 0, JournalBugs bugs = JournalBugs.N
 
     public PartitionLog[] Logs { get; } = new PartitionLog[LogCount];
 
+    public bool WritesCopies { get; init; }
+
     public int Frames { get; private set; }
 
     public VirtualLogDirectory JournalDirectory => (VirtualLogDirectory)Disk.Root.Subdirectory(SharedJournal.DirectoryName);
@@ -48,7 +50,10 @@ internal sealed class JournalNode(int seed = 0, JournalBugs bugs = JournalBugs.N
     /// <summary>Opens the first logs, and leaves the recovery of the others to the journal.</summary>
     public IReadOnlyList<Exception> Start(int opened = LogCount)
     {
-        Journal = new SharedJournal(Disk.Root, Parent, Options, Space, () => new Guid(++ids, 0, 0, new byte[8]));
+        Journal = new SharedJournal(Disk.Root, Parent, Options, Space, () => new Guid(++ids, 0, 0, new byte[8]))
+        {
+            WritesCopies = () => WritesCopies,
+        };
         Disk.Root.Sync();
         for (int log = 0; log < opened; log++)
         {

@@ -136,6 +136,24 @@ public sealed class JournalTests
         node.Verify(2);
     }
 
+    [Theory]
+    [InlineData(".journal")]
+    [InlineData(".journal-copy")]
+    public void A_missing_marker_loses_no_record(string suffix)
+    {
+        JournalNode node = new() { WritesCopies = true };
+        node.Start();
+        node.Publish(0, 1, 2);
+        node.Truncate(2, removed: 1);
+        ILogDirectory directory = node.DirectoryOf(0);
+        directory.Delete(directory.List().Single(entry => entry.Name.EndsWith(suffix, StringComparison.Ordinal)).Name);
+
+        node.Restart(CrashMode.KeepAll);
+
+        node.Verify(0, 1, 2);
+        Assert.DoesNotContain(node.DirectoryOf(0).List(), static entry => entry.Name.Contains(".journal", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void A_journal_file_that_is_truncated_in_use_stops_the_journal()
     {
