@@ -1,11 +1,15 @@
+using DotNext.Net.Cluster;
 using DotNext.Net.Cluster.Consensus.Raft;
+using GoQueue.Consensus.Core;
+using GoQueue.Core;
 
 namespace GoQueue.Consensus.DotNext;
 
-/// <summary>Keeps DotNext in standby while this member must neither lead nor campaign.</summary>
-internal sealed class Abstention
+/// <summary>Keeps DotNext in standby while this member must neither lead nor campaign, and withholds its vote after a restart.</summary>
+internal sealed class Abstention(RaftStart start)
 {
-    private volatile bool isWanted;
+    private readonly Func<NodeId, bool> mayVoteFor = start.MayVoteFor;
+    private volatile bool isWanted = start.Abstains;
     private bool hasCausedStandby;
 
     /// <summary>Thread-safe.</summary>
@@ -14,6 +18,12 @@ internal sealed class Abstention
         get => isWanted;
         set => isWanted = value;
     }
+
+    /// <inheritdoc cref="RaftStart.MayVoteFor"/>
+    public bool MayVoteFor(ClusterMemberId id, IEnumerable<(long Index, RaftConfiguration Configuration)> configurations) =>
+        !configurations
+            .SelectMany(static entry => entry.Configuration.Members)
+            .Any(member => MemberNames.IdOf(MemberId.Of(member)) == id && !mayVoteFor(member.Node));
 
     /// <summary>Enters or leaves the standby. Calls must not overlap.</summary>
     public async Task ApplyAsync(RaftCluster raft, bool mayVote, CancellationToken cancellationToken)

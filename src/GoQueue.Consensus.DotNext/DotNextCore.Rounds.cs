@@ -10,7 +10,7 @@ namespace GoQueue.Consensus.DotNext;
 internal sealed partial class DotNextCore
 {
     private readonly PeerStreams streams;
-    private readonly Abstention abstention = new();
+    private readonly Abstention abstention;
     private readonly AsyncAutoResetEvent roundRequested = new(initialState: false);
     private readonly List<(long Ticket, long Round)> reads = [];
     private RaftCluster? cluster;

@@ -46,7 +46,7 @@ internal sealed partial class DotNextCore : IRaftEngine
         pendingWork = new PendingWork(gate, environment.Time);
         Self = start.Self;
         mayVote = start.MayVote;
-        abstention.IsWanted = start.Abstains;
+        abstention = new Abstention(start);
         hard = start.HardState;
         durableTerm = hard.Term;
         Snapshot = start.Snapshot;
@@ -230,7 +230,7 @@ internal sealed partial class DotNextCore : IRaftEngine
     {
         lock (gate)
         {
-            return mayVote && (hard.Vote is not { } vote || MemberNames.IdOf(vote) == id);
+            return mayVote && abstention.MayVoteFor(id, configurations) && (hard.Vote is not { } vote || MemberNames.IdOf(vote) == id);
         }
     }
 }

@@ -57,7 +57,7 @@ internal static partial class Log
     [LoggerMessage(
         3014,
         LogLevel.Warning,
-        "All nodes have restarted. The metadata quorum waits up to {Seconds} s for {Absent}, in case another disk has lost changes"
+        "This node has restarted and finds no controller. The metadata quorum waits up to {Seconds} s for {Absent}, in case another disk has lost changes"
     )]
     public static partial void WaitingForVoters(ILogger logger, long seconds, string absent);
 

@@ -75,6 +75,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         RaftStart start = recovered.Start with
         {
             Abstains = restartGate.IsClosed,
+            MayVoteFor = restartGate.MayVoteFor,
             Commit = environment.MissedUnconfirmedStart ? 0 : recovered.Start.Commit,
         };
         core = engine is null

@@ -75,7 +75,7 @@ public sealed record RaftOptions
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long a majority of restarted voters waits for the other voters before it elects a leader (<see cref="RestartGate"/>). Default
+    /// How long a majority with a restarted voter waits for the other voters before it elects a leader (<see cref="RestartGate"/>). Default
     /// 20 s. Zero disables the wait.
     /// </summary>
     public TimeSpan RestartWait { get; init; } = TimeSpan.FromSeconds(20);

@@ -7,11 +7,12 @@ using GoQueue.Metadata.Commands;
 
 namespace GoQueue.Consensus;
 
-/// <summary>Keeps a restarted voter from campaigning until an older copy of one disk cannot decide the election (docs/adr/0070).</summary>
+/// <summary>Keeps an older copy of one disk from deciding an election (docs/adr/0070).</summary>
 /// <remarks>
-/// Raft assumes that a disk keeps what it has flushed. After a stop of all nodes, an older copy and a lagging voter would form a majority
-/// that lacks committed entries. The gate opens when one of these holds:
-/// 1. This node or another voter has known a leader since it started.
+/// Raft assumes that a disk keeps what it has flushed. An older copy and a lagging voter would form a majority that lacks committed
+/// entries, even if the lagging voter has never stopped. A restarted voter therefore does not campaign, and votes only for a log that is
+/// known to be complete, until one of these holds:
+/// 1. It has known a leader since it started.
 /// 2. Enough voters have responded that two of them stored each committed entry, and none has a more recent log.
 /// 3. A majority has waited for <see cref="RaftOptions.RestartWait"/>. The quorum is then unconfirmed until the other voters return.
 /// </remarks>
@@ -23,36 +24,41 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
 
     private readonly bool mayVote = start.MayVote;
     private readonly CancellationTokenSource stopping = new();
+    private readonly Lock gate = new();
     private volatile bool isClosed =
         environment.Peers is not null && options.RestartWait > TimeSpan.Zero && (start.Entries.Count > 0 || start.Snapshot is not null);
     private volatile bool isEstablished;
-    private volatile bool isUnconfirmed;
+    private volatile NodeId[] complete = []; // the voters whose logs have every committed entry
+    private volatile NodeId[] missing = []; // the voters without which the quorum has started; written under the gate
     private Task running = Task.CompletedTask;
+    private Task confirming = Task.CompletedTask; // guarded by gate
     private Task reporting = Task.CompletedTask;
 
     public bool IsClosed => isClosed;
 
     /// <inheritdoc cref="Metadata.Quorum.QuorumStatus.IsUnconfirmed"/>
-    public bool IsUnconfirmed => isUnconfirmed;
+    public bool IsUnconfirmed => missing.Length > 0;
 
-    private VoterState Own => new(facts().LastEntry, mayVote, isEstablished, isUnconfirmed);
+    private VoterState Own => new(facts().LastEntry, mayVote, IsUnconfirmed);
 
-    /// <summary>Returns true if this voter may campaign without waiting.</summary>
-    /// <param name="others">The responses of the other voters.</param>
-    public static bool MayOpen(VoterState own, IReadOnlyCollection<VoterState> others, int voters)
+    /// <summary>Returns the voters with the most recent log. Returns none if too few have responded to prove that it is complete.</summary>
+    public static NodeId[] FindComplete(IReadOnlyDictionary<NodeId, VoterState> responses, int voters)
     {
         int majority = (voters / 2) + 1;
-        bool areEnough = others.Count + 1 >= Math.Min(voters, voters - majority + 2);
-        return own.IsEstablished
-            || others.Any(static other => other.IsEstablished)
-            || (areEnough && others.All(other => !other.MayVote || other.LastEntry.CompareTo(own.LastEntry) <= 0));
+        VoterState[] counted = [.. responses.Values.Where(static state => state.MayVote)];
+        return responses.Count >= Math.Min(voters, voters - majority + 2)
+            ? [.. responses.Keys.Where(node => counted.All(other => other.LastEntry.CompareTo(responses[node].LastEntry) <= 0))]
+            : [];
     }
+
+    /// <summary>Thread-safe.</summary>
+    public bool MayVoteFor(NodeId candidate) => !isClosed || isEstablished || complete.Contains(candidate);
 
     public void Start()
     {
         if (environment.Peers is { } peers)
         {
-            peers.OnCall(PeerMessageKind.QuorumRestart, (_, _) => new(new PeerReply(Own.Encode())));
+            peers.OnCall(PeerMessageKind.QuorumRestart, (call, _) => new(Respond(peers, call.Payload.Span)));
             running = RunAsync(peers);
         }
     }
@@ -71,30 +77,78 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
     {
         stopping.Cancel();
         await running;
+        Task last;
+        lock (gate)
+        {
+            last = confirming;
+        }
+
+        await last;
         await reporting;
+    }
+
+    private PeerReply Respond(IPeerTransport peers, ReadOnlySpan<byte> request)
+    {
+        AwaitReturn(peers, RestartQuery.ReadAbsent(request));
+        return new PeerReply(Own.Encode());
     }
 
     private async Task RunAsync(IPeerTransport peers)
     {
+        if (!isClosed)
+        {
+            return;
+        }
+
         try
         {
-            NodeId[] absent = isClosed ? await WaitAsync(peers) : [];
-            isUnconfirmed = absent.Length > 0;
-            if (isClosed)
+            NodeId[] absent = await WaitAsync(peers);
+            if (absent.Length > 0)
             {
-                isClosed = false;
-                opened();
+                // A voter that has not restarted may become the controller, and must know that its metadata is unconfirmed.
+                AwaitReturn(peers, absent);
+                await AskAsync(peers, [.. OtherVoters().Except(absent)], absent);
             }
 
-            // A voter that responds has opened its log, so it has already asked whether it missed an unconfirmed start.
-            while (absent.Length > 0)
+            isClosed = false;
+            opened();
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // Closing.
+        }
+    }
+
+    /// <summary>Marks the quorum as unconfirmed until the voters respond.</summary>
+    private void AwaitReturn(IPeerTransport peers, NodeId[] absent)
+    {
+        lock (gate)
+        {
+            bool wasUnconfirmed = IsUnconfirmed;
+            missing = [.. missing.Union(absent).Where(node => node != environment.Node)];
+            if (!wasUnconfirmed && IsUnconfirmed && !stopping.IsCancellationRequested)
+            {
+                confirming = ConfirmAsync(peers);
+            }
+        }
+    }
+
+    /// <summary>A voter that responds has opened its log, so it has already asked whether it missed an unconfirmed start.</summary>
+    private async Task ConfirmAsync(IPeerTransport peers)
+    {
+        try
+        {
+            for (bool isWaiting = true; isWaiting; )
             {
                 await Task.Delay(ConfirmationInterval, environment.Time, stopping.Token);
-                Dictionary<NodeId, VoterState> returned = await AskAsync(peers, absent);
-                absent = [.. absent.Intersect(OtherVoters()).Where(node => !returned.ContainsKey(node))];
+                Dictionary<NodeId, VoterState> returned = await AskAsync(peers, missing, []);
+                NodeId[] voters = OtherVoters();
+                lock (gate)
+                {
+                    missing = [.. missing.Intersect(voters).Except(returned.Keys)];
+                    isWaiting = IsUnconfirmed;
+                }
             }
-
-            isUnconfirmed = false;
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -110,15 +164,17 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
         while (true)
         {
             NodeId[] others = OtherVoters();
-            Dictionary<NodeId, VoterState> states = await AskAsync(peers, others);
+            Dictionary<NodeId, VoterState> states = await AskAsync(peers, others, []);
             NodeId[] absent = [.. others.Where(node => !states.ContainsKey(node))];
             bool isVoter = facts().Configuration!.Voters.Any(voter => voter.Node == environment.Node);
-            if (!isVoter || MayOpen(Own, states.Values, others.Length + 1))
+            states.Add(environment.Node, Own);
+            complete = FindComplete(states, others.Length + 1) is { Length: > 0 } found ? found : complete;
+            if (!isVoter || isEstablished || complete.Contains(environment.Node) || states.ContainsValue(VoterState.OfEarlierRelease))
             {
                 return states.Values.Any(static state => state.IsUnconfirmed) ? absent : [];
             }
 
-            if (states.Count + 1 <= (others.Length + 1) / 2)
+            if (states.Count <= (others.Length + 1) / 2)
             {
                 majoritySince = environment.Time.GetTimestamp();
             }
@@ -143,9 +199,9 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
     private NodeId[] OtherVoters() =>
         [.. facts().Configuration!.Voters.Select(static voter => voter.Node).Where(node => node != environment.Node)];
 
-    private async Task<Dictionary<NodeId, VoterState>> AskAsync(IPeerTransport peers, NodeId[] nodes)
+    private async Task<Dictionary<NodeId, VoterState>> AskAsync(IPeerTransport peers, NodeId[] nodes, NodeId[] absent)
     {
-        Task<VoterState?>[] calls = [.. nodes.Select(node => RestartQuery.AskAsync(peers, node, stopping.Token))];
+        Task<VoterState?>[] calls = [.. nodes.Select(node => RestartQuery.AskAsync(peers, node, absent, stopping.Token))];
         await TaskWaiting.AllAsync(calls);
         Dictionary<NodeId, VoterState> states = [];
         for (int i = 0; i < nodes.Length; i++)

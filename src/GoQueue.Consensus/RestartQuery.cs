@@ -8,17 +8,18 @@ namespace GoQueue.Consensus;
 
 /// <summary>A voter's response to a restarted voter (docs/internals/protocols/raft-messages.md).</summary>
 /// <param name="LastEntry">The term and index of its last log entry.</param>
-/// <param name="IsEstablished">It has known a leader since its process started, so its log is not an older copy.</param>
 /// <param name="IsUnconfirmed">See <see cref="Metadata.Quorum.QuorumStatus.IsUnconfirmed"/>.</param>
-internal readonly record struct VoterState((long Term, long Index) LastEntry, bool MayVote, bool IsEstablished, bool IsUnconfirmed)
+internal readonly record struct VoterState((long Term, long Index) LastEntry, bool MayVote, bool IsUnconfirmed)
 {
+    /// <summary>Stands for a node that cannot be asked. It does not wait for other voters, so waiting for it would protect nothing.</summary>
+    public static VoterState OfEarlierRelease => new((-1, -1), MayVote: true, IsUnconfirmed: false);
+
     public SharedBuffer Encode()
     {
         ArrayBufferWriter<byte> to = new();
         to.WriteInt64(LastEntry.Term);
         to.WriteInt64(LastEntry.Index);
         to.WriteBoolean(MayVote);
-        to.WriteBoolean(IsEstablished);
         to.WriteBoolean(IsUnconfirmed);
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
@@ -26,7 +27,7 @@ internal readonly record struct VoterState((long Term, long Index) LastEntry, bo
     public static VoterState? Decode(ReadOnlySpan<byte> bytes)
     {
         FieldReader from = new(bytes);
-        VoterState state = new((from.ReadNumber(), from.ReadNumber()), from.ReadBoolean(), from.ReadBoolean(), from.ReadBoolean());
+        VoterState state = new((from.ReadNumber(), from.ReadNumber()), from.ReadBoolean(), from.ReadBoolean());
         return from.IsBroken ? null : state;
     }
 }
@@ -60,7 +61,7 @@ public static class RestartQuery
             others.Select(async node =>
             {
                 await links[node].CompletedAsync(LinkTimeout, time, cancellationToken);
-                if (await AskAsync(peers, node, cancellationToken) is { IsUnconfirmed: true })
+                if (await AskAsync(peers, node, [], cancellationToken) is { IsUnconfirmed: true })
                 {
                     isFound = true;
                 }
@@ -69,19 +70,34 @@ public static class RestartQuery
         return isFound;
     }
 
-    /// <summary>Returns null if the node does not respond. A node of an earlier release does not wait, so it counts as established.</summary>
-    internal static async Task<VoterState?> AskAsync(IPeerTransport peers, NodeId node, CancellationToken cancellationToken)
+    /// <summary>Returns the voters without which the sender of a request starts.</summary>
+    internal static NodeId[] ReadAbsent(ReadOnlySpan<byte> request) =>
+        [
+            .. System
+                .Text.Encoding.UTF8.GetString(request)
+                .Split(',', StringSplitOptions.RemoveEmptyEntries)
+                .Select(static name => new NodeId(name)),
+        ];
+
+    /// <summary>Returns null if the node does not respond.</summary>
+    /// <param name="absent">The voters without which this node starts; empty while it waits.</param>
+    internal static async Task<VoterState?> AskAsync(
+        IPeerTransport peers,
+        NodeId node,
+        NodeId[] absent,
+        CancellationToken cancellationToken
+    )
     {
         if (peers.LevelOf(node) < FormatLevel.Three)
         {
-            return new VoterState(default, MayVote: true, IsEstablished: true, IsUnconfirmed: false);
+            return VoterState.OfEarlierRelease;
         }
 
         Result<SharedBuffer> reply = await peers.CallAsync(
             node,
             PeerMessageKind.QuorumRestart,
             PeerChannel.Control,
-            SharedBuffer.CopyOf([]),
+            SharedBuffer.CopyOf(System.Text.Encoding.UTF8.GetBytes(string.Join(',', absent))),
             CallTimeout,
             cancellationToken
         );

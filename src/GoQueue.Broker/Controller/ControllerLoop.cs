@@ -40,6 +40,7 @@ internal sealed partial class ControllerLoop
     // Accessed only by the loop.
     private readonly SortedSet<TopicId> dirty = [];
     private readonly SortedDictionary<NodeId, BrokerState> brokersSeen = [];
+    private MetadataImage? unconfirmed; // kept until every partition has skipped epochs
     private long seenVersion;
     private long term = -1;
     private long loggedTerm = -1; // a lapsed lease restarts the controller within the same term
@@ -200,6 +201,13 @@ internal sealed partial class ControllerLoop
         if (changes.Count == 0 && IsPreferredDue())
         {
             changes = ControllerPolicy.PreferredLeaders(view, options.MaxPreferredLeaders);
+        }
+
+        unconfirmed ??= status.IsUnconfirmed ? image : null;
+        if (unconfirmed is not null)
+        {
+            changes = EpochSkipPolicy.Extend(changes, unconfirmed, image);
+            unconfirmed = status.IsUnconfirmed || changes.Count > 0 ? unconfirmed : null;
         }
 
         commands.AddRange(ControllerPolicy.Batches(changes));

@@ -1,3 +1,4 @@
+using GoQueue.Core;
 using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus.Core;
@@ -12,6 +13,7 @@ internal sealed partial class RaftCore
     private const int MaxQuickTries = 10;
 
     private readonly Dictionary<MemberId, bool> votes = []; // Only counted, never enumerated.
+    private readonly Func<NodeId, bool> mayVoteFor;
     private TimeSpan electionDeadline;
     private TimeSpan lastLeaderContact = TimeSpan.MinValue;
 
@@ -118,7 +120,7 @@ internal sealed partial class RaftCore
         }
 
         bool isNewer = ask.Term > Term || (ask.Term == Term && Leader is null && (hard.Vote is null || hard.Vote == from));
-        bool isGranted = isNewer && IsUpToDate(ask.LastIndex, ask.LastTerm) && !HasLiveLeader;
+        bool isGranted = isNewer && IsUpToDate(ask.LastIndex, ask.LastTerm) && mayVoteFor(from.Node) && !HasLiveLeader;
         Send(from, new RaftMessage.PreVoteReply(isGranted ? ask.Term : Term, isGranted));
     }
 
@@ -159,7 +161,7 @@ internal sealed partial class RaftCore
         }
 
         bool isFree = hard.Vote == from || (hard.Vote is null && Leader is null);
-        bool isGranted = isFree && IsUpToDate(ask.LastIndex, ask.LastTerm);
+        bool isGranted = isFree && IsUpToDate(ask.LastIndex, ask.LastTerm) && mayVoteFor(from.Node);
         if (isGranted)
         {
             hard = hard with { Vote = from };

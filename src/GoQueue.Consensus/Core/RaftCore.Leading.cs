@@ -109,7 +109,12 @@ internal sealed partial class RaftCore
         {
             peer.Match = 0;
             peer.BecomeProbe(Log.LastIndex + 1);
-            SendEntries(peer);
+
+            // A leader that was paused may have been replaced, and an older copy would not know that.
+            if (HasLiveMajority())
+            {
+                SendEntries(peer);
+            }
         }
     }
 

@@ -1,3 +1,5 @@
+using GoQueue.Core;
+
 namespace GoQueue.Consensus.Core;
 
 /// <summary>The durable state from which a member starts.</summary>
@@ -29,4 +31,7 @@ internal sealed record RaftStart
 
     /// <summary>True if the member starts no election before <see cref="RaftInput.Abstain"/> allows it.</summary>
     public bool Abstains { get; init; }
+
+    /// <summary>Returns false for a candidate that gets no vote, even if its log is as recent as this member's. Thread-safe.</summary>
+    public Func<NodeId, bool> MayVoteFor { get; init; } = static _ => true;
 }

@@ -27,7 +27,7 @@ public static class CommandLevel
             || UsesKafkaLevelThree(command)
             || (
                 command is AlterPartitionsCommand altering
-                && altering.Changes.Any(static change => change.Verification != Verification.None)
+                && altering.Changes.Any(static change => change.Verification != Verification.None || change.SkipsEpochs)
             )
         )
         {

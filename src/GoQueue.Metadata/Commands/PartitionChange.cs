@@ -54,7 +54,8 @@ public sealed record PartitionChange
             && (Election == ElectionKind.Clean || InSync.Count == 1)
             && Enum.IsDefined(Election)
             && Enum.IsDefined(Verification)
-            && (Verification == Verification.None ? !SkipsEpochs : Leader is not null && Election == ElectionKind.Clean)
+            && (Verification == Verification.None || (Leader is not null && Election == ElectionKind.Clean))
+            && (!SkipsEpochs || Leader is not null)
             && AtRisk is null or { First.Value: >= 0 }
             && (AtRisk is not { } range || range.End >= range.First)
             && (Assignment?.Fits() ?? true);

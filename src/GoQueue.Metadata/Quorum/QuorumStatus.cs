@@ -29,7 +29,7 @@ public sealed record QuorumStatus
     public MetadataEngine Engine { get; init; }
 
     /// <summary>
-    /// True if this node stopped waiting for an absent voter after all nodes had restarted, and that voter has not returned. The log
+    /// True if a restarted voter stopped waiting for an absent voter while there was no leader, and that voter has not returned. The log
     /// lacks committed changes if one of the other voters has an older copy of its disk.
     /// </summary>
     public bool IsUnconfirmed { get; init; }

@@ -37,7 +37,7 @@ internal static class DiskOptionCatalog
         "20s",
         "0s",
         "3650d",
-        "How long a majority of the voters waits for the other voters after all nodes have restarted, in case a disk has lost "
+        "How long a majority of the voters waits for the other voters when a node restarts and finds no controller, in case its disk has lost "
             + "metadata. If a voter stays absent, partitions wait as long again for their replicas on it."
     );
 }

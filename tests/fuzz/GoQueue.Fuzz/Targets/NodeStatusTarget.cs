@@ -22,7 +22,7 @@ internal sealed class NodeStatusTarget : IFuzzTarget
             )
         ),
         Bytes(new NodeCondition(TimeSpan.FromSeconds(1), true, false, 2, NodeList.Of(new NodeId("n2"))).Encode()),
-        Bytes(new VoterState((3, 40), true, false, false).Encode()),
+        Bytes(new VoterState((3, 40), true, false).Encode()),
         [0, 0, 0, 1, .. new byte[36]],
     ];
 

@@ -60,6 +60,34 @@ public class ClusterTests
     }
 
     [Fact]
+    public async Task An_older_copy_does_not_vote_for_a_lagging_voter_that_has_not_restarted()
+    {
+        await using TestCluster cluster = await StartAsync();
+        await ReturnWithOlderCopyBesideLaggingVoterAsync(cluster);
+
+        Assert.False((await cluster[3].Log.ReadIndexAsync(CancellationToken.None)).IsOk);
+        cluster[1].Start();
+
+        foreach (TestNode node in cluster.Nodes)
+        {
+            await TestCluster.CatchUpAsync(node);
+            Assert.True(node.Log.Image.TryGetTopic(Id(2), out _));
+        }
+    }
+
+    [Fact]
+    public async Task A_voter_that_has_not_restarted_learns_that_the_quorum_is_unconfirmed()
+    {
+        await using TestCluster cluster = await StartAsync(options: new RaftOptions { RestartWait = TimeSpan.FromSeconds(1) });
+        await ReturnWithOlderCopyBesideLaggingVoterAsync(cluster);
+
+        await cluster.LeaderAsync();
+
+        Assert.True(cluster[2].Status.IsUnconfirmed);
+        await Eventually.TrueAsync(() => cluster[3].Status.IsUnconfirmed, "the lagging voter is told");
+    }
+
+    [Fact]
     public async Task An_older_copy_catches_up_with_a_leader_that_has_seen_its_newer_log()
     {
         await using TestCluster cluster = await StartAsync();
@@ -312,6 +340,22 @@ public class ClusterTests
     }
 
     private Task<TestCluster> StartAsync(int voters = 3, RaftOptions? options = null) => TestCluster.StartAsync(voters, options, Engine);
+
+    /// <summary>Leaves the first node stopped. Only it has the second topic.</summary>
+    private static async Task ReturnWithOlderCopyBesideLaggingVoterAsync(TestCluster cluster)
+    {
+        Action restore = await CopyWithOneTopicAsync(cluster[2]);
+        await TestCluster.CatchUpAsync(cluster[3]);
+        cluster.Network.Cut(cluster[3].Member.Node, cluster[1].Member.Node);
+        cluster.Network.Cut(cluster[3].Member.Node, cluster[2].Member.Node);
+        await cluster[1].Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(2));
+        cluster[1].Crash(CrashMode.DropUnflushed);
+        cluster[2].Crash(CrashMode.DropUnflushed);
+        restore();
+        await Eventually.TrueAsync(() => cluster[3].Status.Leader != cluster[3].Member.Node, "an isolated leader steps down");
+        cluster.Network.Heal();
+        cluster[2].Start();
+    }
 
     private static async Task<List<long>> AllocateUntilAsync(TestNode node, CancellationToken stop)
     {

@@ -41,6 +41,23 @@ public sealed class LogComparisonTests
     }
 
     [Fact]
+    public void L7_every_partition_skips_epochs_once_under_unconfirmed_metadata()
+    {
+        TestCluster running = Of(3);
+        running.Create(1, Nodes(0, 1, 2), minInSync: 2);
+        running.Create(2, Nodes(0, 1, 2), minInSync: 2);
+        MetadataImage unconfirmed = running.Image;
+        int before = running.Partition().LeaderEpoch.Value;
+
+        List<PartitionChange> changes = EpochSkipPolicy.Extend([running.Change(Node(1), Nodes(1, 2))], unconfirmed, running.Image);
+
+        Assert.All(changes, change => Assert.Null(running.Decide(change)));
+        Assert.Equal([Node(1), Node(0)], [running.Partition(1).Leader, running.Partition(2).Leader]);
+        Assert.All([1, 2], topic => Assert.True(running.Partition(topic).LeaderEpoch.Value >= before + PartitionChange.EpochGap));
+        Assert.Empty(EpochSkipPolicy.Extend([], unconfirmed, running.Image));
+    }
+
+    [Fact]
     public void L7_a_clean_shutdown_marker_does_not_verify_a_log()
     {
         cluster.ComeBack(0, isClean: true);
