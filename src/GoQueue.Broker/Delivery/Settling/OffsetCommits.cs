@@ -28,7 +28,7 @@ internal sealed class OffsetCommits(GroupMembership membership, IPartitionRoutes
 
         (GroupImage group, int member) = committer;
 
-        foreach (CommittedPosition position in request.Positions)
+        foreach (CommittedPosition position in HighestOfEachPartition(request.Positions))
         {
             PartitionOwner owner = group.OwnerOf(position.Partition);
             bool mayCommit = group.Type == GroupType.Shared || owner.Member == member;
@@ -105,10 +105,16 @@ internal sealed class OffsetCommits(GroupMembership membership, IPartitionRoutes
             : new Committer(group, 0);
     }
 
+    /// <summary>A commit never moves backward, so the other entries of a partition would only cost a round trip each.</summary>
+    private static IEnumerable<CommittedPosition> HighestOfEachPartition(IReadOnlyList<CommittedPosition> positions) =>
+        positions.Count <= 1
+            ? positions
+            : positions.GroupBy(static position => position.Partition).Select(static same => same.MaxBy(static position => position.Next));
+
     /// <summary>Returns an error if any position is beyond its partition's end.</summary>
     private async ValueTask<Error> FindBeyondEndAsync(IReadOnlyList<CommittedPosition> positions, CancellationToken cancellationToken)
     {
-        foreach (CommittedPosition position in positions)
+        foreach (CommittedPosition position in HighestOfEachPartition(positions))
         {
             if (!(await routes.OffsetsAsync(position.Partition, cancellationToken)).TryGet(out PartitionOffsets offsets, out Error unsure))
             {
