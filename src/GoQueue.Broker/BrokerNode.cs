@@ -80,7 +80,14 @@ public sealed class BrokerNode : IAsyncDisposable
 
     /// <summary>Runs dead-letter redrives, including those abandoned by other nodes. Cancel it before closing the node.</summary>
     /// <param name="ended">Called when a redrive finishes. Must be fast.</param>
-    public Task RedriveAsync(Action<Redrive> ended, CancellationToken stopping) => Services.Redrives.RunAsync(ended, stopping);
+    public Task RedriveAsync(Action<Redrive> ended, CancellationToken stopping) => RedriveAsync(ended, static _ => null, stopping);
+
+    /// <inheritdoc cref="RedriveAsync(Action{Redrive}, CancellationToken)"/>
+    /// <param name="ended">Called when a redrive finishes. Must be fast.</param>
+    /// <param name="authorize">Called before each batch. An error fails the redrive.</param>
+    /// <param name="stopping">Ends the loop.</param>
+    public Task RedriveAsync(Action<Redrive> ended, Func<Redrive, Error?> authorize, CancellationToken stopping) =>
+        Services.Redrives.RunAsync(new RedriveCallbacks(ended, authorize), stopping);
 
     /// <summary>Exchanges quota usage with the other nodes until cancelled. Cancel it before closing the node.</summary>
     /// <param name="connections">Counts the open connections of each quota subject on this node.</param>

@@ -30,15 +30,14 @@ internal sealed class RedriveLoop(
 
     private TimeProvider Time => environment.Sessions ?? environment.Time;
 
-    /// <param name="ended">Called for each redrive that finishes on this node.</param>
-    public async Task RunAsync(Action<Redrive> ended, CancellationToken stopping)
+    public async Task RunAsync(RedriveCallbacks callbacks, CancellationToken stopping)
     {
         bool isOpen = true;
         while (isOpen && !stopping.IsCancellationRequested)
         {
             try
             {
-                isOpen = await PollAsync(ended, stopping);
+                isOpen = await PollAsync(callbacks, stopping);
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)
             {
@@ -61,7 +60,7 @@ internal sealed class RedriveLoop(
     /// <summary>
     /// Starts this node's redrives, then waits for a metadata change or the poll interval. Returns false if the metadata log is closed.
     /// </summary>
-    private async ValueTask<bool> PollAsync(Action<Redrive> ended, CancellationToken stopping)
+    private async ValueTask<bool> PollAsync(RedriveCallbacks callbacks, CancellationToken stopping)
     {
         MetadataImage image = metadata.Image;
         foreach (
@@ -72,7 +71,7 @@ internal sealed class RedriveLoop(
                 .Where(static redrive => redrive.State == RedriveState.Running)
         )
         {
-            await BeginAsync(image, redrive, ended, stopping);
+            await BeginAsync(image, redrive, callbacks, stopping);
         }
 
         foreach (long id in running.Where(static run => run.Value.IsCompleted).Select(static run => run.Key).ToArray())
@@ -83,7 +82,7 @@ internal sealed class RedriveLoop(
         return await metadata.TryReachAsync(image.Version + 1, PollInterval, Time, stopping);
     }
 
-    private async ValueTask BeginAsync(MetadataImage image, Redrive redrive, Action<Redrive> ended, CancellationToken stopping)
+    private async ValueTask BeginAsync(MetadataImage image, Redrive redrive, RedriveCallbacks callbacks, CancellationToken stopping)
     {
         if (!image.TryGetTopic(new TopicId(redrive.TopicId), out TopicImage? deadLetters))
         {
@@ -102,23 +101,25 @@ internal sealed class RedriveLoop(
         }
         else if (partitions.LeadsHere(new TopicPartition(deadLetters.Id, new PartitionIndex(0))))
         {
-            running[redrive.Id] = WorkAsync(redrive, deadLetters, ended, stopping);
+            running[redrive.Id] = WorkAsync(redrive, deadLetters, callbacks, stopping);
         }
     }
 
     /// <summary>Runs one redrive. Never throws; a later iteration restarts it after a failure.</summary>
-    private async Task WorkAsync(Redrive redrive, TopicImage deadLetters, Action<Redrive> ended, CancellationToken stopping)
+    private async Task WorkAsync(Redrive redrive, TopicImage deadLetters, RedriveCallbacks callbacks, CancellationToken stopping)
     {
         try
         {
             DeadLetterMover mover = new(environment, metadata, partitions, groups, transactions, redrive);
-            await new RedriveRun(redrive, deadLetters, requests, topics, partitions, groups, mover, Time).RunAsync(stopping);
+            await new RedriveRun(redrive, deadLetters, requests, topics, partitions, groups, mover, callbacks.Authorize, Time).RunAsync(
+                stopping
+            );
             if (
                 (await requests.GetAsync(redrive.Id, stopping)).TryGet(out Redrive? now, out _)
                 && now.State is RedriveState.Done or RedriveState.Failed or RedriveState.Cancelled
             )
             {
-                ended(now);
+                callbacks.Ended(now);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

@@ -19,6 +19,7 @@ internal sealed class RedriveRun(
     IPartitionRoutes partitions,
     IGroupRequests groups,
     DeadLetterMover mover,
+    Func<Redrive, Error?> authorize,
     TimeProvider time
 )
 {
@@ -69,6 +70,10 @@ internal sealed class RedriveRun(
                 else if (sent >= redrive.Letters || sent + skipped.Count >= redrive.Found)
                 {
                     await EndAsync(SummarizeFailures());
+                }
+                else if (authorize(redrive) is { } denied)
+                {
+                    await EndAsync(denied.Detail);
                 }
                 else if (RateLimitDelay() is { Ticks: > 0 } early)
                 {

@@ -136,7 +136,9 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
                     ? image.Members.FirstOrDefault(one => one.InstanceId == instance)?.Id.ToString() ?? member.Id
                     : member.Id;
             KafkaError outcome =
-                error == KafkaError.None ? (await broker.Groups.RemoveMemberAsync(group, id, gone)).Code.ToMemberError() : error;
+                error != KafkaError.None ? error
+                : TryFind(group, id, out _, out MemberImage? found) && names.IsAnyDenied(found.Topics) ? KafkaError.GroupAuthorizationFailed
+                : (await broker.Groups.RemoveMemberAsync(group, id, gone)).Code.ToMemberError();
             outcomes[i] = new LeaveGroupResponse.Member
             {
                 Id = member.Id,

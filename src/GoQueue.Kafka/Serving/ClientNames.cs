@@ -140,6 +140,9 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
             : KafkaError.None;
     }
 
+    /// <summary>Returns whether a deny ACL covers one of the topics, given by their internal names.</summary>
+    public bool IsAnyDenied(IEnumerable<string> topics) => topics.Any(client.IsTopicDenied);
+
     /// <summary>Converts an internal group name to the client-facing group ID.</summary>
     public string ToGroupId(string group) => EscapedGroupName.ToId(client.ToExternal(group));
 

@@ -180,8 +180,8 @@ public sealed class AccessPolicy
     }
 
     /// <summary>
-    /// A user can name a dead-letter topic that its own prefix ACL covers, and any topic of the group can become a source. A prefix
-    /// therefore allows reading only if the caller may also read the sources.
+    /// A user can name a dead-letter topic that its own ACL covers, and any topic of the group can become a source. A prefix, or the name
+    /// of one source, therefore allows reading only if the caller may also read all sources.
     /// </summary>
     private AccessDecision MatchWildcard(
         in Principal caller,
@@ -191,9 +191,8 @@ public sealed class AccessPolicy
         AccessDecision allowed
     )
     {
-        foreach (
-            string source in action == AccessActions.Consume && allowed.Rule is { IsPrefix: true, Name.Length: > 0 } ? Sources.Of(name) : []
-        )
+        bool isIndirect = allowed.Rule is { Name.Length: > 0 } rule && (rule.IsPrefix || rule.Name != name);
+        foreach (string source in action == AccessActions.Consume && isIndirect ? Sources.NamedUpstream(name) : [])
         {
             if (Match(caller, new Search(context, action, ResourceKind.Topic, source)) is { IsAllowed: false } denied)
             {
@@ -359,7 +358,7 @@ public sealed class AccessPolicy
         }
 
         private readonly AccessRule Narrower(AccessRule rule) =>
-            allowing is null || (allowing.IsPrefix && !rule.IsPrefix) ? rule : allowing;
+            allowing is null || (!rule.IsPrefix && (allowing.IsPrefix || rule.Name == name)) ? rule : allowing;
     }
 
     /// <summary>Changes only while the policy is built.</summary>

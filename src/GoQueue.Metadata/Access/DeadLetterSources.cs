@@ -58,6 +58,9 @@ public sealed class DeadLetterSources
         return found;
     }
 
+    /// <summary>Returns the recorded sources of a dead-letter topic and of every dead-letter topic upstream.</summary>
+    internal IEnumerable<string> NamedUpstream(string name) => byTopic.IsEmpty ? [] : Upstream(name).SelectMany(Of);
+
     /// <summary>Applies the effects of a successful command on the sources.</summary>
     internal static MetadataImage Follow(MetadataImage before, MetadataImage after, MetadataCommand command, MetadataOutcome outcome)
     {

@@ -133,8 +133,10 @@ internal static class BrokerComposition
                 closing
             );
             RedriveAudit audit = services.GetRequiredService<RedriveAudit>();
+            Authorizer access = services.GetRequiredService<Authorizer>();
             ClusterComposition.StartLoop(
-                stopping => WaitUntilDeadlineAsync("running redrives", node.RedriveAsync(audit.Ended, stopping), state, log),
+                stopping =>
+                    WaitUntilDeadlineAsync("running redrives", node.RedriveAsync(audit.Ended, access.CheckRedrive, stopping), state, log),
                 closing
             );
             await ServingAsync(member, node, cluster.Metadata, time, cancellationToken);

@@ -89,14 +89,18 @@ internal sealed class Authorizer(
             return denied;
         }
 
-        return Policy.EscapesDenyRule(source, target)
+        return CheckDenyRules(source, target);
+    }
+
+    /// <summary>Returns an error if a deny ACL of the source does not cover the target. Code: PermissionDenied.</summary>
+    public Error? CheckDenyRules(string source, string target) =>
+        IsOn && source != target && Policy.EscapesDenyRule(source, target)
             ? new Error(
                 ErrorCode.PermissionDenied,
                 $"a deny ACL protects the messages of {source}, but not the topic {target}; "
                     + $"an admin must first add the same ACL for {target}, which must be in the same tenant"
             )
             : null;
-    }
 
     /// <summary>Returns whether listings may show the resource to the caller.</summary>
     public bool IsVisible(HttpContext http, ResourceKind kind, string name) =>

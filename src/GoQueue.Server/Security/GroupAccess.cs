@@ -102,6 +102,10 @@ internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
     public static Error? AuthorizeOffsets(HttpContext http, string topic) =>
         http.RequestServices.GetRequiredService<GroupAccess>().AuthorizeUse(http, ResourceKind.Topic, topic);
 
+    /// <summary>Authorizes removing a member, which interrupts the consumption of its topics. As in Kafka, only a deny ACL counts.</summary>
+    public static Error? AuthorizeRemoval(HttpContext http, string group, string member) =>
+        http.RequestServices.GetRequiredService<GroupAccess>().AuthorizeMember(http, group, member);
+
     /// <summary>Operators declare groups and so do consumers, so either the alter or the consume permission suffices.</summary>
     public Error? AuthorizeUse(HttpContext http, ResourceKind kind, string name)
     {
@@ -133,6 +137,21 @@ internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
             )
             : null;
     }
+
+    private Error? AuthorizeMember(HttpContext http, string group, string member) =>
+        access.IsOn
+        && broker.Image.TryGetGroup(group, out GroupImage? image)
+        && image.FindMember(member).TryGet(out MemberImage? found, out _)
+        && found.Topics.FirstOrDefault(topic =>
+            access.Decide(http.Caller(), AccessActions.Consume, ResourceKind.Topic, topic).Rule is { IsDenied: true }
+        )
+            is { } denied
+        && access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, denied) is not null
+            ? new Error(
+                ErrorCode.PermissionDenied,
+                $"{http.Caller()} may not remove a member of group '{group}' that consumes a denied topic"
+            )
+            : null;
 
     private bool MayUse(HttpContext http, string topic) =>
         MayConsume(http, topic) || access.Decide(http.Caller(), AccessActions.Alter, ResourceKind.Topic, topic).IsAllowed;

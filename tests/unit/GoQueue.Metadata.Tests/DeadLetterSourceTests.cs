@@ -48,6 +48,24 @@ public sealed class DeadLetterSourceTests
         Assert.Equal(isAllowed, policy.Decide("ada", [], "default", AccessActions.Consume, ResourceKind.Topic, "shared.dlq").IsAllowed);
     }
 
+    [Theory]
+    [InlineData("shared", "other", "shared.dlq", false)]
+    [InlineData("shared", "salaries", "shared.dlq", true)]
+    [InlineData("shared", "shared.dlq", "shared.dlq", true)]
+    [InlineData("shared.dlq", "other", "shared.dlq.dlq", false)]
+    public void An_ACL_of_one_source_does_not_allow_reading_the_dead_letters_of_another(
+        string one,
+        string other,
+        string topic,
+        bool isAllowed
+    )
+    {
+        AlterAccessCommand[] rules = [Add(Rule(AccessActions.Consume, one)), Add(Rule(AccessActions.Consume, other))];
+        AccessPolicy policy = AccessPolicy.Of(StateAfter([Create(1, "shared.dlq"), Salaries, .. rules]).Image);
+
+        Assert.Equal(isAllowed, policy.Decide("ada", [], "default", AccessActions.Consume, ResourceKind.Topic, topic).IsAllowed);
+    }
+
     [Fact]
     public void Publishing_to_a_named_dead_letter_topic_needs_the_permission_on_its_sources()
     {

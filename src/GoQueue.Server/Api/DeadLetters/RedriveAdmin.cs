@@ -152,7 +152,7 @@ internal sealed class RedriveAdmin(BrokerPorts broker, Authorizer access)
 
     /// <summary>Messages that return to their source topic are under the ACLs that they came from.</summary>
     private Error? AuthorizeCopy(HttpContext http, string deadLetters, RedriveChoice choice) =>
-        choice.To is { } target && choice.Source != TenantName.Unqualified(target) ? access.AuthorizeCopy(http, deadLetters, target) : null;
+        RedriveAccess.CopyTargetOf(choice) is { } target ? access.AuthorizeCopy(http, deadLetters, target) : null;
 
     private async ValueTask<Result<Redrive>> FindAsync(HttpContext http, long id, CancellationToken cancellationToken)
     {

@@ -64,8 +64,17 @@ internal sealed partial class GroupService(
             : mapping.ToWire(assignment.OrThrowRpc());
     }
 
-    public async ValueTask<Result<V1.GroupsLeaveResponse>> LeaveAsync(V1.GroupsLeaveRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.GroupsLeaveResponse>> LeaveAsync(
+        V1.GroupsLeaveRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
+        if (GroupAccess.AuthorizeRemoval(http, request.Group, request.Member) is { } denied)
+        {
+            return denied;
+        }
+
         (await broker.Api.Groups.LeaveAsync(request.Group, request.Member, cancellationToken)).OrThrowRpc();
         return new V1.GroupsLeaveResponse();
     }

@@ -143,6 +143,40 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     }
 
     [Fact]
+    public async Task A_running_redrive_to_another_topic_fails_when_a_deny_ACL_is_added_to_its_source()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "newTopic");
+        await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
+        JsonElement plan = await RunAsync(
+            scene,
+            "POST",
+            "/v1/redrives",
+            """{"topic":"$deadLetters","targetTopic":"$newTopic","rate":0.02}"""
+        );
+        string path = $"/v1/redrives/{plan.GetProperty("id")}";
+        await RunAsync(scene, "POST", $"{path}/start", "{}");
+
+        await DeniedKeyAsync(scene, scene["topic"]);
+
+        await Eventually.TrueAsync(
+            async () => (await RunAsync(scene, "GET", path)).GetProperty("state").GetString() == "failed",
+            "the redrive fails"
+        );
+        Assert.Contains("deny ACL", (await RunAsync(scene, "GET", path)).GetProperty("error").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_user_cannot_remove_a_member_that_consumes_a_denied_topic()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("member");
+        string key = await DeniedKeyAsync(scene, scene["topic"], "consumer");
+        const string Leave = """{"member":"$member"}""";
+
+        Assert.Equal(Reply.Denied, await ErrorAsync(key, scene, "POST", "/v1/groups/$memberGroup/leave", Leave));
+        Assert.Null(await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "POST", "/v1/groups/$memberGroup/leave", Leave));
+    }
+
+    [Fact]
     public async Task A_redrive_follows_a_copied_source_header_only_to_a_real_or_named_source()
     {
         await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "newTopic");
