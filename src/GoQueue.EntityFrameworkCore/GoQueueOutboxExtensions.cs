@@ -38,6 +38,11 @@ public static class GoQueueOutboxExtensions
     public static string AddOutboxMessage(this DbContext context, string topic, object message, PublishOptions? options = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(topic);
+        if (topic.Any(static character => !char.IsAsciiLetterOrDigit(character) && character is not ('.' or '_' or '-' or '/')))
+        {
+            throw new ArgumentException("No topic can have this name; use A-Z a-z 0-9 . _ -", nameof(topic));
+        }
+
         IServiceProvider? services = context
             .GetService<IDbContextOptions>()
             .FindExtension<CoreOptionsExtension>()

@@ -22,6 +22,7 @@ public sealed class DatabaseTests : HostTest
         Db acme = await OpenAsync(host, "acme");
 
         Assert.Contains("UseTenants", Assert.Throws<InvalidOperationException>(() => acme.AddOutboxMessage("orders", 0)).Message);
+        Assert.Throws<ArgumentException>(() => acme.AddOutboxMessage("bad name!", 0));
         tenants = ["main", "acme"];
         await SaveAsync(acme, new OrderPlaced(1));
         await SaveAsync(await OpenAsync(host), new OrderPlaced(2));
