@@ -54,6 +54,20 @@ def test_publish_is_stored_once_after_a_lost_response(client, topic, monkeypatch
     assert texts(client, topic) == ["a"]
 
 
+def test_connections_to_a_frozen_node_behind_one_address_cost_one_long_timeout(client, topic, monkeypatch):
+    limits = []
+
+    def send(_, request):
+        limits.append(request.extensions["timeout"]["read"])
+        if len(limits) == 3:
+            monkeypatch.undo()
+        raise httpx.ReadTimeout("frozen")
+
+    monkeypatch.setattr(httpx.Client, "send", send)
+    client.publish(topic, "a")
+    assert (sum(limits) < 6, texts(client, topic)) == (True, ["a"])
+
+
 def test_delete_is_not_retried_after_a_lost_response(client, topic, monkeypatch):
     change_next_response(monkeypatch, lose)
     with pytest.raises(GoQueueError, match="UNREACHABLE") as failure:

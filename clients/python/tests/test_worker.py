@@ -1,4 +1,6 @@
 import asyncio
+import multiprocessing
+import signal
 import threading
 
 import pytest
@@ -15,6 +17,38 @@ def test_handlers_run_concurrently_up_to_the_limit(client, topic):
         gate.set()
         until(lambda: lag(client, topic) == 0)
     assert sorted(started) == list(range(9))
+
+
+def test_a_failure_does_not_count_as_an_attempt_of_the_later_messages_of_its_key(client, topic):
+    client.publish_batch(topic, [OutgoingMessage(text, key="k") for text in "ab"])
+    seen = []
+
+    def handle(message):
+        seen.append((message.text, message.attempt))
+        if seen == [("a", 1)]:
+            raise Retry(0)
+
+    with running(client, topic, handle, keep_key_order=True):
+        until(lambda: len(seen) >= 3)
+    assert seen == [("a", 1), ("a", 2), ("b", 1)]
+
+
+def test_sigterm_ends_a_process_that_a_handler_has_forked(client, topic):
+    client.publish(topic, "a")
+    worker, forks, exit_codes = client.worker(topic, group=topic), multiprocessing.get_context("fork"), []
+
+    def handle(_):
+        started = forks.Event()
+        child = forks.Process(target=lambda: (started.set(), threading.Event().wait(30)))
+        child.start()
+        started.wait(60)
+        child.terminate()
+        child.join()
+        exit_codes.append(child.exitcode)
+        worker.stop()
+
+    worker.run(handle)
+    assert exit_codes == [-signal.SIGTERM]
 
 
 def test_lease_is_renewed(client, topic):

@@ -40,8 +40,13 @@ class Delivery:
     def stop_renewing(self) -> None:
         self._renewing.cancel()
 
-    async def process(self, handler: AsyncHandler, timeout: float, abandon: asyncio.Future[None]) -> bool:
-        """Returns whether the message is finished, so that the next message of its key may start."""
+    async def process(
+        self, handler: AsyncHandler, timeout: float, abandon: asyncio.Future[None], release_rest: Callable[[], Awaitable[None]]
+    ) -> bool:
+        """Returns whether the message is finished, so that the next message of its key may start.
+
+        `release_rest` releases the later messages of the key. It precedes a nack, which would count them as deliveries.
+        """
 
         async def handle() -> None:
             await handler(self.message)
@@ -55,19 +60,18 @@ class Delivery:
             self.stop_renewing()
 
         if handling in finished:
-            return await self._complete(
-                asyncio.CancelledError("the handler was cancelled") if handling.cancelled() else handling.exception()
-            )
+            error = asyncio.CancelledError("the handler was cancelled") if handling.cancelled() else handling.exception()
+            return await self._complete(error, release_rest)
         if self._renewing in finished:
             log.warning("The lease of %s was lost; the broker redelivers the message: %s", self.message, self._renewing.result())
         elif abandon in finished:
             log.warning("The handler of %s did not finish within stop_timeout; releasing the message", self.message)
             await self._settle("visibility", visibility_ms=0)
         else:
-            await self._complete(TimeoutError(f"the handler did not finish within handler_timeout ({timeout:g} s)"))
+            await self._complete(TimeoutError(f"the handler did not finish within handler_timeout ({timeout:g} s)"), release_rest)
         return False
 
-    async def _complete(self, error: BaseException | None) -> bool:
+    async def _complete(self, error: BaseException | None, release_rest: Callable[[], Awaitable[None]]) -> bool:
         message = self.message
         if error is None:
             return message.settled if message.in_transaction else await self._settle("ack")
@@ -78,11 +82,13 @@ class Delivery:
             return await self._settle("reject", reason=_reason(str(error)))
         elif isinstance(error, Retry):
             log.info("Retrying %s in %g s: %s", message, error.delay, error)
+            await release_rest()
             await self._settle("nack", reason=_reason(str(error)), delay_ms=millis("delay", error.delay))
         else:
             log.error("The handler of %s failed in attempt %d", message, message.attempt, exc_info=error)
             # The summary comes first, because the broker truncates long reasons and groups dead letters by them.
             lines = [*traceback.format_exception_only(error), *traceback.format_exception(error)]
+            await release_rest()
             await self._settle("nack", reason=_reason("".join(lines)))
         return False
 
@@ -103,9 +109,11 @@ class Delivery:
             sent_at = time.monotonic()
             try:
                 if not self.message.in_transaction:
-                    renewal = self._settler.send(
-                        "visibility", [self.message.receipt], visibility_ms=millis("visibility", self._lease_seconds)
+                    renewal = asyncio.create_task(
+                        self._settler.send("visibility", [self.message.receipt], visibility_ms=millis("visibility", self._lease_seconds))
                     )
+                    # asyncio would log the error of a renewal that fails while this task is cancelled.
+                    renewal.add_done_callback(lambda task: task.cancelled() or task.exception())
                     await asyncio.wait_for(renewal, max(expires_at - sent_at, _LAST_RENEWAL_SECONDS))
                 expires_at = sent_at + self._lease_seconds
             except Exception as error:  # includes the errors of an api_key function

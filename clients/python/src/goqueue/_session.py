@@ -30,6 +30,8 @@ _CONNECT_SECONDS = 3.0
 # A frozen node accepts connections and never responds. The limit doubles after each timeout, so that a slow request still succeeds.
 FIRST_ATTEMPT_SECONDS = 4.0
 _AVOID_SECONDS = 30.0
+_PROBE_SECONDS = 0.7
+_MAX_PROBES = 4
 _MAX_BACKOFF_SECONDS = 2.0
 _NEVER_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 
@@ -110,6 +112,8 @@ class Session:
                     attempt_seconds *= 2
                     self._silent_until[node] = time.monotonic() + _AVOID_SECONDS
                 self._report_failure(node, error)
+                if isinstance(response, httpx.TimeoutException) and len(self._urls) == 1:
+                    yield from self._find_live_connection(deadline)
                 if not retry or (outcome_unknown and not idempotent) or time.monotonic() + backoff >= deadline:
                     raise
                 yield backoff * random.uniform(0.5, 1)
@@ -119,6 +123,14 @@ class Session:
                 self._outage = None
                 log.info("The broker at %s accepts requests again", self._urls[node])
             return result
+
+    def _find_live_connection(self, deadline: float) -> Operation[None]:
+        """A load balancer can route further connections to a frozen node. Short requests discard those until one gets a response."""
+        for _ in range(_MAX_PROBES):
+            if time.monotonic() + _PROBE_SECONDS >= deadline:
+                return
+            if not isinstance((yield self._request("GET", self._urls[0] + "/health", None, None, _PROBE_SECONDS)), httpx.TimeoutException):
+                return
 
     def _report_failure(self, node: int, error: GoQueueError) -> None:
         log.log(logging.DEBUG if self._outage == error.code else logging.WARNING, "A request failed with a transient error: %s", error)

@@ -3,14 +3,13 @@
 import asyncio
 import inspect
 import queue
-import signal
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from concurrent.futures import Future
-from contextlib import contextmanager
 
 from ._messages import LeasedMessage
 from ._session import Session
+from ._signals import stop_on_signals
 from ._worker import AsyncWorker, WorkerOptions
 
 Handler = Callable[[LeasedMessage], object]
@@ -32,7 +31,7 @@ class Worker:
             raise TypeError("the handler is a coroutine function; use AsyncClient.worker")
         threads = _HandlerThreads(handler)
         try:
-            with _stop_on_signals(self.stop):
+            with stop_on_signals(self.stop):
                 asyncio.run(self._worker.run(threads.handle))
         finally:
             threads.close()
@@ -74,22 +73,3 @@ class _HandlerThreads:
         except BaseException as error:
             return error
         return None
-
-
-@contextmanager
-def _stop_on_signals(stop: Callable[[], None]) -> Iterator[None]:
-    """The first signal stops the worker. A second signal has its previous effect."""
-    numbers = (signal.SIGINT, signal.SIGTERM) if threading.current_thread() is threading.main_thread() else ()
-    previous = {number: signal.getsignal(number) or signal.SIG_DFL for number in numbers}
-
-    def finish(*_: object) -> None:
-        stop()
-        for number, action in previous.items():
-            signal.signal(number, action)
-
-    for number in numbers:
-        signal.signal(number, finish)
-    try:
-        yield
-    finally:
-        finish()

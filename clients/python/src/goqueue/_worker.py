@@ -175,16 +175,23 @@ class _Run:
 
     async def _process_in_order(self, chain: deque[Delivery]) -> None:
         """After a message that did not finish, the broker must redeliver it before the rest of the chain."""
+
+        async def release_rest() -> None:
+            receipts = [delivery.message.receipt for delivery in chain]
+            while chain:
+                chain.pop().stop_renewing()
+            if receipts:
+                with suppress(Exception):  # The broker has already ended these leases, or they expire.
+                    await self._settler.release_unstarted(receipts)
+
         try:
             while chain and not self._is_stopping() and not chain[0].is_lost:
-                if not await chain.popleft().process(self._handler, self._options.handler_timeout, self._abandon):
+                if not await chain.popleft().process(self._handler, self._options.handler_timeout, self._abandon, release_rest):
                     break
         finally:
             for delivery in chain:
                 delivery.stop_renewing()
-        if chain:
-            with suppress(Exception):  # The broker has already ended these leases, or they expire.
-                await self._settler.release_unstarted([delivery.message.receipt for delivery in chain])
+        await release_rest()
 
     async def _poll(self) -> list[Delivery]:
         group = self._options.group

@@ -8,6 +8,8 @@ namespace GoQueue.Client.Transport.Http2;
 /// <summary>Opens connections to one node, as <see cref="HttpClient"/> would with the same options.</summary>
 internal sealed class Http2Connector(GoQueueClientOptions options, Uri address, KeepAlive? keepAlive = null)
 {
+    private static readonly TimeSpan SecondAttemptDelay = TimeSpan.FromSeconds(1);
+
     private volatile bool hadProtocolError;
 
     public Uri Address => address;
@@ -22,7 +24,9 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address, 
         ending.CancelAfter(options.ConnectTimeout);
         try
         {
-            return await ConnectAsync(ending.Token).ConfigureAwait(false);
+            return await (ForwardingAddress.Matches(address) ? ConnectToAnyAsync(ending.Token) : ConnectAsync(ending.Token)).ConfigureAwait(
+                false
+            );
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -36,6 +40,36 @@ internal sealed class Http2Connector(GoQueueClientOptions options, Uri address, 
                 : HttpRequestError.ConnectionError;
             throw new HttpRequestException(error, refused.Message, refused);
         }
+    }
+
+    /// <summary>A load balancer can route a connection to a frozen node, so a second connection competes with a slow first one.</summary>
+    private async Task<Http2Connection> ConnectToAnyAsync(CancellationToken cancellationToken)
+    {
+        using CancellationTokenSource racing = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task<Http2Connection> first = ConnectAsync(racing.Token);
+        await ((Task)first).WaitAsync(SecondAttemptDelay, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (first.IsCompleted || cancellationToken.IsCancellationRequested)
+        {
+            return await first.ConfigureAwait(false);
+        }
+
+        Task<Http2Connection> second = ConnectAsync(racing.Token);
+        Task<Http2Connection> earlier = await Task.WhenAny(first, second).ConfigureAwait(false);
+        Task<Http2Connection> later = earlier == first ? second : first;
+        if (!earlier.IsCompletedSuccessfully)
+        {
+            await ((Task)earlier).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return await later.ConfigureAwait(false);
+        }
+
+        await racing.CancelAsync().ConfigureAwait(false);
+        await ((Task)later).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (later.IsCompletedSuccessfully)
+        {
+            (await later.ConfigureAwait(false)).Dispose();
+        }
+
+        return await earlier.ConfigureAwait(false);
     }
 
     private async Task<Http2Connection> ConnectAsync(CancellationToken cancellationToken)

@@ -1,7 +1,11 @@
+using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using GoQueue.Client.Tests.Fixtures;
+using GoQueue.Client.Transport;
+using GoQueue.Client.Transport.Http2;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
@@ -43,6 +47,24 @@ public sealed class ConnectionTests
             }
         );
         Assert.Equal("CN=app-7", seen);
+    }
+
+    [Fact]
+    public async Task A_second_connection_replaces_one_that_a_load_balancer_routed_to_a_frozen_node()
+    {
+        using TcpListener balancer = new(IPAddress.Loopback, 0);
+        balancer.Start();
+        Uri address = new($"http://{balancer.LocalEndpoint}");
+        GoQueueClientOptions options = new() { Address = address.Authority, ConnectTimeout = TimeSpan.FromMinutes(1) };
+        byte[] emptySettings = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+
+        Task<Http2Connection> opening = new Http2Connector(options, ForwardingAddress.Of(address)).OpenAsync(CancellationToken.None);
+        using Socket frozen = await balancer.AcceptSocketAsync();
+        using Socket live = await balancer.AcceptSocketAsync().WaitAsync(options.ConnectTimeout);
+        await live.SendAsync(emptySettings);
+
+        using Http2Connection connection = await opening;
+        Assert.Null(connection.Failure);
     }
 
     [Fact]
