@@ -84,7 +84,7 @@ public class ClusterTests
         await cluster.LeaderAsync();
 
         Assert.True(cluster[2].Status.IsUnconfirmed);
-        await Eventually.TrueAsync(() => cluster[3].Status.IsUnconfirmed, "the lagging voter is told");
+        await Eventually.TrueAsync(() => cluster[3].Status.IsUnconfirmed, "the lagging voter receives the state");
     }
 
     [Fact]
