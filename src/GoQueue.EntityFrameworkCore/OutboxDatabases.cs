@@ -47,7 +47,7 @@ internal sealed class OutboxDatabases<TContext>(IServiceScopeFactory scopes, IOp
 
     public OutboxSignal? SignalOf(DbContext context)
     {
-        string identity = DatabaseIdentity.Of<OutboxMessage>(context);
+        string identity = IdentityOf(context);
         if (byIdentity.TryGetValue(identity, out OutboxStore<TContext>? store) || warned.ContainsKey(identity))
         {
             return store?.Signal;
@@ -85,7 +85,7 @@ internal sealed class OutboxDatabases<TContext>(IServiceScopeFactory scopes, IOp
         return null;
     }
 
-    public void Wake(DbContext context) => byIdentity.GetValueOrDefault(DatabaseIdentity.Of<OutboxMessage>(context))?.Signal.Wake();
+    public void Wake(DbContext context) => byIdentity.GetValueOrDefault(IdentityOf(context))?.Signal.Wake();
 
     /// <summary>Lists the tenants again. Tenants that share a database share its relay.</summary>
     /// <param name="rereadsKnown">Whether to determine the database of the known tenants again.</param>
@@ -114,6 +114,8 @@ internal sealed class OutboxDatabases<TContext>(IServiceScopeFactory scopes, IOp
             (byTenant, byIdentity) = (tenants, identities);
         }
     }
+
+    private string IdentityOf(DbContext context) => DatabaseIdentity.Of<OutboxMessage>(context, includesUser: Options.Tenants is not null);
 
     /// <summary>One tenant's broken configuration must not stop the relays of the others.</summary>
     private void Identify(OutboxStore<TContext> store)

@@ -65,7 +65,7 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, OutboxO
                 );
             }
 
-            Identity = DatabaseIdentity.Of<OutboxMessage>(db);
+            Identity = DatabaseIdentity.Of<OutboxMessage>(db, includesUser: options.Tenants is not null);
         }
         finally
         {

@@ -26,7 +26,7 @@ internal sealed class InboxCleaner<TContext>(IOptionsMonitor<InboxOptions> monit
     {
         try
         {
-            string database = DatabaseIdentity.Of<InboxMessage>(db);
+            string database = DatabaseIdentity.Of<InboxMessage>(db, includesUser: true);
             if (!TryTakeTurn(database))
             {
                 return false;

@@ -92,7 +92,7 @@ internal sealed class InboxService<TContext>(
         try
         {
             TContext db = scope.GetRequiredService<TContext>();
-            return DatabaseIdentity.Of<InboxMessage>(db).Length > 0 ? db : null;
+            return DatabaseIdentity.Of<InboxMessage>(db, includesUser: false).Length > 0 ? db : null;
         }
         catch (Exception)
         {

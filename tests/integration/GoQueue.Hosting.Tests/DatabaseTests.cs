@@ -32,6 +32,17 @@ public sealed class DatabaseTests : HostTest
         await host.StopAsync();
     }
 
+    [Theory]
+    [InlineData("Username=a", "Username=b", true, false)]
+    [InlineData("Username=a", "Username=b", false, true)]
+    [InlineData("Options=-c search_path=a", "Options=-c search_path=b", false, false)]
+    [InlineData("Options=-c statement_timeout=1;Password=a", "Password=b", true, true)]
+    public void Settings_that_select_a_schema_distinguish_outboxes(string one, string other, bool hasTenants, bool isSame) =>
+        Assert.Equal(
+            isSame,
+            DatabaseIdentity.Of($"Host=db;{one}", null, hasTenants) == DatabaseIdentity.Of($"Host=db;{other}", null, hasTenants)
+        );
+
     [Fact]
     public async Task Model_wide_conventions_do_not_apply_to_the_outbox()
     {
