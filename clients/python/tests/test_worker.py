@@ -51,6 +51,14 @@ def test_sigterm_ends_a_process_that_a_handler_has_forked(client, topic):
     assert exit_codes == [-signal.SIGTERM]
 
 
+def test_a_generator_is_not_a_handler(client, topic):
+    def handle(message):
+        yield message
+
+    with pytest.raises(TypeError, match="generator"):
+        client.worker(topic, group=topic).run(handle)
+
+
 def test_lease_is_renewed(client, topic):
     client.publish(topic, "slow")
     client.publish(topic, "after the first lease", delay=5)

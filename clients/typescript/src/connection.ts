@@ -105,7 +105,7 @@ export class Connection {
     const { path, requestSerialize, responseDeserialize } = (definition[`goqueue.v1.${service}`] as Methods)[method]!;
     const metadata = new grpc.Metadata();
     const { apiKey } = this.#options;
-    if (apiKey) metadata.set('authorization', `Bearer ${typeof apiKey === 'function' ? apiKey() : apiKey}`);
+    if (apiKey) metadata.set('authorization', `Bearer ${typeof apiKey === 'function' ? checked(apiKey()) : apiKey}`);
     return new Promise<T>((resolve, reject) => {
       const call = node.client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, { deadline: Date.now() + timeout }, (error, answer) => {
         signal?.removeEventListener('abort', cancel);
@@ -118,8 +118,14 @@ export class Connection {
   }
 }
 
+/** The error of gRPC for an invalid header would quote the key. */
+function checked(apiKey: string): string {
+  if (!/^[\x21-\x7e]+$/.test(apiKey)) throw new TypeError('apiKey contains invalid characters; check for a trailing newline');
+  return apiKey;
+}
+
 function credentialsOf({ tls, apiKey }: ClientOptions): grpc.ChannelCredentials {
-  if (typeof apiKey === 'string' && !/^[\x21-\x7e]+$/.test(apiKey)) throw new TypeError('apiKey contains invalid characters; check for a trailing newline');
+  if (typeof apiKey === 'string') checked(apiKey);
   if (!tls) return grpc.credentials.createInsecure();
   const { ca, cert, key } = tls === true ? {} : tls;
   const bytes = (pem: string | Buffer | undefined) => (pem === undefined ? null : Buffer.from(pem as string));

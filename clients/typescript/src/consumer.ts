@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import type { Connection } from './connection';
 import { GoQueueError } from './errors';
 import { findGroup } from './groups';
@@ -278,7 +279,13 @@ class StopTimeoutError extends Error {}
 
 const isPermanent = (error: unknown) => error instanceof InvalidPayloadError || error instanceof UnknownMessageTypeError;
 
-const reasonOf = (error: unknown) => (error instanceof Error && !isPermanent(error) ? error.stack : undefined) ?? String(error);
+function reasonOf(error: unknown): string {
+  try {
+    return (error instanceof Error && !isPermanent(error) ? error.stack : undefined) ?? String(error);
+  } catch {
+    return inspect(error); // A handler can throw an object without toString.
+  }
+}
 
 function chainsOf(messages: LeasedMessage[], byKey: boolean): LeasedMessage[][] {
   const chains = new Map<unknown, LeasedMessage[]>();

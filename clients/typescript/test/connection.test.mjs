@@ -34,6 +34,12 @@ test('an error does not quote a mistyped address', () => {
   }
 });
 
+test('an error does not quote an invalid key that a function returns', async (context) => {
+  const client = new GoQueue({ address, apiKey: () => 's3cret\nsecond line' });
+  context.after(() => client.close());
+  await assert.rejects(client.admin.createTopic(fresh('key')), (error) => error instanceof TypeError && !inspect(error).includes('s3cret'));
+});
+
 test('an address that accepts connections and never responds is skipped', async (context) => {
   const frozen = createServer((socket) => socket.unref()).listen(0, '127.0.0.1').unref();
   await once(frozen, 'listening');

@@ -29,6 +29,8 @@ class Worker:
         """Processes messages until stop() is called or, on the main thread, until SIGINT or SIGTERM. See AsyncWorker.run."""
         if inspect.iscoroutinefunction(handler):
             raise TypeError("the handler is a coroutine function; use AsyncClient.worker")
+        if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+            raise TypeError("the handler is a generator function, so calling it would not process the message")
         threads = _HandlerThreads(handler)
         try:
             with stop_on_signals(self.stop):
