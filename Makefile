@@ -34,7 +34,7 @@ SHORT_LIVED := env DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=2000
 ENGINE ?=
 ENGINE_ARGS := $(if $(ENGINE),--set metadata.engine=$(ENGINE))
 
-.PHONY: help build console-tools run dev dev-cluster solution quick test acceptance nightly contracts lint acceptance-test judges cluster-test upgrade-test quorum chaos chaos-short chaos-soak chaos-attach chaos-bugs bench demo fuzz sim sim-soak package site fmt check-format hooks ci clean
+.PHONY: help build console-tools run dev dev-cluster solution quick test acceptance long-tests nightly contracts lint acceptance-test judges cluster-test upgrade-test quorum chaos chaos-short chaos-soak chaos-attach chaos-bugs bench demo fuzz sim sim-soak package site fmt check-format hooks ci clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  %-16s %s\n", $$1, $$2}'
@@ -72,18 +72,20 @@ test: solution ## all unit and integration tests and the simulator; needs only t
 	@.ci/quiet "tests" $(TEST) $(SLN) --filter 'Speed!=SeedSearch'
 	@$(SIMULATE) --count 10
 
-acceptance: solution ## stock tools against real brokers, faults on real clusters, and the seed searches for planted bugs
+acceptance: solution ## stock tools against real brokers, and faults on real clusters
 	@tests/acceptance/run --prepare & trap wait EXIT; $(MAKE) --no-print-directory build
-	@$(SIMULATE) --from 11 --count 30
-	@.ci/quiet "seed searches for planted bugs" $(TEST) tests/simulation/GoQueue.Simulation.Tests --filter 'Speed=SeedSearch'
 	@GOQUEUE_TEST_HTTPCLIENT=1 .ci/quiet "client tests over HttpClient" $(TEST) tests/integration/GoQueue.Client.Tests
-	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
 	@$(SHORT_LIVED) tests/acceptance/run
 	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin --short true
 	@.ci/quiet "goqueue verify on loopback" bin/goqueue verify --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-$$$$
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
 
-nightly: chaos-bugs solution ## the long checks: planted bugs, a rolling upgrade, tests with stalled threads, installation (hours, as root)
+long-tests: solution build ## more simulator seeds, the seed searches for planted bugs, and the command tests with bin/goqueue
+	@$(SIMULATE) --from 11 --count 30
+	@.ci/quiet "seed searches for planted bugs" $(TEST) tests/simulation/GoQueue.Simulation.Tests --filter 'Speed=SeedSearch'
+	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
+
+nightly: long-tests chaos-bugs solution ## the long checks: planted bugs, a rolling upgrade, tests with stalled threads, installation (hours, as root)
 	@$(MAKE) --no-print-directory upgrade-test
 	@for suite in Broker Client Server; do .ci/quiet "$$suite tests with stalled threads" tests/support/stalls/run $(TEST) tests/*/GoQueue.$$suite.Tests; done
 	@tests/acceptance/run $(patsubst tests/acceptance/%/by-name,%,$(wildcard tests/acceptance/*/by-name))

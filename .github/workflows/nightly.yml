@@ -6,7 +6,7 @@ on:
 permissions:
   contents: read
 jobs:
-  # `make nightly` runs chaos-bugs, upgrade-test, the main test suites with stalled threads, and the installation tests.
+  # `make nightly` runs long-tests, chaos-bugs, upgrade-test, the main test suites with stalled threads, and the installation tests.
   nightly:
     runs-on: ubuntu-latest
     timeout-minutes: 300

@@ -22,7 +22,7 @@ internal sealed class GoQueueProcess : IDisposable
         reading = Task.WhenAll(CopyAsync(process.StandardOutput.BaseStream, output), CopyAsync(process.StandardError.BaseStream, error));
     }
 
-    /// <summary>The published goqueue, which <c>make acceptance</c> tests; null in <c>make test</c>.</summary>
+    /// <summary>The published goqueue, which <c>make long-tests</c> tests; null in <c>make test</c>.</summary>
     public static string? Published { get; } = Environment.GetEnvironmentVariable("PUBLISHED_GOQUEUE");
 
     public static string ExecutablePath => Published ?? Path.Combine(AppContext.BaseDirectory, "goqueue");
