@@ -75,7 +75,7 @@ test: solution ## all unit and integration tests and the simulator; needs only t
 acceptance: solution ## stock tools against real brokers, and faults on real clusters
 	@tests/acceptance/run --prepare & trap wait EXIT; $(MAKE) --no-print-directory build
 	@GOQUEUE_TEST_HTTPCLIENT=1 .ci/quiet "client tests over HttpClient" $(TEST) tests/integration/GoQueue.Client.Tests
-	@$(SHORT_LIVED) tests/acceptance/run
+	@$(SHORT_LIVED) JUDGE_SOLUTION_BUILT=1 tests/acceptance/run
 	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin --short true
 	@.ci/quiet "goqueue verify on loopback" bin/goqueue verify --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-$$$$
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
