@@ -33,6 +33,9 @@ internal static class Pipelines
 
     public static void Map(WebApplication app)
     {
+        app.Use(
+            new ResetRequests(2 * app.Services.GetRequiredService<GrpcLimits>().MaxCallsPerConnection, TimeProvider.System).InvokeAsync
+        );
         app.Use(static next => context => TlsRequirementMiddleware.PassAsync(context, next));
         app.Use(app.Services.GetRequiredService<BrowserGuard>().InvokeAsync);
         app.MapWhen(static context => context.Features.CameBy(ListenerKind.Grpc), static branch => branch.UseGoQueueGrpc());
