@@ -22,6 +22,12 @@ internal sealed class GroupPositions(
     Func<CancellationToken, ValueTask<Error?>>? catchUp
 )
 {
+    /// <summary>Makes one quorum read for many queries. If it fails, each query makes its own and reports the error.</summary>
+    public async ValueTask<GroupPositions> CatchUpAsync(GroupId group, CancellationToken cancellationToken) =>
+        catchUp is not null && MayHaveStoredOffsets(group) && await catchUp(cancellationToken) is null
+            ? new GroupPositions(routes, metadata, log, null)
+            : this;
+
     public async ValueTask<Result<PositionReply>> DescribeAsync(
         GroupId group,
         TopicPartition partition,

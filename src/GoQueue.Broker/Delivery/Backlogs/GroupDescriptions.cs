@@ -175,6 +175,7 @@ internal sealed class GroupDescriptions(
     /// </summary>
     public async ValueTask<IReadOnlyList<GroupPartition>> PartitionsOfAsync(GroupImage group, CancellationToken cancellationToken)
     {
+        GroupDescriptions current = new(membership, routes, await positions.CatchUpAsync(group.Id, cancellationToken), metadata, time);
         MetadataImage image = metadata.Image;
         bool hasMembers = group.Members.Count > 0;
         IEnumerable<TopicPartition> asked = hasMembers
@@ -189,7 +190,7 @@ internal sealed class GroupDescriptions(
                     async (partition, i) =>
                     {
                         string topic = metadata.Image.NameOf(partition.Topic);
-                        stands[i] = (await DescribePartitionAsync(group, topic, partition, cancellationToken)).TryGet(
+                        stands[i] = (await current.DescribePartitionAsync(group, topic, partition, cancellationToken)).TryGet(
                             out GroupPartition? known,
                             out Error reason
                         )
