@@ -46,9 +46,7 @@ internal sealed class LocalReplicas(PartitionTable partitions, IMetadataLog meta
         partitions.TryGet(partition, out PartitionLoop? loop, out _) ? loop.Reader.EpochAt(offset) : LeaderEpoch.None;
 
     public async ValueTask<Result<bool>> HasNoMessagesAsync(TopicPartition partition, OffsetRange range) =>
-        partitions.TryGet(partition, out PartitionLoop? loop, out Error error)
-            ? await loop.InspectAsync(state => state.Cursors.HasNoMessages(range.First, range.End))
-            : error;
+        partitions.TryGet(partition, out PartitionLoop? loop, out Error error) ? await loop.HasNoMessagesAsync(range) : error;
 
     public bool HasOpenTransaction(TopicPartition partition, ProducerIdentity transaction) =>
         partitions.TryGet(partition, out PartitionLoop? loop, out _)

@@ -26,6 +26,7 @@ internal sealed class LogStartKeeper(
     BrokerEnvironment environment
 )
 {
+    private readonly DeletedGap gap = new(partitionLog);
     private bool promiseBlockedByDisk; // disk was full; retried by the next maintenance pass; loop only
 
     /// <summary>Applies retention: promises a new start and deletes segments below the log start offset.</summary>
@@ -90,6 +91,9 @@ internal sealed class LogStartKeeper(
             return false;
         }
     }
+
+    /// <inheritdoc cref="DeletedGap.Covers"/>
+    public bool HasNoMessages(OffsetRange range) => gap.Covers(range, fold.State.Cursors);
 
     public void PersistStartOnClose()
     {
@@ -182,10 +186,11 @@ internal sealed class LogStartKeeper(
         }
 
         partitionLog.PersistStart(start, loop.Status.LogStart);
+        gap.MoveTo(start, fold.State.Cursors);
         loop.ApplyEffects(loop.Synchronized.Promise(start));
         if (loop.Status.Role == ReplicaRole.Leader)
         {
-            DeletedStateRecords.MoveOffsets(replication.Metadata, loop.Partition, fold.State, start);
+            DeletedStateRecords.MoveOffsets(replication.Metadata, loop.Partition, start, HasNoMessages);
         }
     }
 

@@ -642,6 +642,9 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     /// <summary>Reads stored records regardless of replication state.</summary>
     public LogRead ReadStored(Offset from, Offset upTo) => partitionLog.Read(from, upTo, 1 << 20);
 
+    /// <inheritdoc cref="DeletedGap.Covers"/>
+    public Task<Result<bool>> HasNoMessagesAsync(OffsetRange range) => InspectAsync(_ => logStart.HasNoMessages(range));
+
     /// <inheritdoc cref="LogStartKeeper.DeleteMessagesAsync"/>
     public ValueTask<OperationReply> DeleteMessagesAsync(ReadOnlyMemory<byte> body, TimeSpan atMost, CancellationToken cancellationToken) =>
         logStart.DeleteMessagesAsync(body, atMost, cancellationToken);

@@ -1,7 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Offsets;
-using GoQueue.Partitions;
 
 namespace GoQueue.Broker.Positions;
 
@@ -12,13 +11,14 @@ namespace GoQueue.Broker.Positions;
 internal static class DeletedStateRecords
 {
     /// <summary>Call on the partition loop. Does not wait for the metadata log, and ignores its failures.</summary>
-    public static void MoveOffsets(IMetadataLog metadata, TopicPartition partition, PartitionState state, Offset start)
+    public static void MoveOffsets(IMetadataLog metadata, TopicPartition partition, Offset start, Func<OffsetRange, bool> hasNoMessages)
     {
         OffsetRegistry offsets = metadata.Image.Offsets;
         OffsetChange[] changes =
         [
             .. from stored in offsets.In(partition)
-            where stored.Offset < start && state.Cursors.HasNoMessages(stored.Offset, start) && !offsets.IsPending(stored.Group, partition)
+            where
+                stored.Offset < start && hasNoMessages(new OffsetRange(stored.Offset, start)) && !offsets.IsPending(stored.Group, partition)
             select new OffsetChange(OffsetChangeKind.Reset, stored.Group, [stored with { Offset = start, LeaderEpoch = -1 }])
             {
                 SeenSequence = stored.Sequence,

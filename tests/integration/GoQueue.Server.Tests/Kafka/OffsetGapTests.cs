@@ -108,19 +108,51 @@ public sealed class OffsetGapTests : IAsyncLifetime
     {
         long position = await node.PublishAsync("orders", """{"value":"job"}""") + 1;
         await client.CommitAsync(position);
-        JsonElement polled = (await node.SendAsync("POST", "/v1/groups/workers/poll", """{"topic":"orders","waitMs":20000}""")).Json;
-        string receipt = polled.GetProperty("messages")[0].GetProperty("receipt").GetRawText();
-        await node.SendAsync("POST", "/v1/groups/workers/reject", $$"""{"receipts":[{{receipt}}]}""");
-        await Eventually.TrueAsync(
-            async () =>
-                (await node.SendAsync("GET", "/v1/dead-letters")).Json.GetRawText().Contains("orders.dlq", StringComparison.Ordinal),
-            "the message is dead-lettered"
-        );
-        JsonElement plan = (await node.SendAsync("POST", "/v1/redrives", """{"topic":"orders.dlq"}""")).Json;
-        await node.SendAsync("POST", $"/v1/redrives/{plan.GetProperty("id")}/start");
-        await Eventually.TrueAsync(async () => await ListOffsetAsync(-1) > position, "the dead letter is redriven");
+        await RejectAndRedriveAsync(position);
 
         await Eventually.TrueAsync(async () => (await client.CommittedAsync()).Offset == await ListOffsetAsync(-1), "the lag is 0");
+    }
+
+    [Fact]
+    public async Task A_purged_redrive_for_another_group_is_not_a_missed_message()
+    {
+        long position = await node.PublishAsync("orders", """{"value":"job"}""") + 1;
+        await client.CommitAsync(position);
+        await RejectAndRedriveAsync(position);
+        await Eventually.TrueAsync(
+            async () =>
+                (await node.SendAsync("GET", "/v1/topics/orders/partitions/0/messages?offset=0"))
+                    .Json.GetProperty("messages")
+                    .GetArrayLength() == 2,
+            "the redrive is committed"
+        );
+        await node.SendAsync("POST", "/v1/topics/orders/purge", "{}");
+        long start = await ListOffsetAsync(-2);
+
+        Assert.True(start > position);
+        Assert.Equal(KafkaError.None, (await FetchAsync(position)).Error);
+        Assert.Equal(KafkaError.OffsetOutOfRange, (await FetchAsync(position - 1)).Error);
+        await Eventually.TrueAsync(async () => (await client.CommittedAsync()).Offset >= start, "the stored offset has moved");
+    }
+
+    [Fact]
+    public async Task A_consumer_without_a_stored_offset_resumes_after_the_fold_has_merged_the_deleted_range()
+    {
+        long position = await RunJobAsync() + 1;
+        Assert.Equal(position, await ListOffsetAsync(-1));
+        await node.SendAsync("POST", "/v1/topics/orders/purge", "{}");
+        long first = await RunJobAsync();
+        for (int i = 0; i < 300; i++)
+        {
+            await RunJobAsync();
+        }
+
+        FetchResponse.Partition read = await FetchAsync(position);
+        Assert.Equal(KafkaError.None, read.Error);
+        Assert.Equal(first, new RecordBatchHeader(read.Records[0].Span).BaseOffset.Value);
+
+        await node.SendAsync("POST", "/v1/topics/orders/purge", "{}");
+        Assert.Equal(KafkaError.OffsetOutOfRange, (await FetchAsync(position)).Error);
     }
 
     [Fact]
@@ -153,6 +185,21 @@ public sealed class OffsetGapTests : IAsyncLifetime
             new() { Topics = [new() { Name = "orders", Partitions = [new() { Epoch = 0 }] }] }
         );
         Assert.Equal((0, end), (response.Topics[0].Partitions[0].Epoch, response.Topics[0].Partitions[0].End));
+    }
+
+    private async Task RejectAndRedriveAsync(long position)
+    {
+        JsonElement polled = (await node.SendAsync("POST", "/v1/groups/workers/poll", """{"topic":"orders","waitMs":20000}""")).Json;
+        string receipt = polled.GetProperty("messages")[0].GetProperty("receipt").GetRawText();
+        await node.SendAsync("POST", "/v1/groups/workers/reject", $$"""{"receipts":[{{receipt}}]}""");
+        await Eventually.TrueAsync(
+            async () =>
+                (await node.SendAsync("GET", "/v1/dead-letters")).Json.GetRawText().Contains("orders.dlq", StringComparison.Ordinal),
+            "the message is dead-lettered"
+        );
+        JsonElement plan = (await node.SendAsync("POST", "/v1/redrives", """{"topic":"orders.dlq"}""")).Json;
+        await node.SendAsync("POST", $"/v1/redrives/{plan.GetProperty("id")}/start");
+        await Eventually.TrueAsync(async () => await ListOffsetAsync(-1) > position, "the dead letter is redriven");
     }
 
     /// <summary>Publishes a message, lets a queue acknowledge it, and returns its offset.</summary>
