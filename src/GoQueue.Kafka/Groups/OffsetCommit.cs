@@ -12,7 +12,13 @@ internal sealed partial class OffsetCommitRequest
     /// <summary>The first version with the error codes of the consumer protocol (KIP-848).</summary>
     private const short FirstWithMemberEpoch = 9;
 
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        IKafkaBroker broker,
+        IKafkaClient client,
+        ClientNames names,
+        CancellationToken gone
+    )
     {
         KafkaError denial = names.Group(Group, AccessActions.Consume, out string group);
         CommitBatch batch = new(names, denial);
@@ -38,6 +44,11 @@ internal sealed partial class OffsetCommitRequest
         }
 
         new OffsetCommitResponse { Topics = [.. Topics.Select(Show)] }.Write(to);
+        if (Generation < 0)
+        {
+            // Kafka's tools reset offsets with such a commit. Consumers that assign their partitions send the same request, frequently.
+            client.AuditFrequent(nameof(ApiKey.OffsetCommit), $"group {group}", AuditResult.Of(this, to));
+        }
 
         OffsetCommitResponse.Topic Show(Topic topic, int i) =>
             new()

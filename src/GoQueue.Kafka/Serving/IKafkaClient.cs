@@ -111,6 +111,9 @@ public interface IKafkaClient
     /// <param name="result">The outcome, as one word.</param>
     ValueTask AuditAsync(string operation, ResourceKind kind, string name, string result);
 
+    /// <summary>Audits a request that clients may repeat often. Identical entries are aggregated.</summary>
+    void AuditFrequent(string operation, string resource, string result);
+
     /// <summary>Marks the end of a request.</summary>
     /// <param name="result">The outcome, as one word.</param>
     ValueTask EndAsync(string result);

@@ -106,7 +106,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             case LeaveGroupRequest leave:
                 return new GroupApi(broker, time).LeaveAsync(leave, to, names, gone);
             case OffsetCommitRequest commit:
-                return commit.HandleAsync(to, broker, names, gone);
+                return commit.HandleAsync(to, broker, client, names, gone);
             case OffsetFetchRequest positions:
                 return positions.HandleAsync(to, broker, names, gone);
             case OffsetDeleteRequest delete:

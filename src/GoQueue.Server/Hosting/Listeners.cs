@@ -5,6 +5,7 @@ using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Protocols.Connections;
 using GoQueue.Server.Protocols.Kafka;
 using GoQueue.Server.Runtime;
+using GoQueue.Server.Security.Tenants;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
@@ -28,6 +29,8 @@ internal static class Listeners
             handles.ConnectionLimitMessage,
             () => shortages.Record(Shortage.Connections)
         );
+        ConnectionShares shares = kestrel.ApplicationServices.GetRequiredService<ConnectionShares>();
+        shares.Limit = handles.Connections;
         ILogger log = kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("GoQueue.Tls");
         kestrel.AddServerHeader = false;
         kestrel.AllowResponseHeaderCompression = false; // secrets and attacker-chosen data must not be compressed together
@@ -40,6 +43,7 @@ internal static class Listeners
                 SetTimeouts(kestrel.Limits, options.Http);
                 FileDescriptorBudget budget = FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections);
                 limiter.Change(budget.Connections, budget.ConnectionLimitMessage);
+                shares.Limit = budget.Connections;
             });
 
         ListenerOptions listeners = options.Listeners;

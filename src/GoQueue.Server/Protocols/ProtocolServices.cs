@@ -6,6 +6,7 @@ using GoQueue.Server.Protocols.Kafka;
 using GoQueue.Server.Protocols.OpenApi;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.WebConsole;
+using GoQueue.Server.Security.Tenants;
 using Microsoft.AspNetCore.ResponseCompression;
 
 namespace GoQueue.Server.Protocols;
@@ -20,7 +21,11 @@ internal static class ProtocolServices
         services.AddSingleton<RestContext>();
         services.AddSingleton<LongPolls>();
         services.AddSingleton(all => new BodyMemory(options.Http, all.GetRequiredService<MemoryBudget>()));
-        services.AddSingleton(all => new OpenConnections(options.Http, all.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(all => new OpenConnections(
+            options.Http,
+            all.GetRequiredService<ConnectionShares>(),
+            all.GetRequiredService<TimeProvider>()
+        ));
         services.AddSingleton<HttpMetrics>();
         services.AddSingleton<HttpMiddleware>();
         services.AddSingleton<BrowserGuard>();

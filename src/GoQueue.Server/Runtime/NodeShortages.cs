@@ -28,7 +28,11 @@ internal sealed class NodeShortages
         Volatile.Read(ref last[(int)what]) is var when && when != 0 && time.GetElapsedTime(when) < ReportDuration;
 
     /// <summary>Describes each current shortage with its impact and remedy.</summary>
-    public IReadOnlyList<string> Problems() => [.. Enum.GetValues<Shortage>().Where(Has).Select(Describe)];
+    public IReadOnlyList<string> Problems() =>
+        [.. Enum.GetValues<Shortage>().Where(what => what != Shortage.TenantConnections && Has(what)).Select(Describe)];
+
+    /// <summary>Describes the shortages that affect only the tenant that caused them.</summary>
+    public IReadOnlyList<string> Warnings() => Has(Shortage.TenantConnections) ? [Describe(Shortage.TenantConnections)] : [];
 
     private string Describe(Shortage what) =>
         what switch
@@ -44,6 +48,9 @@ internal sealed class NodeShortages
             Shortage.Connections =>
                 "this node rejected connections because it reached http.max-connections or its limit of open files: raise the limits, or "
                     + "have clients share connections",
+            Shortage.TenantConnections =>
+                "this node rejected connections of a tenant that reached its share of http.max-connections: raise the limit, or have the "
+                    + "tenant's clients share connections",
             _ => throw new InvariantViolationException($"shortage {what} has no description"),
         };
 }
@@ -61,4 +68,7 @@ internal enum Shortage
 
     /// <summary>The connection limit was reached.</summary>
     Connections,
+
+    /// <summary>A tenant reached its share of the connection limit.</summary>
+    TenantConnections,
 }

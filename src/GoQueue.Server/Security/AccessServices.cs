@@ -37,10 +37,14 @@ internal static class AccessServices
         services.AddHostedService(static all => all.GetRequiredService<AccessWarnings>());
         services.AddSingleton<AccessMiddleware>();
         services.AddSingleton<WritingTenants>();
+        services.AddSingleton(static all => new ConnectionShares(() =>
+            all.GetRequiredService<NodeShortages>().Record(Shortage.TenantConnections)
+        ));
         services.AddSingleton(static all => new QuotaGate(
             all.GetRequiredService<IMetadataView>(),
             () => all.GetService<BrokerPorts>()?.IfOpen?.Quotas,
             all.GetRequiredService<WritingTenants>(),
+            all.GetRequiredService<ConnectionShares>(),
             all.GetRequiredService<TimeProvider>()
         ));
         services.AddSingleton<CertificateWatch>();

@@ -55,6 +55,9 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
     /// <summary>The quota subjects charged for this connection. Empty before the first request, or if there are no quotas.</summary>
     public IReadOnlyList<QuotaSubject> Holders { get; set; } = [];
 
+    /// <summary>Whether the connection counts toward a tenant's share of the node's connections.</summary>
+    public bool IsInTenantShare { get; set; }
+
     /// <summary>The number of in-flight requests and streams.</summary>
     public int Requests => Volatile.Read(ref requests);
 

@@ -82,6 +82,7 @@ internal sealed partial class ClusterAdmin(
         response.Healthy &= response.Problems.Count == 0;
         response.Problems.AddRange(HealthProblems.Warnings(health));
         response.Problems.AddRange(backups.Warnings);
+        response.Problems.AddRange(shortages.Warnings());
         response.Problems.AddRange(disks.Problems(DiskLevel.Low));
         response.Problems.AddRange(access.OfCluster());
         response.Problems.AddRange(peerPort.Warnings()); // not part of Healthy: a rolling upgrade waits for that flag

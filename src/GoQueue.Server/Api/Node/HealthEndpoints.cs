@@ -60,6 +60,7 @@ internal sealed class HealthEndpoints(
         string[] warnings =
         [
             .. peerPort.Warnings(),
+            .. shortages.Warnings(),
             .. access.OfNode(),
             .. disks.LocalProblems(DiskLevel.Low),
             .. certificates.Warnings().Append(issuer?.Warning).OfType<string>(),

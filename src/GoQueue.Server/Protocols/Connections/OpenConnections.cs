@@ -2,6 +2,7 @@ using System.Net;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -10,15 +11,15 @@ namespace GoQueue.Server.Protocols.Connections;
 /// <summary>
 /// Tracks open client connections and their count per address. Thread-safe; the lock is held briefly when a connection opens or closes.
 /// </summary>
-internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
+internal sealed class OpenConnections(HttpOptions http, ConnectionShares shares, TimeProvider time)
 {
     private readonly Lock gate = new();
     private readonly HashSet<ClientConnection> open = [];
     private readonly Dictionary<IPAddress, int> byAddress = [];
     private long refused;
 
-    /// <summary>The number of connections rejected by the per-address limit.</summary>
-    public long Refused => Volatile.Read(ref refused);
+    /// <summary>The number of connections rejected by the per-address limit or a tenant's share.</summary>
+    public long Refused => Volatile.Read(ref refused) + shares.Rejected;
 
     /// <summary>
     /// Registers a connection. Returns null, with the reason in <paramref name="reason"/>, if its address is at the limit.
@@ -53,12 +54,14 @@ internal sealed class OpenConnections(HttpOptions http, TimeProvider time)
             open.Add(begun);
         }
 
+        shares.Opened(begun);
         connection.Features.Set(begun);
         return begun;
     }
 
     public void End(ClientConnection connection)
     {
+        shares.Closed(connection);
         lock (gate)
         {
             if (!open.Remove(connection) || connection.Address is not { } address)

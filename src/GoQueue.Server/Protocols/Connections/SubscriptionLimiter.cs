@@ -18,7 +18,8 @@ internal sealed class SubscriptionLimiter(GrpcLimits limits)
     /// <exception cref="global::Grpc.Core.RpcException">The client has reached its limit.</exception>
     public IDisposable Enter(HttpContext http)
     {
-        string client = ClientConnection.UserOf(http) ?? http.Connection.RemoteIpAddress?.ToString() ?? string.Empty;
+        string name = ClientConnection.UserOf(http) ?? http.Connection.RemoteIpAddress?.ToString() ?? string.Empty;
+        string client = $"{http.Caller().Tenant}/{name}";
         lock (gate)
         {
             int count = byClient.GetValueOrDefault(client);
@@ -27,7 +28,7 @@ internal sealed class SubscriptionLimiter(GrpcLimits limits)
             {
                 throw GrpcErrors.Of(
                     ErrorCode.Overloaded,
-                    $"{client} has {count} open subscriptions on this node, the limit set by grpc.max-subscriptions-per-client; close "
+                    $"{name} has {count} open subscriptions on this node, the limit set by grpc.max-subscriptions-per-client; close "
                         + "subscriptions, or use a consumer group"
                 );
             }

@@ -225,6 +225,11 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public async ValueTask<Error?> AdmitAsync(string? clientId, CancellationToken cancellationToken)
     {
+        if (quotas.CheckConnectionShare(http) is { } full)
+        {
+            return full;
+        }
+
         if (!quotas.IsOn)
         {
             return null;
@@ -263,6 +268,9 @@ internal sealed class KafkaCaller : IKafkaClient
         trail.Add(kind, name);
         return audit.RecordAsync(http.Caller(), $"Kafka {operation}", trail, result);
     }
+
+    public void AuditFrequent(string operation, string resource, string result) =>
+        audit.RecordAggregated(http.Caller(), $"Kafka {operation}", resource, result);
 
     public async ValueTask EndAsync(string result)
     {

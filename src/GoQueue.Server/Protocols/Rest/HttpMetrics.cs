@@ -45,7 +45,7 @@ internal sealed class HttpMetrics
             "goqueue.connections.refused",
             () => connections.Refused,
             null,
-            "Connections rejected by the per-address connection limit."
+            "Connections rejected by the per-address connection limit or a tenant's share."
         );
         meter.CreateObservableGauge("goqueue.http.polls.waiting", () => (long)polls.Waiting, null, "Long polls waiting for messages.");
     }

@@ -1,47 +1,16 @@
-using System.Runtime.InteropServices;
-using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Protocols.Rest;
 
-/// <summary>
-/// Limits concurrent long polls. Requests beyond the limit respond without waiting, which is always valid. A tenant other than the default
-/// one can use half of what the other tenants leave.
-/// </summary>
+/// <summary>Limits concurrent long polls. Requests beyond a tenant's share respond without waiting, which is always valid.</summary>
 internal sealed class LongPolls(ServerOptions options)
 {
-    private readonly Lock gate = new();
-    private readonly Dictionary<string, int> byTenant = new(StringComparer.Ordinal);
-    private int waiting;
+    private readonly TenantSlots slots = new();
 
-    public int Waiting => Volatile.Read(ref waiting);
+    public int Waiting => slots.Taken;
 
-    public bool TryEnter(string tenant)
-    {
-        lock (gate)
-        {
-            int own = byTenant.GetValueOrDefault(tenant);
-            int left = options.Http.MaxLongPolls - (waiting - own);
-            if (own >= (tenant == TenantName.Default ? left : (left + 1) / 2))
-            {
-                return false;
-            }
+    public bool TryEnter(string tenant) => slots.TryTake(tenant, options.Http.MaxLongPolls);
 
-            byTenant[tenant] = own + 1;
-            waiting++;
-            return true;
-        }
-    }
-
-    public void Leave(string tenant)
-    {
-        lock (gate)
-        {
-            waiting--;
-            if (--CollectionsMarshal.GetValueRefOrNullRef(byTenant, tenant) == 0)
-            {
-                byTenant.Remove(tenant);
-            }
-        }
-    }
+    public void Leave(string tenant) => slots.Release(tenant);
 }
