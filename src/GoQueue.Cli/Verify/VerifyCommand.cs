@@ -161,8 +161,8 @@ internal static class VerifyCommand
             ),
             OptionOf.Text(
                 "--workloads",
-                "Workloads to run: log, idempotent, offsets, register, queue, group, delay, transaction, pipeline, repeat, priority. Default: "
-                    + "all.",
+                "Workloads to run: log, idempotent, offsets, register, queue, group, delay, transaction, pipeline, repeat, priority, "
+                    + "limits, idle. Default: all.",
                 "NAMES"
             ),
             OptionOf.Whole("--rate", [], "Total messages per second across all producers. Default: 200.", "COUNT", 1, 20_000),
