@@ -1,11 +1,12 @@
 using GoQueue.Kafka.Groups;
 using GoQueue.Kafka.Protocol;
+using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Shares;
 using GoQueue.Kafka.Topics;
 
 namespace GoQueue.Kafka.Serving;
 
-/// <summary>Bounds the requests in which an entry of a few bytes has a large response.</summary>
+/// <summary>Bounds the requests in which an entry of a few bytes has a large response or starts a replicated operation.</summary>
 internal static class RequestLists
 {
     /// <summary>The response lists dozens of configs for each entry, even if the resource does not exist yet.</summary>
@@ -65,6 +66,19 @@ internal static class RequestLists
                     ),
                 ],
             },
+            DeleteGroupsRequest all => new DeleteGroupsRequest { Groups = [.. all.Groups.Distinct()] },
+            DeleteRecordsRequest all => new DeleteRecordsRequest { Topics = MergeDeletions(all.Topics), TimeoutMillis = all.TimeoutMillis },
+            OffsetForLeaderEpochRequest all => new OffsetForLeaderEpochRequest
+            {
+                Follower = all.Follower,
+                Topics = MergeEpochs(all.Topics),
+            },
+            AlterShareGroupOffsetsRequest all => new AlterShareGroupOffsetsRequest { Group = all.Group, Topics = MergeResets(all.Topics) },
+            DeleteShareGroupOffsetsRequest all => new DeleteShareGroupOffsetsRequest
+            {
+                Group = all.Group,
+                Topics = [.. all.Topics.DistinctBy(static one => one.Name)],
+            },
             _ => request,
         };
 
@@ -83,6 +97,41 @@ internal static class RequestLists
                 static (_, same) => same.First() with { Partitions = [.. same.SelectMany(static one => one.Partitions).Distinct()] }
             )
             .ToArray();
+
+    private static DeleteRecordsRequest.Topic[] MergeDeletions(DeleteRecordsRequest.Topic[] topics) =>
+        [
+            .. topics.GroupBy(
+                static one => one.Name,
+                static (_, same) =>
+                    same.First() with
+                    {
+                        Partitions = LastOfEach(same.SelectMany(static one => one.Partitions), static one => one.Index),
+                    }
+            ),
+        ];
+
+    private static AlterShareGroupOffsetsRequest.Topic[] MergeResets(AlterShareGroupOffsetsRequest.Topic[] topics) =>
+        [
+            .. topics.GroupBy(
+                static one => one.Name,
+                static (_, same) =>
+                    same.First() with
+                    {
+                        Partitions = LastOfEach(same.SelectMany(static one => one.Partitions), static one => one.Index),
+                    }
+            ),
+        ];
+
+    private static OffsetForLeaderEpochRequest.Topic[] MergeEpochs(OffsetForLeaderEpochRequest.Topic[] topics) =>
+        [
+            .. topics.GroupBy(
+                static one => one.Name,
+                static (_, same) => same.First() with { Partitions = [.. same.SelectMany(static one => one.Partitions).Distinct()] }
+            ),
+        ];
+
+    private static TEntry[] LastOfEach<TEntry>(IEnumerable<TEntry> entries, Func<TEntry, int> partitionOf) =>
+        [.. entries.GroupBy(partitionOf).Select(static same => same.Last())];
 
     /// <summary>A null list selects everything, and so does a union that includes one.</summary>
     private static IEnumerable<TItem>? Union<TEntry, TItem>(IEnumerable<TEntry> entries, Func<TEntry, TItem[]?> itemsOf) =>

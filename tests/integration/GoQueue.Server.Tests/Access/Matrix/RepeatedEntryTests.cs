@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using GoQueue.Kafka.Protocol;
+using GoQueue.Kafka.Serving;
 
 namespace GoQueue.Server.Tests.Access.Matrix;
 
@@ -14,7 +17,7 @@ public sealed class RepeatedEntryTests(TenantCluster cluster) : IClassFixture<Te
     private const int MaxBytesPerEntry = 200;
 
     /// <summary>Reads whose response has a result of fixed size for each entry. Every other read responds to each resource once.</summary>
-    private static readonly string[] OneResultPerEntry = ["Fetch", "ListOffsets", "OffsetForLeaderEpoch"];
+    private static readonly string[] OneResultPerEntry = ["Fetch", "ListOffsets"];
 
     [Fact]
     public async Task A_repeated_entry_does_not_repeat_the_resource_in_the_response()
@@ -48,6 +51,23 @@ public sealed class RepeatedEntryTests(TenantCluster cluster) : IClassFixture<Te
         );
         Assert.True(faults.IsEmpty, string.Join('\n', faults.Order(StringComparer.Ordinal)));
         Assert.True(lists > 50, $"only {lists} requests have a list");
+    }
+
+    [Theory]
+    [InlineData("DeleteRecords")]
+    [InlineData("DeleteGroups")]
+    [InlineData("OffsetForLeaderEpoch")]
+    [InlineData("AlterShareGroupOffsets")]
+    [InlineData("DeleteShareGroupOffsets")]
+    public void A_repeated_entry_does_not_repeat_a_replicated_operation(string api)
+    {
+        Call call = KafkaCalls.All.First(one => one.Name == api);
+        KafkaCall single = (KafkaCall)call.Build(static _ => "1");
+        KafkaCall repeated = (KafkaCall)Repeat(call.Build(static _ => "1"))!;
+
+        object merged = RequestLists.WithoutDuplicates((KafkaRequest)repeated.Write.Target!);
+
+        Assert.Equal(JsonSerializer.Serialize(single.Write.Target), JsonSerializer.Serialize(merged));
     }
 
     /// <summary>Returns null if the request has no list.</summary>
