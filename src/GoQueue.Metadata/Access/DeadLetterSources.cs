@@ -12,7 +12,8 @@ namespace GoQueue.Metadata.Access;
 
 /// <summary>
 /// The topics whose messages each named dead-letter topic can contain (docs/adr/0079). An entry lasts as long as the dead-letter topic,
-/// because the messages outlive the declaration of their group. Immutable; empty below format level 3.
+/// or any dead-letter topic downstream, because the messages outlive the declaration of their group.
+/// Immutable; empty below format level 3.
 /// </summary>
 public sealed class DeadLetterSources
 {
@@ -43,10 +44,12 @@ public sealed class DeadLetterSources
     /// <summary>
     /// Returns the topic or pattern, and all topics whose messages can reach it through any number of dead-letter topics.
     /// </summary>
-    internal HashSet<string> Upstream(string name)
+    internal HashSet<string> Upstream(string name) => UpstreamOfAll([name]);
+
+    private HashSet<string> UpstreamOfAll(IEnumerable<string> names)
     {
-        HashSet<string> found = new(StringComparer.Ordinal) { name };
-        Stack<string> unvisited = new([name]);
+        HashSet<string> found = new(names, StringComparer.Ordinal);
+        Stack<string> unvisited = new(found);
         while (unvisited.TryPop(out string? next))
         {
             foreach (string source in DirectSourcesOf(next).Where(found.Add))
@@ -214,6 +217,15 @@ public sealed class DeadLetterSources
     {
         HashSet<string> restorable = [.. image.DeletedTopics.All.Select(static deleted => deleted.Name)];
         string[] removed = [.. byTopic.Keys.Where(name => !image.TryGetTopic(name, out _) && !restorable.Contains(name))];
-        return removed.Length == 0 ? this : new(byTopic.RemoveRange(removed));
+        if (removed.Length == 0)
+        {
+            return this;
+        }
+
+        // A dead-letter topic downstream can still contain messages that passed through a removed one.
+        IEnumerable<string> remaining = image.Topics.Select(static topic => topic.Name).Concat(restorable);
+        HashSet<string> upstream = UpstreamOfAll(remaining.Where(static name => DeadLetterTopic.IsDeadLetterTopic(name)));
+        string[] unused = [.. removed.Where(name => !upstream.Contains(name))];
+        return unused.Length == 0 ? this : new(byTopic.RemoveRange(unused));
     }
 }

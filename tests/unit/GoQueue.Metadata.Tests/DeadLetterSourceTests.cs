@@ -114,6 +114,26 @@ public sealed class DeadLetterSourceTests
         Assert.Empty(read.Image.DeadLetterSources.Of("shared.dlq"));
     }
 
+    [Theory]
+    [InlineData("second.dlq")]
+    [InlineData("shared.dlq.dlq")]
+    public void Sources_last_while_a_dead_letter_topic_downstream_exists(string downstream)
+    {
+        MetadataState state = StateAfter(
+            Create(1, "shared.dlq"),
+            Create(2, downstream),
+            Salaries,
+            new AddDeadLetterSourceCommand(Id(2), "shared.dlq"),
+            Add(Rule(AccessActions.Consume, "salaries") with { IsDenied = true }),
+            new DeleteTopicCommand(Id(1))
+        );
+        AccessPolicy policy = AccessPolicy.Of(state.Image);
+
+        Assert.False(policy.Decide("ada", ["consumer"], "default", AccessActions.Consume, ResourceKind.Topic, downstream).IsAllowed);
+        state.Apply(new DeleteTopicCommand(Id(2)), 20);
+        Assert.Empty(state.Image.DeadLetterSources.Of("shared.dlq"));
+    }
+
     [Fact]
     public void Too_many_sources_become_a_pattern()
     {
