@@ -6,7 +6,7 @@ namespace GoQueue.Client;
 /// <param name="Partition">The partition that receives the messages.</param>
 /// <param name="Rule">The interval or cron expression.</param>
 /// <param name="NextRun">When the next message is due.</param>
-/// <param name="Message">The message to publish. Null in lists.</param>
+/// <param name="Message">The message to publish. Null in lists, and in another user's schedule without the consume permission.</param>
 public sealed record ScheduleDescription(
     string Topic,
     string Name,

@@ -112,8 +112,16 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         });
     }
 
-    public async Task GetAsync(HttpContext context) =>
-        await RespondAsync(context, TopicOf(context), await FindAsync(context), StatusCodes.Status200OK);
+    public async Task GetAsync(HttpContext context)
+    {
+        Result<ScheduleDescription> found = await FindAsync(context);
+        if (found.IsOk)
+        {
+            found = ScheduleAccess.Redact(rest.Access, context.Caller(), TopicOf(context), found.Value);
+        }
+
+        await RespondAsync(context, TopicOf(context), found, StatusCodes.Status200OK);
+    }
 
     public async Task NextAsync(HttpContext context)
     {

@@ -13,7 +13,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Api.Schedules;
 
 /// <summary>The handlers of the calls for recurring schedules.</summary>
-internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
+internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, TimeProvider time)
 {
     public async ValueTask<Result<V1.SchedulesCreateResponse>> CreateAsync(
         V1.SchedulesCreateRequest request,
@@ -61,13 +61,17 @@ internal sealed class ScheduleService(BrokerPorts broker, TimeProvider time)
         };
     }
 
-    public async ValueTask<Result<V1.SchedulesGetResponse>> GetAsync(V1.SchedulesGetRequest request, CancellationToken cancellationToken)
+    public async ValueTask<Result<V1.SchedulesGetResponse>> GetAsync(
+        V1.SchedulesGetRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         TopicImage topic = broker.Describe(request.Topic).OrThrowRpc();
         ScheduleDescription schedule = (await broker.Api.Schedules.GetAsync(topic, request.Name, cancellationToken)).OrThrowRpc();
         return new V1.SchedulesGetResponse
         {
-            Schedule = ToWire(topic, schedule),
+            Schedule = ToWire(topic, ScheduleAccess.Redact(access, http.Caller(), topic.Name, schedule)),
             RunsMs =
             {
                 broker

@@ -177,6 +177,23 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     }
 
     [Fact]
+    public async Task A_producer_reads_the_message_of_a_schedule_only_if_it_wrote_the_message()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "schedule");
+        string producer = await Node.CreateKeyAsync($"user-{scene.Number}", "producer");
+        string reader = await Node.CreateKeyAsync($"reader-{scene.Number}", "producer", "consumer");
+        const string Route = "/v1/schedules/$topic/$schedule";
+        await using GoQueue.Client.GoQueueClient client = Node.Connect(producer);
+
+        Assert.Null((await client.Schedules.GetAsync(scene["topic"], scene["schedule"])).Message);
+        Assert.DoesNotContain(Scene.Secret, (await SendAsync(producer, scene, "GET", Route)).Text, StringComparison.Ordinal);
+        Assert.Contains(Scene.Secret, (await SendAsync(reader, scene, "GET", Route)).Text, StringComparison.Ordinal);
+
+        Assert.Null(await ErrorAsync(producer, scene, "PUT", Route, """{"every":"1d","message":{"value":"replaced"}}"""));
+        Assert.Contains("replaced", (await SendAsync(producer, scene, "GET", Route)).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_redrive_follows_a_copied_source_header_only_to_a_real_or_named_source()
     {
         await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "newTopic");
