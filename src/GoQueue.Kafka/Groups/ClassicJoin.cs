@@ -37,10 +37,12 @@ internal sealed class ClassicJoin(IKafkaBroker broker, ClientNames names, IKafka
             ? await broker.Offsets.CatchUpAsync(gone) ?? default
             : (await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, id, 0, null), gone)).Error;
         MemberImage? known = Group?.FindMember(id) is { IsOk: true } found ? found.Value : null;
+        bool takesInstance = request.InstanceId != known?.InstanceId;
         KafkaError rejection = Build(out JoinRequest join);
         rejection =
             error.Code != ErrorCode.None ? error.Code.ToMemberError()
             : known is null && !isNew ? KafkaError.UnknownMemberId
+            : takesInstance && !names.MayRemoveMember(group, id, request.InstanceId) ? KafkaError.GroupAuthorizationFailed
             : !HasCommonProtocol(known) ? KafkaError.InconsistentGroupProtocol
             : rejection;
         if (rejection != KafkaError.None)

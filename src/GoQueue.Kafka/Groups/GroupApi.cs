@@ -137,7 +137,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
                     : member.Id;
             KafkaError outcome =
                 error != KafkaError.None ? error
-                : TryFind(group, id, out _, out MemberImage? found) && names.IsAnyDenied(found.Topics) ? KafkaError.GroupAuthorizationFailed
+                : !names.MayRemoveMember(group, id, instanceId: null) ? KafkaError.GroupAuthorizationFailed
                 : (await broker.Groups.RemoveMemberAsync(group, id, gone)).Code.ToMemberError();
             outcomes[i] = new LeaveGroupResponse.Member
             {

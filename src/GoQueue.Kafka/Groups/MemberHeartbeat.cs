@@ -67,6 +67,11 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             return Reject(KafkaError.InvalidRequest, $"the member ID must have 1 to {JoinId.MaxLength} characters");
         }
 
+        if (Epoch <= 0 && !names.MayRemoveMember(group, MemberId, InstanceId))
+        {
+            return Reject(KafkaError.GroupAuthorizationFailed, "the request would remove a member that consumes a denied topic");
+        }
+
         if (Epoch < 0)
         {
             Error left =

@@ -140,8 +140,9 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
             : KafkaError.None;
     }
 
-    /// <summary>Returns whether a deny ACL covers one of the topics, given by their internal names.</summary>
-    public bool IsAnyDenied(IEnumerable<string> topics) => topics.Any(client.IsTopicDenied);
+    /// <summary>Returns false if a deny ACL hides a topic of a member that a leave or a join with these IDs can remove.</summary>
+    public bool MayRemoveMember(string group, string member, string? instanceId) =>
+        !broker.Image.TryGetGroup(group, out GroupImage? image) || !image.TopicsOfMembers(member, instanceId).Any(client.IsTopicDenied);
 
     /// <summary>Converts an internal group name to the client-facing group ID.</summary>
     public string ToGroupId(string group) => EscapedGroupName.ToId(client.ToExternal(group));

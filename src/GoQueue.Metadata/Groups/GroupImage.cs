@@ -107,6 +107,25 @@ public sealed record GroupImage
     /// <summary>Finds a static member by its instance id. The first lookup on an image builds an index.</summary>
     public bool TryGetInstance(string instanceId, [MaybeNullWhen(false)] out MemberImage member) => Index.TryGet(instanceId, out member);
 
+    /// <summary>Returns the topics of the members that a leave or a join with these ids can remove.</summary>
+    /// <param name="id">A member id or a join id.</param>
+    /// <param name="instanceId">The instance id of a static member.</param>
+    public IEnumerable<string> TopicsOfMembers(string? id, string? instanceId)
+    {
+        List<string> subscribed = [];
+        if (FindMember(id) is { IsOk: true } found)
+        {
+            subscribed.AddRange(found.Value.Topics);
+        }
+
+        if (instanceId is not null && TryGetInstance(instanceId, out MemberImage? instance))
+        {
+            subscribed.AddRange(instance.Topics);
+        }
+
+        return subscribed;
+    }
+
     /// <summary>
     /// Finds a member by the member id or join id that a client sends. Errors: <c>UnknownMember</c> for an id that this group never issued,
     /// <c>FencedMember</c> for a former member.

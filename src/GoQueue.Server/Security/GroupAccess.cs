@@ -104,7 +104,11 @@ internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
 
     /// <summary>Authorizes removing a member, which interrupts the consumption of its topics. As in Kafka, only a deny ACL counts.</summary>
     public static Error? AuthorizeRemoval(HttpContext http, string group, string member) =>
-        http.RequestServices.GetRequiredService<GroupAccess>().AuthorizeMember(http, group, member);
+        http.RequestServices.GetRequiredService<GroupAccess>().AuthorizeMember(http, group, member, instanceId: null);
+
+    /// <summary>Authorizes a join as the removal of the members that have its join id or its instance id.</summary>
+    public static Error? AuthorizeReplacement(HttpContext http, JoinRequest join) =>
+        http.RequestServices.GetRequiredService<GroupAccess>().AuthorizeMember(http, join.Group, join.JoinId, join.InstanceId);
 
     /// <summary>Operators declare groups and so do consumers, so either the alter or the consume permission suffices.</summary>
     public Error? AuthorizeUse(HttpContext http, ResourceKind kind, string name)
@@ -138,13 +142,14 @@ internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
             : null;
     }
 
-    private Error? AuthorizeMember(HttpContext http, string group, string member) =>
+    private Error? AuthorizeMember(HttpContext http, string group, string? member, string? instanceId) =>
         access.IsOn
         && broker.Image.TryGetGroup(group, out GroupImage? image)
-        && image.FindMember(member).TryGet(out MemberImage? found, out _)
-        && found.Topics.FirstOrDefault(topic =>
-            access.Decide(http.Caller(), AccessActions.Consume, ResourceKind.Topic, topic).Rule is { IsDenied: true }
-        )
+        && image
+            .TopicsOfMembers(member, instanceId)
+            .FirstOrDefault(topic =>
+                access.Decide(http.Caller(), AccessActions.Consume, ResourceKind.Topic, topic).Rule is { IsDenied: true }
+            )
             is { } denied
         && access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, denied) is not null
             ? new Error(

@@ -42,6 +42,11 @@ internal sealed partial class GroupService(
             Start = StartOf(request.Start),
             Order = OrderOf(request.Order),
         };
+        if (GroupAccess.AuthorizeReplacement(http, join) is { } denied)
+        {
+            return denied;
+        }
+
         return mapping.ToWire((await broker.Api.Groups.JoinAsync(join, cancellationToken)).OrThrowRpc());
     }
 

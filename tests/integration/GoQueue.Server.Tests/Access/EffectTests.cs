@@ -2,6 +2,7 @@ using System.Text.Json;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Kafka.Groups;
+using GoQueue.Kafka.Protocol;
 using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Security;
 using GoQueue.Kafka.Topics;
@@ -191,6 +192,45 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
 
         Assert.Null(await ErrorAsync(producer, scene, "PUT", Route, """{"every":"1d","message":{"value":"replaced"}}"""));
         Assert.Contains("replaced", (await SendAsync(producer, scene, "GET", Route)).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_user_cannot_replace_a_member_that_consumes_a_denied_topic()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
+        string key = await DeniedKeyAsync(scene, scene["topic"], "consumer");
+        const string Join = "/v1/groups/$newGroup/join";
+        await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
+        await RunAsync(scene, "POST", Join, """{"topics":["$topic"],"instanceId":"one","joinId":"first"}""");
+        Request[] requests =
+        [
+            Build(scene, "POST", Join, """{"topics":["$newTopic"],"instanceId":"one"}"""),
+            Build(scene, "POST", Join, """{"topics":["$newTopic"],"joinId":"first"}"""),
+            KafkaCall.Of<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
+                new()
+                {
+                    Group = scene["newGroup"],
+                    MemberId = "first",
+                    Epoch = -1,
+                }
+            ),
+            KafkaCall.Of<JoinGroupRequest, JoinGroupResponse>(
+                new()
+                {
+                    Group = scene["newGroup"],
+                    MemberId = "",
+                    InstanceId = "one",
+                    SessionMillis = 30_000,
+                    ProtocolType = "consumer",
+                    Offers = [new() { Name = "range", Metadata = ResponseWriter.Pack(new Subscription { Topics = [scene["newTopic"]] }) }],
+                }
+            ),
+        ];
+
+        foreach (Request request in requests)
+        {
+            Assert.Equal(Reply.Denied, (await request.SendAsync(Node, key)).Error);
+        }
     }
 
     [Fact]
