@@ -351,7 +351,16 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
     /// <summary>Reduces the replication factor to fit a smaller cluster.</summary>
     private async Task<TopicConfiguration> FittingAsync(TopicConfiguration settings)
     {
-        int nodes = (await client.Cluster.ListBrokersAsync(cancel)).Brokers.Count(static broker => broker.State == BrokerState.Online);
+        int nodes;
+        try
+        {
+            nodes = (await client.Cluster.ListBrokersAsync(cancel)).Brokers.Count(static broker => broker.State == BrokerState.Online);
+        }
+        catch (GoQueueException denied) when (denied.Code == Core.ErrorCode.PermissionDenied)
+        {
+            return settings; // the broker rejects a replication factor that does not fit
+        }
+
         return settings.ReplicationFactor <= nodes
             ? settings
             : settings with

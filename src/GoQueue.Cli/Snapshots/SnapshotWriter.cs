@@ -67,12 +67,25 @@ internal sealed class SnapshotWriter(
             Omitted = [.. Omitted, .. withDelayed ? [] : new[] { "delayed messages" }, .. isWhole ? [] : new[] { NativeBackup.Unselected }],
             Registry = registry,
             Created = created,
-            Cluster = (await client.Cluster.GetClusterAsync(cancel)).ClusterId,
+            Cluster = await FindClusterIdAsync(),
             Topics = written,
             Groups = groups,
         };
         await manifest.WriteAsync(folder, cancel);
         return manifest;
+    }
+
+    /// <summary>Returns null if the user may not describe the cluster.</summary>
+    private async Task<string?> FindClusterIdAsync()
+    {
+        try
+        {
+            return (await client.Cluster.GetClusterAsync(cancel)).ClusterId;
+        }
+        catch (GoQueueException denied) when (denied.Code == ErrorCode.PermissionDenied)
+        {
+            return null;
+        }
     }
 
     private async Task<List<SnapshotGroup>> GroupsAsync(HashSet<string> topics)

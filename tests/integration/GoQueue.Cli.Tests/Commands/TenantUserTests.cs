@@ -1,0 +1,39 @@
+using System.Text.Json;
+using GoQueue.Cli.Tests.Running;
+using GoQueue.Testing;
+
+namespace GoQueue.Cli.Tests.Commands;
+
+public sealed class TenantUserTests
+{
+    [Fact]
+    public async Task Commands_need_only_the_permissions_on_the_resources_that_they_return()
+    {
+        using TempFolder folder = new();
+        string admin = Path.Combine(folder.Path, "admin.key");
+        string user = Path.Combine(folder.Path, "user.key");
+        string snapshot = Path.Combine(folder.Path, "snapshot");
+        string[] ports = ["--http-port", "0", "--grpc-port", "0", "--metrics-port", "0"];
+        string[] settings = ["--set", "auth.enabled=true", "--set", $"auth.admin-key-file={admin}"];
+        using GoQueueProcess dev = GoQueueProcess.Start(["dev", "--ephemeral", .. ports, "-o", "json", "--", .. settings]);
+        await Eventually.TrueAsync(() => dev.OutputSoFar.Contains('\n', StringComparison.Ordinal), "the broker is ready");
+        string server = JsonDocument.Parse(dev.OutputSoFar).RootElement.GetProperty("grpc").GetString()!;
+        await RunAsync(admin, "tenant", "create", "acme");
+        await RunAsync(admin, "key", "create", "ada", "--tenant", "acme", "--role", "admin", "--write", user);
+        await RunAsync(user, "topic", "create", "orders");
+
+        await RunAsync(user, "snapshot", "create", snapshot);
+        await RunAsync(user, "snapshot", "restore", snapshot, "--prefix", "old-");
+        await RunAsync(user, "topic", "describe", "old-orders");
+
+        dev.Signal("TERM");
+        await dev.EndAsync();
+
+        async Task RunAsync(string keyFile, params string[] arguments)
+        {
+            using InProcess cli = new();
+            CommandOutcome outcome = await cli.RunAsync(["--server", server, "--key-file", keyFile, .. arguments]);
+            Assert.True(outcome.Code == 0, outcome.Error);
+        }
+    }
+}
