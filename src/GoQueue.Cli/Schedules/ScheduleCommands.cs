@@ -124,7 +124,14 @@ internal static class ScheduleCommands
                             : (await client.Admin.ListTopicsAsync(session.Cancel)).Select(static one => one.Name)
                     )
                     {
-                        found.AddRange(await client.Schedules.ListAsync(name, session.Cancel));
+                        try
+                        {
+                            found.AddRange(await client.Schedules.ListAsync(name, session.Cancel));
+                        }
+                        catch (GoQueueException denied) when (denied.Code == Core.ErrorCode.PermissionDenied && session.Find(topic) is null)
+                        {
+                            // As over REST, the list omits the topics to which the user may not publish.
+                        }
                     }
 
                     Write(session, found, new JsonObject { ["schedules"] = new JsonArray([.. found.Select(Document)]) });

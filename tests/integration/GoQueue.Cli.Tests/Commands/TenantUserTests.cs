@@ -26,6 +26,10 @@ public sealed class TenantUserTests
         await RunAsync(user, "snapshot", "restore", snapshot, "--prefix", "old-");
         await RunAsync(user, "topic", "describe", "old-orders");
 
+        string viewer = Path.Combine(folder.Path, "viewer.key");
+        await RunAsync(admin, "key", "create", "bob", "--tenant", "acme", "--role", "viewer", "--write", viewer);
+        await RunAsync(viewer, "schedule", "list");
+
         dev.Signal("TERM");
         await dev.EndAsync();
 
