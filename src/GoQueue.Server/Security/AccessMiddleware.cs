@@ -57,9 +57,9 @@ internal sealed class AccessMiddleware(
             return ValueTask.CompletedTask;
         }
 
-        if (http.Request.QueryString.HasValue && bool.TryParse(http.Request.Query["dryRun"], out bool isDryRun) && isDryRun)
+        if (http.Request.QueryString.HasValue && bool.TryParse(http.Request.Query["dryRun"], out bool isDryRun))
         {
-            trail.Add("dry run");
+            AuditTrail.RecordDryRun(http, isDryRun);
         }
 
         if (!IsFrequent(http.GetEndpoint()))

@@ -31,6 +31,7 @@ internal static class GroupReset
             },
             cancellationToken
         );
+        AuditTrail.RecordDryRun(http, request.IsDryRun);
         if (moved.IsOk && !request.IsDryRun)
         {
             AuditTrail.MakeCurrent(http);

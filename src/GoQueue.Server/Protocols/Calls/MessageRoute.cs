@@ -147,6 +147,7 @@ internal sealed class MessageRoute<TRequest, TResponse>(
             }
         }
 
+        AuditedRequest.RecordDryRun(http, request);
         return request is V1.IPlannedRequest planned ? PlannedCall.Read(http, planned) : null;
     }
 }

@@ -22,6 +22,7 @@ internal sealed class AccessInterceptor(Authorizer authorizer) : Interceptor
     {
         HttpContext http = context.GetHttpContext();
         http.Features.Get<AuditTrail>()?.SetRequest(AuditedRequest.Format(request));
+        AuditedRequest.RecordDryRun(http, request);
         AuditTrail.MakeCurrent(http);
         try
         {

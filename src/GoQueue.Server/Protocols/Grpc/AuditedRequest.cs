@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using GoQueue.Server.Security.Audit;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Protocols.Grpc;
@@ -6,6 +7,15 @@ namespace GoQueue.Server.Protocols.Grpc;
 /// <summary>Formats a gRPC request for the audit log.</summary>
 internal static class AuditedRequest
 {
+    /// <summary>Marks the audit entry of a request message whose field <c>dry_run</c> is set.</summary>
+    public static void RecordDryRun(HttpContext http, object request) =>
+        AuditTrail.RecordDryRun(
+            http,
+            http.Features.Get<AuditTrail>() is not null
+                && request is IMessage message
+                && message.Descriptor.FindFieldByName("dry_run")?.Accessor.GetValue(message) is true
+        );
+
     /// <summary>Returns JSON without backup data, which contains messages and credential hashes.</summary>
     public static string Format(object request)
     {

@@ -29,11 +29,7 @@ internal static class PlannedCall
         AuditTrail.MakeCurrent(context);
         request.DryRun |= query.Flag(DryRun);
         request.Plan = query.Text(Plan) ?? request.Plan;
-        if (request.DryRun)
-        {
-            context.Features.Get<AuditTrail>()?.Add("dry run");
-        }
-
+        AuditTrail.RecordDryRun(context, request.DryRun);
         return query.Error
             ?? (
                 request.DryRun && request.Plan.Length > 0

@@ -8,6 +8,7 @@ namespace GoQueue.Server.Security.Audit;
 /// <summary>Collects the audit details of an administrative request. Other requests have no trail.</summary>
 internal sealed class AuditTrail
 {
+    private const string DryRun = "dry run";
     private const int MaxNames = 100;
     private const int MaxNameLength = 300;
     private const int MaxRequest = 1000;
@@ -66,6 +67,15 @@ internal sealed class AuditTrail
         if (resources.Count < MaxNames && !resources.Contains(one))
         {
             resources.Add(one);
+        }
+    }
+
+    /// <summary>Marks the entry of a request that changes nothing, if it is a dry run.</summary>
+    public static void RecordDryRun(HttpContext http, bool isDryRun)
+    {
+        if (isDryRun && http.Features.Get<AuditTrail>() is { } trail && !trail.resources.Contains(DryRun))
+        {
+            trail.resources.Add(DryRun);
         }
     }
 

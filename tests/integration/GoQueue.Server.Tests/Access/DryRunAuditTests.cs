@@ -1,0 +1,33 @@
+using GoQueue.Client;
+using GoQueue.Testing;
+
+namespace GoQueue.Server.Tests.Access;
+
+public sealed class DryRunAuditTests
+{
+    [Fact]
+    public async Task A_dry_run_in_a_body_or_a_gRPC_message_is_marked()
+    {
+        await using SecureNode node = await SecureNode.StartAsync();
+        await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
+        await node.SendAsync(node.AdminKey, "POST", "/v1/topics/orders/purge", """{"dryRun":true}""");
+        await node.SendAsync(node.AdminKey, "POST", "/v1/topics/orders/purge", "{}");
+        await using GoQueueClient client = node.Connect(node.AdminKey);
+        await client.Nodes.AlterSettingsAsync(
+            new()
+            {
+                DryRun = true,
+                Set =
+                {
+                    new Contracts.V1.SettingValue { Key = "replication.max-lag", Value = "11s" },
+                },
+            }
+        );
+
+        await Eventually.TrueAsync(() => node.AuditLines() is [_, _, _, var last] && last.EndsWith('}'), "the log is written");
+        Assert.Equal(
+            [false, true, false, true],
+            node.AuditLines().Select(static line => line.Contains("dry run", StringComparison.Ordinal))
+        );
+    }
+}
