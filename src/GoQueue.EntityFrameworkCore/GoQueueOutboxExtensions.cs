@@ -31,7 +31,9 @@ public static class GoQueueOutboxExtensions
     /// Adds a message to the context's pending changes. The relay publishes it after <c>SaveChanges</c> has saved it and the transaction
     /// has committed. This method does not contact the broker. A delay counts from this call.
     /// </summary>
-    /// <returns>The message id, which is generated unless the options contain one.</returns>
+    /// <returns>
+    /// The message id, which is generated unless the options contain one. With tenants, an id from the options becomes <c>TENANT/ID</c>.
+    /// </returns>
     /// <exception cref="InvalidOperationException">
     /// The context was not created by services that have an outbox for it, or no relay reads the context's database.
     /// </exception>
@@ -56,6 +58,11 @@ public static class GoQueueOutboxExtensions
         OutboxSignal? signal = databases.SignalOf(context);
         OutboxMessage row = services!.GetRequiredService<OutboxWriter>().CreateRow(topic, message, options);
         IEntityType entity = context.Set<OutboxMessage>().EntityType;
+        if (options?.MessageId is { } id && databases.TenantOf(context) is { } tenant)
+        {
+            row.MessageId = TenantMessageId.Of(tenant, id, entity.GetProperty(nameof(OutboxMessage.MessageId)).GetMaxLength());
+        }
+
         ModelConventions.CheckLengths(entity, row);
         row.Id = ModelConventions.NextOrderedId(context, entity);
         context.Add(row);

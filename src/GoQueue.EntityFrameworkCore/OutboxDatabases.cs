@@ -14,6 +14,9 @@ internal interface IOutboxDatabases
     /// <exception cref="InvalidOperationException">No relay would publish a message that the context saves.</exception>
     OutboxSignal? SignalOf(DbContext context);
 
+    /// <summary>Returns the tenant of the context's database, or null without tenants. Call <see cref="SignalOf"/> first.</summary>
+    string? TenantOf(DbContext context);
+
     /// <summary>Wakes the relay of the context's database, if this process has one.</summary>
     void Wake(DbContext context);
 }
@@ -83,6 +86,18 @@ internal sealed class OutboxDatabases<TContext>(IServiceScopeFactory scopes, IOp
         warned[identity] = true;
         log.UnknownDatabase(identity);
         return null;
+    }
+
+    public string? TenantOf(DbContext context)
+    {
+        if (Options.Tenants is null)
+        {
+            return null;
+        }
+
+        // An unlisted database has no name, and its address must not appear in messages.
+        string identity = IdentityOf(context);
+        return byIdentity.GetValueOrDefault(identity)?.Tenant ?? TenantMessageId.Hash(identity);
     }
 
     public void Wake(DbContext context) => byIdentity.GetValueOrDefault(IdentityOf(context))?.Signal.Wake();

@@ -49,4 +49,10 @@ internal sealed partial class OutboxLog(ILoggerFactory factory)
 
     [LoggerMessage(20209, LogLevel.Warning, "Expired rows could not be deleted from the inbox of {Context}")]
     public partial void CleanupFailed(Exception exception, string context);
+
+    [LoggerMessage(20210, LogLevel.Warning, "A handler ignores its cancellation; the inbox has rolled back its transaction of {Context}")]
+    public partial void RolledBack(string context);
+
+    [LoggerMessage(20211, LogLevel.Debug, "The inbox cannot yet roll back a cancelled handler's transaction of {Context}")]
+    public partial void RollbackPostponed(Exception exception, string context);
 }

@@ -48,6 +48,7 @@ public static class GoQueueInboxBuilderExtensions
                 static options => options.Retention is { TotalSeconds: >= 1, TotalDays: <= 3660 },
                 "Inbox Retention must be between 1 s and 10 years"
             );
+        services.ConfigureDbContext<TContext>(static options => options.AddInterceptors(HandlerCommands.Interceptor));
         services.TryAddSingleton<OutboxLog>();
         services.AddSingleton<Inbox<TContext>>();
         services.AddSingleton<InboxCleaner<TContext>>();

@@ -103,7 +103,7 @@ internal sealed class Inbox<TContext>(
                 return;
             }
 
-            await next().ConfigureAwait(false);
+            await new TransactionWatchdog(db, transaction, log).RunAsync(next, cancellationToken).ConfigureAwait(false);
             if (HasFailed(context))
             {
                 db.ChangeTracker.Clear();

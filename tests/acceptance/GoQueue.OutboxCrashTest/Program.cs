@@ -32,4 +32,5 @@ if (args[1].StartsWith("Host="))
     }
 
     await inbox.ConcurrentDuplicatesAsync();
+    await HungHandlerScenario.RunAsync(args[0], args[1]);
 }

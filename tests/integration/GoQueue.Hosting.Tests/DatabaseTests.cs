@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Diagnostics.Metrics;
 using GoQueue.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
@@ -29,6 +30,66 @@ public sealed class DatabaseTests : HostTest
 
         await HandledAsync(2);
         Assert.Equal([1, 2], Handled.Cast<OrderPlaced>().Select(order => order.Id).Order());
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(7, 10)]
+    [InlineData(255, 10)]
+    [InlineData(7, 0)] // Only the consumer's inbox compares the ids.
+    public async Task Tenants_can_use_the_same_message_id(int idLength, int windowMinutes)
+    {
+        string[] tenants = ["main"];
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+            goqueue
+                .AddTopic("shared", 1, new() { DeduplicationWindow = TimeSpan.FromMinutes(windowMinutes) })
+                .AddHandler<OrderPlaced>("shared", "billing", RecordAsync, group => group.KeepKeyOrder = true)
+                .AddInbox<Db>()
+                .AddOutbox<Db>(outbox => outbox.UseTenants(_ => tenants, (scope, name) => scope.GetRequiredService<Tenant>().Name = name))
+        );
+        (Db main, Db acme) = (await OpenAsync(host), await OpenAsync(host, "acme"));
+        tenants = ["main", "acme"];
+        PublishOptions options = new() { Key = "k", MessageId = new string('x', idLength) };
+
+        main.AddOutboxMessage("shared", new OrderPlaced(1), options);
+        await main.SaveChangesAsync();
+        await HandledAsync(1);
+        acme.AddOutboxMessage("shared", new OrderPlaced(2), options);
+        acme.AddOutboxMessage("shared", new OrderPlaced(2), options);
+        acme.AddOutboxMessage("shared", new OrderPlaced(3), new() { Key = "k" });
+        await acme.SaveChangesAsync();
+
+        await Eventually.TrueAsync(() => Handled.Contains(new OrderPlaced(3)), "the last message is handled");
+        Assert.Equal([1, 2, 3], Handled.Cast<OrderPlaced>().Select(order => order.Id));
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(false, "new")]
+    [InlineData(true, "a%2Fb/new")]
+    public async Task Only_new_rows_of_a_tenant_get_a_prefixed_id(bool hasTenants, string expected)
+    {
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+            goqueue
+                .AddHandler<byte[]>("orders", "billing", (_, context, cancel) => RecordAsync(context.MessageId!, context, cancel))
+                .AddOutbox<Db>(hasTenants ? outbox => outbox.UseTenants(_ => ["a/b"], (_, _) => { }) : null)
+        );
+        Db db = await OpenAsync(host);
+
+        db.Add(
+            new OutboxMessage
+            {
+                MessageId = "old",
+                Topic = "orders",
+                Payload = [],
+                Headers = "{}",
+            }
+        );
+        Assert.Equal(expected, db.AddOutboxMessage("orders", new OrderPlaced(1), new() { MessageId = "new" }));
+        await db.SaveChangesAsync();
+
+        await HandledAsync(2);
+        Assert.Equal([expected, "old"], Handled.Cast<string>().Order(StringComparer.Ordinal));
         await host.StopAsync();
     }
 
@@ -188,6 +249,52 @@ public sealed class DatabaseTests : HostTest
             {
                 context.RetryAfter(TimeSpan.Zero);
             }
+        }
+    }
+
+    [Fact]
+    public async Task A_hung_handler_neither_blocks_the_redelivery_nor_writes_afterwards()
+    {
+        IHost host = await StartWithDatabaseAsync(goqueue => goqueue.AddInbox<Db>());
+        using CancellationTokenSource lease = new();
+        TaskCompletionSource resume = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task hung = DeliverAsync(HangAsync, lease.Token);
+        await Eventually.TrueAsync(() => lease.IsCancellationRequested, "the handler hangs");
+
+        await Log.ContainsAsync("rolled back");
+        await DeliverAsync(db => PayAsync(db, 2), CancellationToken.None);
+        resume.SetResult();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => hung);
+        Assert.Equal(2, (await (await OpenAsync(host)).Set<Payment>().SingleAsync()).Attempt);
+
+        async Task HangAsync(Db db)
+        {
+            await PayAsync(db, 1);
+            await lease.CancelAsync();
+            await resume.Task;
+            await Assert.ThrowsAsync<InvalidOperationException>(() => PayAsync(db, 3));
+            await using DbCommand direct = db.Database.GetDbConnection().CreateCommand();
+            direct.CommandText = "DELETE FROM Payment";
+            await direct.Connection!.OpenAsync();
+            await Assert.ThrowsAsync<InvalidOperationException>(direct.ExecuteNonQueryAsync);
+        }
+
+        static Task<int> PayAsync(Db db, int attempt)
+        {
+            db.Add(new Payment { Attempt = attempt });
+            return db.SaveChangesAsync();
+        }
+
+        async Task DeliverAsync(Func<Db, Task> handler, CancellationToken cancel)
+        {
+            await using AsyncServiceScope scope = host.Services.CreateAsyncScope();
+            MessageContext context = new(
+                GoQueueModelFactory.GroupMessage("orders", ProducerMessage.OfText(null, "1")),
+                scope.ServiceProvider
+            );
+            Db db = context.Services.GetRequiredService<Db>();
+            await host.Services.GetRequiredService<Inbox<Db>>().InvokeAsync(1, context, () => handler(db), cancel);
         }
     }
 
