@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
+import { apiKeyOf, tlsOptionsOf } from './credential-files';
 import type { ClientOptions, TlsOptions } from './options';
 
-const used = ['Address', 'ApiKey', 'ApiKeyFile', 'TlsCa', 'TlsCertificate', 'TlsKey', 'RequestTimeout'];
+const used = ['Address', 'ApiKey', 'ApiKeyFile', 'TlsCa', 'TlsCertificate', 'TlsKey', 'TlsPasswordFile', 'RequestTimeout'];
 const forOtherClients = ['Http', 'DirectConnection', 'ClientId', 'ConnectTimeout', 'RetryBackoff', 'RetryBackoffMax'];
 const keys = new Map([...used, ...forOtherClients].map((key) => [key.toLowerCase(), key]));
 const millisPerUnit: Record<string, number> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -18,7 +19,8 @@ export function expandConnectionString(options: ClientOptions): ClientOptions {
   const urls = values.get('Address')?.split(',').map((url) => url.trim());
   if (!urls) throw new TypeError('the connection string needs the key Address, such as Address=localhost:9000');
 
-  const apiKey = options.apiKey ?? (values.has('ApiKeyFile') ? keyFile(values) : values.get('ApiKey'));
+  const laterKey = [...values.keys()].filter((key) => key.startsWith('ApiKey')).pop();
+  const apiKey = options.apiKey ?? (laterKey === 'ApiKeyFile' ? keyFile(values) : values.get('ApiKey'));
   const address = urls.map((url) => url.replace(/^https?:\/\/([^/]*)\/?$/i, '$1'));
   const tls = options.tls || tlsOf(values) || urls.some((url) => /^https:/i.test(url));
   if (tls && urls.some((url) => /^http:/i.test(url))) throw new TypeError('TLS is enabled, but an address starts with http://');
@@ -37,6 +39,7 @@ function pairsOf(connectionString: string): Map<string, string> {
     if (!key) throw new TypeError(`address is not host:port, or key=value pairs with the keys ${[...keys.values()].join(', ')}`);
     const value = doubleQuoted?.replaceAll('""', '"') ?? singleQuoted?.replaceAll("''", "'") ?? plain?.trim();
     if (value) values.set(key, value);
+    else values.delete(key);
   }
 
   return values;
@@ -52,7 +55,7 @@ function fileOf(values: Map<string, string>, key: string): Buffer {
 
 /** Reads the file again after a second, so that a rotated key takes effect. */
 function keyFile(values: Map<string, string>): () => string {
-  const read = (): { key: string; at: number } => ({ key: fileOf(values, 'ApiKeyFile').toString().trim(), at: performance.now() });
+  const read = (): { key: string; at: number } => ({ key: apiKeyOf(fileOf(values, 'ApiKeyFile')), at: performance.now() });
   let last = read();
   return () => {
     if (performance.now() - last.at > keyFileMaxAge) last = read();
@@ -61,8 +64,8 @@ function keyFile(values: Map<string, string>): () => string {
 }
 
 function tlsOf(values: Map<string, string>): TlsOptions | undefined {
-  const files = Object.entries({ ca: 'TlsCa', cert: 'TlsCertificate', key: 'TlsKey' }).filter(([, key]) => values.has(key));
-  return files.length === 0 ? undefined : Object.fromEntries(files.map(([option, key]) => [option, fileOf(values, key)]));
+  const read = (key: string) => (values.has(key) ? fileOf(values, key) : undefined);
+  return tlsOptionsOf({ ca: read('TlsCa'), cert: read('TlsCertificate'), key: read('TlsKey'), password: read('TlsPasswordFile') });
 }
 
 function millisOf(text: string): number {

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { createSecureContext } from 'node:tls';
 import * as grpc from '@grpc/grpc-js';
 import * as loader from '@grpc/proto-loader';
 import { expandConnectionString } from './connection-string';
@@ -127,7 +128,8 @@ function checked(apiKey: string): string {
 function credentialsOf({ tls, apiKey }: ClientOptions): grpc.ChannelCredentials {
   if (typeof apiKey === 'string') checked(apiKey);
   if (!tls) return grpc.credentials.createInsecure();
-  const { ca, cert, key } = tls === true ? {} : tls;
+  const { ca, cert, key, pfx, passphrase } = tls === true ? {} : tls;
+  if (pfx || passphrase) return grpc.credentials.createFromSecureContext(createSecureContext({ ca, cert, key, pfx, passphrase }));
   const bytes = (pem: string | Buffer | undefined) => (pem === undefined ? null : Buffer.from(pem as string));
   return grpc.credentials.createSsl(bytes(ca), bytes(key), bytes(cert));
 }

@@ -1,10 +1,14 @@
-/** Certificates in PEM format. */
+/** Certificates in PEM format, or a PFX file. */
 export interface TlsOptions {
   /** The CA certificates to trust. Default: the CAs that Node.js trusts. */
   ca?: string | Buffer;
   /** The client certificate and its key, for mutual TLS (mTLS). */
   cert?: string | Buffer;
   key?: string | Buffer;
+  /** The content of a PFX file, instead of `cert` and `key`. */
+  pfx?: Buffer;
+  /** The password of `pfx` or of an encrypted `key`. */
+  passphrase?: string;
 }
 
 export interface ClientOptions {

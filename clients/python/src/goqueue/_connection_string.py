@@ -6,6 +6,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
+from ._credential_files import read_api_key, tls_context
+
 _PAIR = re.compile(r"""\s*([^=;]+?)\s*=\s*(?:"((?:[^"]|"")*)"|'((?:[^']|'')*)'|([^;"'\s][^;]*?)?)\s*(?:;[;\s]*|$)""")
 _USED = ["Http", "ApiKey", "ApiKeyFile", "TlsCa", "TlsCertificate", "TlsKey", "TlsPasswordFile", "ClientId"]
 _GRPC_ONLY = ["Address", "DirectConnection", "ConnectTimeout", "RequestTimeout", "RetryBackoff", "RetryBackoffMax"]
@@ -29,8 +31,7 @@ def parse_connection_string(text: str) -> ConnectionString:
             raise ValueError(f"url: the file of {key} in the connection string does not exist")
     if not re.fullmatch("[!-~]*", values.get("ClientId", "")) or "gqk_" in values.get("ClientId", ""):
         raise ValueError("url: ClientId in the connection string must be printable ASCII without spaces, and not an API key")
-    api_key = (lambda: _read(values["ApiKeyFile"])) if "ApiKeyFile" in values else values.get("ApiKey")
-    return ConnectionString(values["Http"], api_key, _tls(values), values.get("ClientId"))
+    return ConnectionString(values["Http"], _api_key(values), _tls(values), values.get("ClientId"))
 
 
 def _pairs(text: str) -> dict[str, str]:
@@ -47,19 +48,20 @@ def _pairs(text: str) -> dict[str, str]:
             raise ValueError(f"url is not an address, or a connection string with the keys {', '.join(_KEYS.values())}")
         if value := (pair[2] or "").replace('""', '"') or (pair[3] or "").replace("''", "'") or pair[4]:
             values[key] = value
+        else:
+            values.pop(key, None)
         position = pair.end()
     return values
 
 
-def _read(path: str) -> str:
-    return Path(path).read_text(encoding="utf-8-sig").strip()
+def _api_key(values: dict[str, str]) -> str | Callable[[], str] | None:
+    """The later of the two keys wins."""
+    if [key for key in values if key.startswith("ApiKey")][-1:] == ["ApiKeyFile"]:
+        return lambda: read_api_key(values["ApiKeyFile"])
+    return values.get("ApiKey")
 
 
 def _tls(values: dict[str, str]) -> ssl.SSLContext | None:
     if not any(key.startswith("Tls") for key in values):
         return None
-    context = ssl.create_default_context(cafile=values.get("TlsCa"))
-    if "TlsCertificate" in values:
-        password = _read(values["TlsPasswordFile"]) if "TlsPasswordFile" in values else ""
-        context.load_cert_chain(values["TlsCertificate"], values.get("TlsKey"), password)
-    return context
+    return tls_context(values.get("TlsCa"), values.get("TlsCertificate"), values.get("TlsKey"), values.get("TlsPasswordFile"))
