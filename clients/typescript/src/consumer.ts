@@ -9,6 +9,7 @@ import { InvalidPayloadError } from './json';
 import { keyOf, LeasedMessage, Leases, type WireLeased } from './leases';
 import { checkNumbers, withDefaults } from './options';
 import { PrefetchQueue } from './prefetch';
+import { ReleaseWindow } from './release-window';
 import { drainOnSigterm } from './signals';
 import { within } from './time';
 import { UnknownMessageTypeError, UnknownTypes } from './unknown-types';
@@ -18,7 +19,6 @@ const cancellationGrace = 2000;
 /** The minimum time that a stopping consumer waits for the broker to confirm its last settlements, in ms. */
 const minFlushTime = 3000;
 const handlerCheckInterval = 50;
-const unknownTypeDelay = 1000;
 
 export interface ConsumerOptions {
   /** The group name. Consumers with the same group name share the messages. */
@@ -67,6 +67,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   readonly #stopping = new AbortController();
   readonly #ready: PrefetchQueue;
   readonly #unknownTypes: UnknownTypes;
+  readonly #releaseWindow = new ReleaseWindow();
   readonly #defaultName = `${hostname()}-${process.pid}-${randomUUID().slice(0, 4)}`;
   #wake: (() => void) | undefined;
   #closing: Promise<void> | undefined;
@@ -217,7 +218,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   #fail(error: unknown, message: LeasedMessage, onError: RunOptions['onError']): void {
     if (error instanceof StopTimeoutError) return; // Closing releases the message.
     if (error instanceof UnknownMessageTypeError && !message.isSettled && this.#unknownTypes.shouldLeave(message)) {
-      return this.#leases.releaseAfter(message, unknownTypeDelay);
+      return this.#leases.releaseAfter(message, this.#releaseWindow.reserve());
     }
 
     const reason = reasonOf(error);
@@ -245,6 +246,8 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   async #poll(freeSlots: number, chainsKeys: boolean): Promise<void> {
     const { group, topics, concurrency, maxInFlight, visibility, start, keepKeyOrder, name } = this.#options;
     if (this.#leases.count >= maxInFlight) return this.#sleep();
+    const { pollDelay } = this.#releaseWindow;
+    if (pollDelay > 0) return sleep(pollDelay);
 
     const demand = this.#ready.demand(freeSlots, concurrency);
     const request = {

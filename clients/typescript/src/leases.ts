@@ -110,10 +110,11 @@ export class Leases {
   readonly #held = new Map<LeasedMessage, Held>();
   readonly #pending = new Set<Promise<unknown>>();
   readonly #releases = new Set<Promise<unknown>>();
-  readonly #delayed = new Map<LeasedMessage, NodeJS.Timeout>();
+  readonly #delayed: LeasedMessage[] = [];
   readonly #closed = new AbortController();
   readonly #timer = setInterval(() => this.#check(), checkInterval).unref();
   #acks: { message: LeasedMessage; resolve: () => void; reject: (error: Error) => void }[] = [];
+  #delayTimer: NodeJS.Timeout | undefined;
   #isAcking = false;
   #isRenewing = false;
 
@@ -217,17 +218,18 @@ export class Leases {
     this.#sendRelease([...open, ...open.flatMap((message) => this.#takeFollowers(message))], true);
   }
 
-  /** Releases a message that another consumer should process. An immediate release would return it to this one in a tight loop. */
+  /** Releases a message that another consumer should process. All waiting messages are released together, when the first is due. */
   releaseAfter(message: LeasedMessage, delay: number): void {
     this.setSettling(message, true);
     this.#releaseFollowers(message);
-    track(this.#pending, this.#call('SetVisibility', [message], { visibilityMs: delay + 30_000 }));
-    this.#delayed.set(message, setTimeout(() => this.#releaseDelayed(message), delay));
+    if (delay > 0) track(this.#pending, this.#call('SetVisibility', [message], { visibilityMs: delay + 30_000 }));
+    this.#delayed.push(message);
+    this.#delayTimer ??= setTimeout(() => this.#releaseDelayed(), delay);
   }
 
   /** Releases every message that is not settled, including those of running handlers. */
   releaseAll(): void {
-    [...this.#delayed.keys()].forEach((message) => this.#releaseDelayed(message));
+    this.#releaseDelayed();
     this.release([...this.#held].filter(([, held]) => !held.isStarted).map(([message]) => message));
     const started = [...this.#held.keys()].filter((message) => this.isOpen(message));
     started.forEach((message) => this.setSettling(message, true));
@@ -250,10 +252,10 @@ export class Leases {
     this.#closed.abort(new GoQueueError('TIMEOUT', 'the consumer was closed before the broker responded'));
   }
 
-  #releaseDelayed(message: LeasedMessage): void {
-    clearTimeout(this.#delayed.get(message));
-    this.#delayed.delete(message);
-    this.#sendRelease([message], true);
+  #releaseDelayed(): void {
+    clearTimeout(this.#delayTimer);
+    this.#delayTimer = undefined;
+    this.#sendRelease(this.#delayed.splice(0), true);
   }
 
   #releaseFollowers(message: LeasedMessage): void {

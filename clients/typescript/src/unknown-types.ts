@@ -4,8 +4,8 @@ export const typeHeader = 'message-type';
 export const maxTypeLength = 200;
 
 const maxTypes = 1000;
-/** A followed message that has not returned for this long, in ms, was handled by another consumer. */
-const takenAfter = 30_000;
+/** How long an observation holds, in ms. A followed message that stays away for longer was handled by another consumer. */
+const validFor = 30_000;
 
 /** The consumer has no handler for the message's type. `Consumer.run` leaves the message to other consumers for `unknownTypeTimeout`. */
 export class UnknownMessageTypeError extends Error {
@@ -13,12 +13,17 @@ export class UnknownMessageTypeError extends Error {
 }
 
 interface Sighting {
-  position: string;
+  /** Undefined after the followed message was dead-lettered. */
+  position: string | undefined;
   firstSeen: number;
   lastSeen: number;
+  timedOutAt: number;
 }
 
-/** Follows one message of each unknown type. If that message keeps returning for the whole timeout, no consumer handles the type. */
+/**
+ * Follows one message of each unknown type. If that message keeps returning for the whole timeout, no consumer handles the type.
+ * The finding expires, and covers only messages that are older than the timeout, because a newer consumer can start at any time.
+ */
 export class UnknownTypes {
   readonly #timeout: number;
   readonly #warn: (text: string) => void;
@@ -33,17 +38,32 @@ export class UnknownTypes {
     const name = (message.header(typeHeader) ?? '').slice(0, maxTypeLength);
     const position = `${message.topic}/${message.partition}/${message.offset}`;
     const now = performance.now();
-    for (const [type, { lastSeen }] of this.#types) if (now - lastSeen > takenAfter) this.#types.delete(type);
+    for (const [type, { lastSeen }] of this.#types) if (now - lastSeen > validFor) this.#types.delete(type);
 
     let sighting = this.#types.get(name);
     if (!sighting) {
       if (this.#types.size >= maxTypes || this.#timeout === 0) return false;
       this.#warn(`no handler for message type ${JSON.stringify(name)}; leaving such messages to other consumers for ${this.#timeout} ms`);
-      sighting = { position, firstSeen: now, lastSeen: now };
+      sighting = { position, firstSeen: now, lastSeen: now, timedOutAt: -Infinity };
       this.#types.set(name, sighting);
     }
 
-    if (sighting.position === position || sighting.lastSeen - sighting.firstSeen >= this.#timeout) sighting.lastSeen = now;
-    return sighting.lastSeen - sighting.firstSeen < this.#timeout;
+    if (sighting.position === undefined) {
+      sighting.position = position;
+      sighting.firstSeen = now;
+    }
+
+    let isOverdue = now - sighting.timedOutAt <= validFor && Date.now() - Number(message.timestamp) >= this.#timeout;
+    if (sighting.position === position) {
+      sighting.lastSeen = now;
+      if (now - sighting.firstSeen >= this.#timeout) {
+        sighting.timedOutAt = now;
+        isOverdue = true;
+      }
+
+      if (isOverdue) sighting.position = undefined;
+    }
+
+    return !isOverdue;
   }
 }

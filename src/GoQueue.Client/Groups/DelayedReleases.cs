@@ -9,10 +9,19 @@ internal sealed class DelayedReleases(TimeProvider time)
     private readonly Lock gate = new();
     private readonly Dictionary<GroupMessage, ITimer> waiting = [];
 
+    public ReleaseWindow Window { get; } = new(time);
+
     /// <param name="message">A message that is already closed in its run.</param>
     public void Add(GroupMessage message, TimeSpan delay)
     {
-        message.Lease.Extend(message.Offset, delay + LeaseMargin);
+        if (delay == TimeSpan.Zero)
+        {
+            message.Lease.Batcher.Add(SettlementOperation.GiveBackUnstarted, message.Lease, message.Offset, 1);
+            return;
+        }
+
+        // Rounded, because only equal extensions share a request.
+        message.Lease.Extend(message.Offset, TimeSpan.FromSeconds(Math.Ceiling(delay.TotalSeconds)) + LeaseMargin);
         lock (gate)
         {
             waiting[message] = time.CreateTimer(_ => Release(message), null, delay, Timeout.InfiniteTimeSpan);

@@ -127,8 +127,8 @@ public sealed class GroupMessage : ConsumedMessage
     }
 
     /// <summary>
-    /// Releases the message after a delay, without counting a failed attempt. Use it for a message that another consumer of the group
-    /// should process. The message counts towards this consumer's in-flight limit until the delay ends.
+    /// Releases the message after a delay, without counting a failed attempt. The message counts towards this consumer's in-flight
+    /// limit until the delay ends.
     /// </summary>
     /// <param name="delay">At most an hour. Disposing the consumer ends the delay.</param>
     public void ReleaseAfter(TimeSpan delay)
@@ -143,6 +143,12 @@ public sealed class GroupMessage : ConsumedMessage
             lease.Batcher.DelayedReleases.Add(this, delay);
         }
     }
+
+    /// <summary>
+    /// Releases a message that another consumer of the group should process, without counting a failed attempt. The consumer holds the
+    /// message for up to 1.5 s, and after the release starts no poll for up to 0.5 s. The message returns if no other consumer takes it.
+    /// </summary>
+    public void ReleaseToOthers() => ReleaseAfter(lease?.Batcher.DelayedReleases.Window.Reserve() ?? TimeSpan.Zero);
 
     private void Return(in SettlementOperation operation)
     {

@@ -271,8 +271,6 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         ConsumerGroupSettings? group = await settings.GetAsync(stop).ConfigureAwait(false);
         if (group is not null && context.KeepsKeyOrder)
         {
-            // The nack would revoke these leases, and the broker would count them as deliveries.
-            order.FollowersOf(message).ForEach(static next => next.Lease.Settle(next.Offset, SettlementOperation.GiveBackUnstarted));
             message.Nack(reason: reason); // The broker applies the group's retry settings and holds back the key.
             return false;
         }

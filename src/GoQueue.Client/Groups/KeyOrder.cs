@@ -32,21 +32,6 @@ internal sealed class KeyOrder
         }
     }
 
-    /// <summary>Returns the waiting messages of the key that arrived in the same response.</summary>
-    public List<GroupMessage> FollowersOf(GroupMessage message)
-    {
-        List<GroupMessage> followers = [];
-        lock (gate)
-        {
-            for (GroupMessage? next = message.Follower; next is not null; next = next.Follower)
-            {
-                followers.Add(next);
-            }
-        }
-
-        return followers.FindAll(next => next.Lease.Returned is not null && next.Lease.Returned == message.Lease.Returned);
-    }
-
     /// <summary>Marks the message as finished and returns the next waiting message of its key, if any.</summary>
     public GroupMessage? End(GroupMessage message)
     {

@@ -63,6 +63,8 @@ internal sealed class LeaseRun
 
     public bool IsOpen(long offset) => (Volatile.Read(ref open[(int)(offset - First) >> 6]) & BitOf(offset)) != 0;
 
+    public bool IsHandedOut(long offset) => IsSet(handedOut, offset);
+
     /// <summary>Whether the message was taken away before the user had settled it.</summary>
     public bool IsLost(long offset) => IsSet(Volatile.Read(ref lost), offset);
 

@@ -115,18 +115,24 @@ internal sealed partial class MessageSource
                         Poll = poll,
                     }),
             ];
-            List<GroupMessage>? linked = MessageSpans.AreWanted ? [] : null;
+            List<GroupMessage>? decoded = MessageSpans.AreWanted || returned is not null ? [] : null;
             try
             {
                 foreach (Range batches in one.Batches)
                 {
-                    Decode(response.Span[batches], runs, partition.Name, linked);
+                    Decode(response.Span[batches], runs, partition.Name, decoded);
                 }
 
-                RecordReceive(one.Topic, runs, linked, began);
+                RecordReceive(one.Topic, runs, MessageSpans.AreWanted ? decoded : null, began);
             }
             finally
             {
+                if (returned is not null)
+                {
+                    decoded!.ForEach(returned.Received);
+                    decoded.ForEach(queue.Add);
+                }
+
                 foreach (LeaseRun run in runs)
                 {
                     run.Filled();
@@ -170,8 +176,8 @@ internal sealed partial class MessageSource
 
     /// <summary>Puts the leased messages into the queue; the batches may hold others.</summary>
     /// <param name="runs">In offset order.</param>
-    /// <param name="linked">Collects the messages for the poll's span; null if tracing is off.</param>
-    private void Decode(ReadOnlySpan<byte> batches, LeaseRun[] runs, PartitionName partition, List<GroupMessage>? linked)
+    /// <param name="decoded">Collects the messages for the poll's span, and those of an ordered group, which the caller queues.</param>
+    private void Decode(ReadOnlySpan<byte> batches, LeaseRun[] runs, PartitionName partition, List<GroupMessage>? decoded)
     {
         int at = 0;
         foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches))
@@ -200,8 +206,11 @@ internal sealed partial class MessageSource
                 if (at < runs.Length && record.Offset.Value >= runs[at].First && runs[at].TryOpen(record.Offset.Value))
                 {
                     GroupMessage message = new(runs[at], new MessageView(record, header.Lane, header.LeaderEpoch.Value));
-                    linked?.Add(message);
-                    queue.Add(message);
+                    decoded?.Add(message);
+                    if (message.Lease.Returned is null)
+                    {
+                        queue.Add(message);
+                    }
                 }
             }
         }

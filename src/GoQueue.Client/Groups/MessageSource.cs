@@ -101,6 +101,12 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
                     break;
                 }
 
+                if (context.DelayedReleases.Window.PollDelay is { Ticks: > 0 } delay)
+                {
+                    await Task.Delay(delay, context.Client.Time, cutting.Token).ConfigureAwait(false);
+                    continue;
+                }
+
                 try
                 {
                     await PollAsync(messages, bytes).ConfigureAwait(false);

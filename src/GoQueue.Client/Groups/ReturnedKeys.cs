@@ -10,12 +10,36 @@ namespace GoQueue.Client.Groups;
 internal sealed class ReturnedKeys
 {
     private readonly ConcurrentDictionary<uint, long> offsets = new(); // by hash, as the broker does it
+    private readonly List<(uint Key, LeaseRun Run, long Offset)> received = [];
 
-    public void Add(GroupMessage message)
+    /// <summary>Call this for every message of the response before a reader can take any of them.</summary>
+    public void Received(GroupMessage message)
     {
         if (message.Key is { } key)
         {
-            offsets.AddOrUpdate(Murmur3.Hash(key), message.Offset, (_, other) => Math.Min(other, message.Offset));
+            received.Add((Murmur3.Hash(key), message.Lease, message.Offset));
+        }
+    }
+
+    /// <summary>
+    /// Call this before returning a message. It releases the unstarted later messages of the key, because the broker would count their
+    /// revoked leases as deliveries.
+    /// </summary>
+    public void Add(GroupMessage message)
+    {
+        if (message.Key is null)
+        {
+            return;
+        }
+
+        uint returned = Murmur3.Hash(message.Key);
+        offsets.AddOrUpdate(returned, message.Offset, (_, other) => Math.Min(other, message.Offset));
+        foreach ((uint key, LeaseRun run, long offset) in received)
+        {
+            if (key == returned && offset > message.Offset && !run.IsHandedOut(offset))
+            {
+                run.Settle(offset, SettlementOperation.GiveBackUnstarted);
+            }
         }
     }
 

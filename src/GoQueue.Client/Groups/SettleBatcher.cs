@@ -23,6 +23,7 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
 
     private readonly Lock gate = new();
     private readonly Dictionary<SettlementOperation, SettleBatch> collecting = [];
+    private readonly Queue<SettleBatch> sending = []; // These batches no longer grow.
     private readonly HashSet<SettleBatch> pending = [];
     private bool isSending;
 
@@ -75,18 +76,31 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
         }
     }
 
+    /// <summary>An extension must precede the end of its lease, and the release of a key's later messages must precede a nack.</summary>
+    private static int RankOf(SettleBatch batch) =>
+        batch.Operation switch
+        {
+            { Settlement: Settlement.Extend } => 0,
+            { Settlement: Settlement.Nack or Settlement.GiveBack, IsUnstarted: false } => 2,
+            _ => 1,
+        };
+
     private SettleBatch? Take()
     {
         lock (gate)
         {
-            foreach (SettleBatch batch in collecting.Values)
+            if (sending.Count == 0)
             {
-                collecting.Remove(batch.Operation);
-                return batch;
+                foreach (SettleBatch collected in collecting.Values.OrderBy(RankOf))
+                {
+                    sending.Enqueue(collected);
+                }
+
+                collecting.Clear();
             }
 
-            isSending = false;
-            return null;
+            isSending = sending.TryDequeue(out SettleBatch? batch);
+            return batch;
         }
     }
 

@@ -22,7 +22,7 @@ internal sealed class MessageDispatcher(
     private static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, HandlerRegistration> handlers = new(StringComparer.Ordinal);
-    private readonly UnknownTypes unknownTypes = new(options.UnknownTypeTimeout);
+    private readonly UnknownTypes unknownTypes = new(options.UnknownTypeTimeout, TimeProvider.System);
     private HandlerRegistration? rawHandler;
     private int inFlight;
 
@@ -175,7 +175,7 @@ internal sealed class MessageDispatcher(
             log.LeavingUnknownType(group, type, options.UnknownTypeTimeout);
         }
 
-        context.Delivery.ReleaseAfter(UnknownTypes.ReleaseDelay);
+        context.Delivery.ReleaseToOthers();
     }
 
     /// <summary>Returns null after dead-lettering the message.</summary>

@@ -19,7 +19,6 @@ _MIN_LEASE_SECONDS = 1
 _MAX_LEASE_SECONDS = 12 * 3600
 # The broker gets this long to confirm a lease that seems to have expired, for example after the event loop was blocked.
 _LAST_RENEWAL_SECONDS = 2
-_UNKNOWN_TYPE_DELAY_SECONDS = 1
 _MAX_REASON_CHARACTERS = 16_000
 
 
@@ -76,7 +75,8 @@ class Delivery:
         if error is None:
             return message.settled if message.in_transaction else await self._settle("ack")
         if isinstance(error, UnknownMessageType) and self._unknown_types.should_leave(message):
-            self._settler.spawn(self._release_later())
+            await release_rest()
+            self._settler.release_to_others(message.receipt)
         elif isinstance(error, (Reject, UnknownMessageType)):
             log.warning("Dead-lettering %s: %s", message, error)
             return await self._settle("reject", reason=_reason(str(error)))
@@ -91,15 +91,6 @@ class Delivery:
             await release_rest()
             await self._settle("nack", reason=_reason("".join(lines)))
         return False
-
-    async def _release_later(self) -> None:
-        """An immediate release would return the message to this worker in a tight loop."""
-        try:
-            await self._settler.send("visibility", [self.message.receipt], visibility_ms=30_000)
-            await asyncio.sleep(_UNKNOWN_TYPE_DELAY_SECONDS)
-            await self._settler.release_unstarted([self.message.receipt])
-        except Exception as error:
-            log.warning("Cannot release %s; the broker redelivers the message when its lease expires: %s", self.message, error)
 
     async def _renew(self, expires_at: float) -> str:
         """Renews the lease until the task is cancelled. Returns the cause if the lease is lost."""

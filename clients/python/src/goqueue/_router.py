@@ -1,5 +1,6 @@
 """Selects a handler by the `message-type` header."""
 
+import math
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -14,8 +15,8 @@ F = TypeVar("F", bound=Callable[[Any, LeasedMessage], object])
 
 _MAX_TYPES = 1000
 _MAX_TYPE_CHARACTERS = 200
-# A followed message that has not returned for this long was handled by another worker.
-_TAKEN_AFTER_SECONDS = 30
+# How long an observation holds. A followed message that stays away for longer was handled by another worker.
+_VALID_SECONDS = 30
 
 
 class UnknownMessageType(Exception):
@@ -52,13 +53,17 @@ class Router:
 
 @dataclass
 class _Sighting:
-    position: str
+    position: str | None  # None after the followed message was dead-lettered
     first_seen: float
     last_seen: float
+    timed_out_at: float = -math.inf
 
 
 class UnknownTypes:
-    """Follows one message of each unknown type. If that message keeps returning for the whole timeout, no worker handles the type."""
+    """Follows one message of each unknown type. If that message keeps returning for the whole timeout, no worker handles the type.
+
+    The finding expires, and covers only messages that are older than the timeout, because a newer worker can start at any time.
+    """
 
     def __init__(self, timeout: float) -> None:
         self._timeout = timeout
@@ -66,13 +71,20 @@ class UnknownTypes:
 
     def should_leave(self, message: LeasedMessage) -> bool:
         name, now = (message.header(TYPE_HEADER) or "")[:_MAX_TYPE_CHARACTERS], time.monotonic()
-        self._types = {one: seen for one, seen in self._types.items() if now - seen.last_seen <= _TAKEN_AFTER_SECONDS}
+        self._types = {one: seen for one, seen in self._types.items() if now - seen.last_seen <= _VALID_SECONDS}
         if name not in self._types:
             if len(self._types) >= _MAX_TYPES or self._timeout == 0:
                 return False
             log.warning("No handler for message type %r; leaving such messages to other workers for %g s", name, self._timeout)
             self._types[name] = _Sighting(str(message), now, now)
         sighting = self._types[name]
-        if sighting.position == str(message) or sighting.last_seen - sighting.first_seen >= self._timeout:
+        if sighting.position is None:
+            sighting.position, sighting.first_seen = str(message), now
+        is_overdue = now - sighting.timed_out_at <= _VALID_SECONDS and time.time() - message.timestamp.timestamp() >= self._timeout
+        if sighting.position == str(message):
             sighting.last_seen = now
-        return sighting.last_seen - sighting.first_seen < self._timeout
+            if now - sighting.first_seen >= self._timeout:
+                sighting.timed_out_at, is_overdue = now, True
+            if is_overdue:
+                sighting.position = None
+        return not is_overdue

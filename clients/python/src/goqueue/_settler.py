@@ -2,11 +2,17 @@
 
 import asyncio
 from collections.abc import Coroutine
+from contextlib import suppress
 from typing import Any
 
 from ._errors import GoQueueError, parse_error
-from ._session import Session, fields, path
+from ._release_window import ReleaseWindow
+from ._session import Session, fields, log, path
 from ._transport import AsyncTransport
+
+# The lease of a held message outlasts the wait for the release window.
+_HOLD_MILLIS = 30_000
+_MAX_RECEIPTS = 1000
 
 
 class Settler:
@@ -18,6 +24,9 @@ class Settler:
         self._group = group
         self._acks: dict[str, asyncio.Future[None]] = {}
         self._knows_unstarted = True
+        self._to_extend: list[str] = []
+        self._to_release: list[str] = []
+        self.release_window = ReleaseWindow()
         self.tasks: set[asyncio.Task[None]] = set()
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> None:
@@ -39,6 +48,31 @@ class Settler:
                 raise
             self._knows_unstarted = False  # An older broker rejects the field.
             await self.send("visibility", receipts, visibility_ms=0)
+
+    def release_to_others(self, receipt: str) -> None:
+        """Holds a message that another worker should process, and releases it in the next release window."""
+        delay = self.release_window.reserve()
+        if delay > 0:
+            if not self._to_extend:
+                self.spawn(self._extend_held())
+            self._to_extend.append(receipt)
+        if not self._to_release:
+            self.spawn(self._release_held(delay))
+        self._to_release.append(receipt)
+
+    async def _extend_held(self) -> None:
+        receipts, self._to_extend = self._to_extend, []
+        with suppress(Exception):  # The release has overtaken this request, or reports the same error.
+            await self.send("visibility", receipts, visibility_ms=_HOLD_MILLIS)
+
+    async def _release_held(self, delay: float) -> None:
+        await asyncio.sleep(delay)
+        receipts, self._to_release = self._to_release, []
+        try:
+            for first in range(0, len(receipts), _MAX_RECEIPTS):
+                await self.release_unstarted(receipts[first : first + _MAX_RECEIPTS])
+        except Exception as error:
+            log.warning("Cannot release messages of an unknown type; the broker redelivers them when their leases expire: %s", error)
 
     async def ack(self, receipt: str) -> None:
         if not self._acks:

@@ -148,6 +148,9 @@ class _Run:
             if len(self._running) >= self._options.concurrency:
                 await asyncio.wait(self._running, timeout=_STOP_CHECK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
                 continue
+            if delay := self._settler.release_window.poll_delay():
+                await asyncio.sleep(delay)
+                continue
             chains: dict[object, deque[Delivery]] = {}
             for delivery in await self._poll():
                 message = delivery.message

@@ -39,6 +39,12 @@ internal sealed class ScriptedGroup
     /// <summary>Partitions that members get messages of.</summary>
     public int[] Readable { get; set; } = [];
 
+    /// <summary>The response to Describe; null fails with UNKNOWN_GROUP.</summary>
+    public GroupsDescribeResponse? Description { get; set; }
+
+    /// <summary>Overrides the size of each poll, which otherwise depends on the consumer's speed.</summary>
+    public int? PollSize { get; set; }
+
     public int Joins { get; private set; }
 
     /// <summary>Offsets that are leased now.</summary>
@@ -79,7 +85,7 @@ internal sealed class ScriptedGroup
             lock (gate)
             {
                 news = changed.Task;
-                int room = request.MaxMessages;
+                int room = PollSize ?? request.MaxMessages;
                 foreach (
                     (string topic, var stored) in metadata.Topics.Where(topic => request.HasMember || request.Topics.Contains(topic.Key))
                 )
@@ -138,7 +144,7 @@ internal sealed class ScriptedGroup
                 GroupsSetVisibilityRequest extend = Note(GroupsSetVisibilityRequest.Parser, request);
                 return (Settle(extend.VisibilityMs == 0 ? "Return" : "Extend", extend.Leases, null, extend.VisibilityMs), ErrorCode.None);
             case "Describe":
-                return (null, ErrorCode.UnknownGroup);
+                return (Description, ErrorCode.UnknownGroup);
             case "Join":
                 GroupsJoinRequest join = Note(GroupsJoinRequest.Parser, request);
                 Joins++;

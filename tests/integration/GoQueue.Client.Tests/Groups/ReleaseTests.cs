@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using GoQueue.Client.Tests.Fixtures;
+using GoQueue.Contracts.V1;
+using GoQueue.Testing;
+
+namespace GoQueue.Client.Tests.Groups;
+
+/// <summary>Releases that must not cost an attempt. The clock stands still, so the consumer releases nothing for being slow.</summary>
+public sealed class ReleaseTests
+{
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(4, true)]
+    [InlineData(1, false)]
+    [InlineData(4, false)]
+    public async Task The_later_messages_of_a_key_are_released_as_unstarted_before_a_nack(int concurrency, bool throws)
+    {
+        await using ClientFixture fixture = await ClientFixture.StartAsync();
+        fixture.Server.AddTopic("t");
+        ScriptedGroup group = fixture.Server.Group;
+        group.PollSize = 3;
+        group.Description = new() { Order = GroupOrder.Key, Settings = new() };
+        await fixture.WhileTimePassesAsync(() => fixture.SendAsync("t", ["a", "other", "a"], key: value => value));
+        using CancellationTokenSource stop = new();
+
+        Task running = fixture
+            .GroupConsumer(
+                new()
+                {
+                    Group = "g",
+                    Topics = ["t"],
+                    Concurrency = concurrency,
+                }
+            )
+            .RunAsync(HandleAsync, stop.Token);
+        await Eventually.TrueAsync(() => group.Acked(0).Length == 3, "all messages are acknowledged");
+        await stop.CancelAsync();
+        await fixture.WhileTimePassesAsync(() => running);
+
+        Assert.Equal(
+            [("Return", 2L), ("Nack", 0L)],
+            group.Settled.Where(part => part.Call != "Ack").Select(part => (part.Call, part.First))
+        );
+        Assert.True(Assert.Single(group.Requests.OfType<GroupsSetVisibilityRequest>()).Unstarted);
+
+        Task HandleAsync(GroupMessage message, CancellationToken cancellationToken)
+        {
+            if (message is { Offset: 0, Attempt: 1 })
+            {
+                if (throws)
+                {
+                    throw new FormatException();
+                }
+
+                message.Nack();
+            }
+
+            return Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task A_consumer_leaves_a_released_message_at_the_broker_until_the_release_window_ends()
+    {
+        await using ClientFixture fixture = await GroupConsumerTests.StartAsync(1, systemTime: false);
+        ScriptedGroup group = fixture.Server.Group;
+        TimeSpan restOfWindow = TimeSpan.FromMilliseconds(377);
+        fixture.Time.Advance(TimeSpan.FromMilliseconds(2500 - (fixture.Time.GetUtcNow().ToUnixTimeMilliseconds() % 2000)) - restOfWindow);
+        DateTimeOffset end = fixture.Time.GetUtcNow() + restOfWindow;
+        ConcurrentQueue<TimeSpan> timers = new();
+        fixture.Time.BeforeTimer = timers.Enqueue;
+        using CancellationTokenSource stop = new();
+
+        Task running = fixture.GroupConsumer().RunAsync(HandleAsync, stop.Token);
+        await Eventually.TrueAsync(() => timers.Contains(restOfWindow) && group.InFlight == 0, "polling waits, and the message is free");
+        int polls = group.Requests.OfType<GroupsPollRequest>().Count();
+        fixture.Time.SetUtcNow(end);
+        await fixture.WhileTimePassesAsync(() => Eventually.TrueAsync(() => group.Acked(0).Length == 1, "polling resumes"));
+        await stop.CancelAsync();
+        await fixture.WhileTimePassesAsync(() => running);
+
+        Assert.InRange(polls, 1, 2); // The second poll can start before the handler.
+
+        Task HandleAsync(GroupMessage message, CancellationToken cancellationToken)
+        {
+            if (fixture.Time.GetUtcNow() < end)
+            {
+                message.ReleaseToOthers();
+            }
+
+            return Task.CompletedTask;
+        }
+    }
+}
