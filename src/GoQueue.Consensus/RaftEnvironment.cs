@@ -38,4 +38,7 @@ public sealed record RaftEnvironment
 
     /// <summary>The result of <see cref="RestartQuery.FindUnconfirmedQuorumAsync"/>. The stored commit index is then not trusted.</summary>
     public bool MissedUnconfirmedStart { get; init; }
+
+    /// <summary>True if this incarnation has run before. An empty log may then have lost its entries.</summary>
+    public bool IsRestart { get; init; }
 }

@@ -26,7 +26,9 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
     private readonly CancellationTokenSource stopping = new();
     private readonly Lock gate = new();
     private volatile bool isClosed =
-        environment.Peers is not null && options.RestartWait > TimeSpan.Zero && (start.Entries.Count > 0 || start.Snapshot is not null);
+        environment.Peers is not null
+        && options.RestartWait > TimeSpan.Zero
+        && (environment.IsRestart || start.Entries.Count > 0 || start.Snapshot is not null);
     private volatile bool isEstablished;
     private volatile NodeId[] complete = []; // the voters whose logs have every committed entry
     private volatile NodeId[] missing = []; // the voters without which the quorum has started; written under the gate

@@ -80,6 +80,7 @@ internal sealed class ClusterComposition(
         ];
         RaftEnvironment raftSide = RaftEnvironment(transport) with
         {
+            IsRestart = wasFormed,
             MissedUnconfirmedStart = wasFormed && await RestartQuery.FindUnconfirmedQuorumAsync(transport, others, time, cancellationToken),
         };
 

@@ -59,11 +59,13 @@ public class ClusterTests
         }
     }
 
-    [Fact]
-    public async Task An_older_copy_does_not_vote_for_a_lagging_voter_that_has_not_restarted()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_older_copy_does_not_vote_for_a_lagging_voter_that_has_not_restarted(bool isEmpty)
     {
         await using TestCluster cluster = await StartAsync();
-        await ReturnWithOlderCopyBesideLaggingVoterAsync(cluster);
+        await ReturnWithOlderCopyBesideLaggingVoterAsync(cluster, isEmpty);
 
         Assert.False((await cluster[3].Log.ReadIndexAsync(CancellationToken.None)).IsOk);
         cluster[1].Start();
@@ -342,7 +344,7 @@ public class ClusterTests
     private Task<TestCluster> StartAsync(int voters = 3, RaftOptions? options = null) => TestCluster.StartAsync(voters, options, Engine);
 
     /// <summary>Leaves the first node stopped. Only it has the second topic.</summary>
-    private static async Task ReturnWithOlderCopyBesideLaggingVoterAsync(TestCluster cluster)
+    private static async Task ReturnWithOlderCopyBesideLaggingVoterAsync(TestCluster cluster, bool isEmpty = false)
     {
         Action restore = await CopyWithOneTopicAsync(cluster[2]);
         await TestCluster.CatchUpAsync(cluster[3]);
@@ -352,6 +354,11 @@ public class ClusterTests
         cluster[1].Crash(CrashMode.DropUnflushed);
         cluster[2].Crash(CrashMode.DropUnflushed);
         restore();
+        if (isEmpty)
+        {
+            cluster[2].DeleteLog();
+        }
+
         await Eventually.TrueAsync(() => cluster[3].Status.Leader != cluster[3].Member.Node, "an isolated leader steps down");
         cluster.Network.Heal();
         cluster[2].Start();

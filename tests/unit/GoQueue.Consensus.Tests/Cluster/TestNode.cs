@@ -30,6 +30,7 @@ internal sealed class TestNode(MemoryNetwork network, QuorumMember member, Genes
     private TurnThreads? loop;
     private TurnThreads? background;
     private int runs;
+    private Guid? started;
 
     public QuorumMember Member { get; private set; } = member;
 
@@ -56,10 +57,12 @@ internal sealed class TestNode(MemoryNetwork network, QuorumMember member, Genes
             Background = background,
             Time = Clock,
             Peers = transport,
+            IsRestart = started == Member.Incarnation,
             Seed = (Member.Port * 1000) + runs++,
             Logger = NullLogger.Instance,
             Meters = null,
         };
+        started = Member.Incarnation;
         Log = open(Disk.Root, genesis, options, environment);
     }
 
@@ -103,6 +106,9 @@ internal sealed class TestNode(MemoryNetwork network, QuorumMember member, Genes
         Disk.Crash(mode);
         Leave(isSeen);
     }
+
+    /// <summary>Deletes the files of the metadata log, but keeps the incarnation.</summary>
+    public void DeleteLog() => Disk = new VirtualDisk(Member.Port);
 
     /// <summary>Comes back under its old name with an empty disk.</summary>
     public void Wipe()
