@@ -202,11 +202,35 @@ internal sealed class ClusterComposition(
 
     private RaftMetadataLog OpenMetadata(Genesis genesis, RaftEnvironment environment)
     {
+        CheckFounderHasMetadata(genesis);
         ILogDirectory directory = claim.Directory.Subdirectory(MetadataDirectory);
         claim.Directory.Sync();
         return genesis.Engine == MetadataEngine.DotNext
             ? DotNextQuorum.Open(directory, genesis, raft, environment)
             : RaftMetadataLog.Open(directory, genesis, raft, environment);
+    }
+
+    /// <summary>
+    /// Without its log, a node that formed the cluster alone knows of no other voter. It would elect itself and serve a second, empty
+    /// cluster with the same ID. A node creates the partitions directory only after its metadata log.
+    /// </summary>
+    private void CheckFounderHasMetadata(Genesis genesis)
+    {
+        ILogDirectory data = claim.Directory;
+        bool isFounder = genesis.Voters.Count == 1 && genesis.Voters[0].Incarnation == claim.Identity.Incarnation;
+        if (!isFounder || !data.Exists("partitions"))
+        {
+            return;
+        }
+
+        if (!data.Exists(MetadataDirectory) || !data.Subdirectory(MetadataDirectory).List().Any(static entry => entry.IsDirectory))
+        {
+            throw new StartupException(
+                ExitCodes.DataDirectoryRefused,
+                $"the metadata log in {data.Path}/{MetadataDirectory} is missing. If the cluster has other nodes, start this node with "
+                    + "an empty data directory and with --peers. Otherwise restore a backup. Nothing was changed."
+            );
+        }
     }
 
     /// <summary>Checks that the configured engine matches the cluster's. Different engines cannot elect a leader together.</summary>

@@ -38,6 +38,22 @@ public sealed class MetadataEngineTests
     }
 
     [Fact]
+    public async Task A_node_that_formed_its_cluster_alone_does_not_start_without_its_metadata_log()
+    {
+        using TempFolder folder = new();
+        await using (TestNode node = await TestNode.StartAsync(["metadata.engine=builtin"], folder: folder.Path))
+        {
+            await node.CreateTopicAsync("kept");
+        }
+
+        Directory.Delete(Path.Combine(folder.Path, "metadata"), recursive: true);
+
+        StartupException refused = await Assert.ThrowsAsync<StartupException>(() => OpenAsync(folder.Path, "metadata.engine=builtin"));
+        Assert.Equal(ExitCodes.DataDirectoryRefused, refused.ExitCode);
+        Assert.Contains("is missing", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_that_starts_alone_has_the_builtin_engine()
     {
         await using TestNode node = await TestNode.StartAsync();
