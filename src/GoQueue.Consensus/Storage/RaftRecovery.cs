@@ -254,8 +254,9 @@ internal sealed class RaftRecovery
         if (log.Recovery.CorruptRanges is [CorruptRange damage, ..])
         {
             throw Unusable(
-                $"entries {damage.Start.Value + 1} to {damage.End.Value} are corrupt on disk; if the cluster has other voters, move "
-                    + "this directory away and start the node, which then copies their log"
+                $"entries {damage.Start.Value + 1} to {damage.End.Value} are corrupt on disk; if the cluster has other voters, first "
+                    + "start all of them and wait for a controller, then move this directory away and start the node (see \"Repairing a "
+                    + "corrupt metadata log\" in the runbook)"
             );
         }
     }
