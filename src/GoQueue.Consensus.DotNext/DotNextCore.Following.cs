@@ -21,18 +21,36 @@ internal sealed partial class DotNextCore
     /// <summary>True if the next entries that this voter needs exist only in the leader's snapshot.</summary>
     private bool needsSnapshot;
     private ArrivingSnapshot? arriving;
+    private readonly DemotionCheck demotion = new();
     private readonly Dictionary<MemberId, RaftSnapshot> sending = []; // A transfer finishes even if a newer snapshot exists.
 
     /// <summary>False from the moment a demotion is logged, because DotNext may stop replicating before it reports the commit.</summary>
-    private bool IsPushedTo => Active.IsVoter(Self) && !Configuration.IsLearner(Self);
+    private bool IsPushedTo => Active.IsVoter(Self) && !Configuration.IsLearner(Self) && commit >= demotion.LearnerAt;
 
     /// <summary>Called when DotNext on the leader would send a snapshot to this member.</summary>
     public void RequireSnapshot() => Post(() => needsSnapshot = true);
 
     private void ServeFollowers() => environment.Peers?.OnCall(PeerMessageKind.RaftFollow, HandleFollowRequestAsync);
 
+    private NodeId[] MembersToAskAboutDemotion()
+    {
+        lock (gate)
+        {
+            return IsPushedTo && Leader is null ? [.. Active.Members.Select(static member => member.Node)] : [];
+        }
+    }
+
     private async ValueTask<Result<PeerReply>> HandleFollowRequestAsync(PeerMessage call, CancellationToken token)
     {
+        MemberId from = new(call.From, call.Incarnation);
+        if (DemotionCheck.IsQuery(call.Payload.Span))
+        {
+            lock (gate)
+            {
+                return DemotionCheck.Reply(Active.IsLearner(from) ? commit : 0);
+            }
+        }
+
         if (FollowLogRequest.Read(call.Payload.Span) is not { } request)
         {
             return new Error(ErrorCode.MalformedRequest, "the metadata log request is malformed");
@@ -40,7 +58,6 @@ internal sealed partial class DotNextCore
 
         try
         {
-            MemberId from = new(call.From, call.Incarnation);
             Task? news = await InvokeAsync<Task?>(
                 response => response.SetResult(Configuration.IsMember(from) ? WhenLogAdvances(from, request) : null),
                 token

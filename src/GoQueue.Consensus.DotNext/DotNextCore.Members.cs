@@ -166,30 +166,15 @@ internal sealed partial class DotNextCore
         }
 
         activated = Active;
-        _ = ActivateAsync(
-            storage,
-            [.. Active.Voters.Select(voter => MemberNames.EndPointOf(MemberId.Of(voter)))],
-            configurations.FindLast(entry => entry.Configuration == activated).Index
-        );
+        long index = configurations.FindLast(entry => entry.Configuration == activated).Index;
+        _ = ActivateAsync(storage, [.. Active.Voters.Select(voter => MemberNames.EndPointOf(MemberId.Of(voter)))], index);
     }
 
     private async Task ActivateAsync(IClusterConfigurationStorage<EndPoint> members, IReadOnlyCollection<EndPoint> voters, long index)
     {
         try
         {
-            IClusterConfiguration<EndPoint> current = await members.LoadConfigurationAsync(ended.Token);
-            IClusterConfiguration<EndPoint> next = current;
-            foreach (EndPoint gone in current.Members.Except(voters))
-            {
-                next = next.Remove(gone);
-            }
-
-            foreach (EndPoint voter in voters)
-            {
-                next = next.Add(voter);
-            }
-
-            await members.SaveConfigurationAsync(next, index, ended.Token);
+            await DotNextSetup.ReplaceVotersAsync(members, voters, index, ended.Token);
         }
         catch (OperationCanceledException)
         {

@@ -42,7 +42,8 @@ internal sealed partial class DotNextCore
         cluster.LeaderChanged += (_, _) => wake();
         cluster.LeaderChanged += (_, _) => RequestRound(); // A new leader may act only after its first round.
         ServeFollowers();
-        running = Task.WhenAll(RunAsync(cluster), FollowAsync(), new EarlyElection(cluster, options, environment).RunAsync(ended.Token));
+        Task following = Task.WhenAll(FollowAsync(), demotion.RunAsync(environment, MembersToAskAboutDemotion, ended.Token));
+        running = Task.WhenAll(RunAsync(cluster), following, new EarlyElection(cluster, options, environment).RunAsync(ended.Token));
     }
 
     public void Abstain(bool abstains)

@@ -51,4 +51,27 @@ internal static class DotNextSetup
     /// from the upper half of the usual range.
     /// </summary>
     private static TimeSpan LowerTimeout(RaftOptions options) => (options.ElectionTimeoutMin + options.ElectionTimeoutMax) / 2;
+
+    /// <summary>Replaces the stored voters with those of the configuration entry at <paramref name="index"/>.</summary>
+    public static async Task ReplaceVotersAsync(
+        IClusterConfigurationStorage<EndPoint> members,
+        IReadOnlyCollection<EndPoint> voters,
+        long index,
+        CancellationToken cancellationToken
+    )
+    {
+        IClusterConfiguration<EndPoint> current = await members.LoadConfigurationAsync(cancellationToken);
+        IClusterConfiguration<EndPoint> next = current;
+        foreach (EndPoint gone in current.Members.Except(voters))
+        {
+            next = next.Remove(gone);
+        }
+
+        foreach (EndPoint voter in voters)
+        {
+            next = next.Add(voter);
+        }
+
+        await members.SaveConfigurationAsync(next, index, cancellationToken);
+    }
 }

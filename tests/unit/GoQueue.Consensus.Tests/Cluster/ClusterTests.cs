@@ -107,6 +107,22 @@ public class ClusterTests
     }
 
     [Fact]
+    public async Task A_member_that_missed_its_demotion_catches_up()
+    {
+        await using TestCluster cluster = await StartAsync();
+        TestNode follower = await cluster.FollowerAsync();
+        TestNode leader = await cluster.LeaderAsync();
+        await follower.Log.DecideAsync(Create(1));
+        await follower.StopAsync();
+        Assert.Null(await leader.Log.DemoteAsync(follower.Member.Node, follower.Member.Incarnation, CancellationToken.None));
+        await leader.Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(2));
+
+        follower.Start();
+
+        await Eventually.TrueAsync(() => follower.Log.Image.TopicCount == 2, "the demoted member fetches the log");
+    }
+
+    [Fact]
     public async Task A_read_on_a_follower_sees_what_was_answered_elsewhere_before_it()
     {
         await using TestCluster cluster = await StartAsync();
