@@ -10,7 +10,8 @@ namespace GoQueue.Broker.Backups.Cuts;
 
 /// <summary>
 /// Completes <c>goqueue cluster recover</c> on the node's next start, when its store is known and before its partitions open. A partition
-/// that is longer in the lost cluster's newest backup than on the survivor's disk is replaced by the backup's copy. The store is only read.
+/// that is longer in the lost cluster's newest backup and its later tiered ranges than on the survivor's disk is replaced by that copy.
+/// The store is only read.
 /// </summary>
 public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment environment, MetadataImage image, ILogDirectory data)
 {
@@ -76,38 +77,71 @@ public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment envir
             {
                 Log($"{partition} is only in backup {name.Id}; restore it with `goqueue backup restore --backup {name.Id} --topic NAME`");
             }
-            else if (IsLonger(copy, partitions))
+            else
             {
-                Result<bool> result = await BackupSteps.CatchAsync(() => ReplaceAsync(cut, copy, topic, partitions, cancellationToken));
-                bool isDamaged = result.Error.Code is ErrorCode.CorruptLog or ErrorCode.ObjectNotFound;
-                BackupSteps.ThrowIfFailed(isDamaged ? null : result.Error);
-                Log(
-                    isDamaged
-                        ? $"{partition} keeps its shorter log, because {result.Error.Detail}"
-                        : $"{partition} continues from backup {name.Id} at offset {copy.CutEnd}; "
-                            + $"any former log is in {copy.Partition}{ReplacedSuffix}, which can be deleted"
-                );
+                await AdoptPartitionAsync(cut, copy, topic, partitions, cancellationToken);
             }
         }
 
         return true;
     }
 
-    /// <summary>A log with a later leader epoch wins even if it is shorter, because that leader has truncated the copied log.</summary>
-    private bool IsLonger(PartitionCopy copy, ILogDirectory partitions)
+    private async Task AdoptPartitionAsync(
+        StoredCut cut,
+        PartitionCopy saved,
+        TopicImage topic,
+        ILogDirectory partitions,
+        CancellationToken cancellationToken
+    )
     {
-        if (!partitions.Exists(copy.Partition.ToString()))
+        string partition = cut.Manifest.Describe(saved.Partition);
+        (Offset start, Offset end, LeaderEpoch epoch) = ReadLocal(saved.Partition, partitions);
+        LaterRanges later = new(cut, cancellationToken);
+        PartitionCopy copy = topic.Settings.Tiered ? await later.ExtendAsync(saved, end) : saved;
+        if (later.StoredEnd > Offset.Max(end, copy.CutEnd))
         {
-            return copy.CutEnd > Offset.Zero;
+            Log($"{partition} has tiered ranges up to offset {later.StoredEnd}, which stay in the store but cannot all be recovered");
+        }
+
+        // A log with a later leader epoch wins even if it is shorter, because that leader has truncated the copied log.
+        if (copy.CutEnd <= end || copy.Epoch < epoch)
+        {
+            return;
+        }
+
+        if (end >= saved.CutEnd)
+        {
+            // The disk is newer than the backup, so its acknowledgements and purges stay in effect.
+            ExportHead head = copy.Head with { LogStart = Offset.Max(copy.Head.LogStart, start) };
+            copy = copy with { Head = head, Mark = end };
+        }
+
+        Result<bool> result = await BackupSteps.CatchAsync(() => ReplaceAsync(cut, copy, topic, partitions, later.ReadAsync));
+        bool isDamaged = result.Error.Code is ErrorCode.CorruptLog or ErrorCode.ObjectNotFound;
+        BackupSteps.ThrowIfFailed(isDamaged ? null : result.Error);
+        Log(
+            isDamaged
+                ? $"{partition} keeps its shorter log, because {result.Error.Detail}"
+                : $"{partition} continues from backup {cut.Name.Id} at offset {copy.CutEnd}; "
+                    + $"any former log is in {copy.Partition}{ReplacedSuffix}, which can be deleted"
+        );
+    }
+
+    private (Offset Start, Offset End, LeaderEpoch Epoch) ReadLocal(TopicPartition partition, ILogDirectory partitions)
+    {
+        if (!partitions.Exists(partition.ToString()))
+        {
+            return (Offset.Zero, Offset.Zero, LeaderEpoch.None);
         }
 
         using PartitionLog log = PartitionLog.Open(
-            partitions.Subdirectory(copy.Partition.ToString()),
-            LogIdentity.Of(copy.Partition),
+            partitions.Subdirectory(partition.ToString()),
+            LogIdentity.Of(partition),
             new PartitionLogOptions(),
             UnixMillis.From(environment.Time)
         );
-        return copy.CutEnd > log.EndOffset && copy.Epoch >= log.Epochs.Before(log.EndOffset).Epoch;
+        log.TieredStart = Offset.Zero; // evicted segments do not advance the log start offset
+        return (log.ReportedStart, log.EndOffset, log.Epochs.Before(log.EndOffset).Epoch);
     }
 
     private async Task<bool> ReplaceAsync(
@@ -115,7 +149,7 @@ public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment envir
         PartitionCopy copy,
         TopicImage topic,
         ILogDirectory partitions,
-        CancellationToken cancellationToken
+        Func<BackupPart, Task<byte[]>> download
     )
     {
         string name = copy.Partition.ToString();
@@ -146,7 +180,7 @@ public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment envir
         {
             await new PartitionDownload(
                 copy,
-                part => cut.ReadAsync(part, cancellationToken),
+                download,
                 call =>
                 {
                     log.Write(call.Step == StagingStep.Write ? call.Data.Span : []);

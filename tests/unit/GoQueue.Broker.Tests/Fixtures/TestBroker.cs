@@ -274,7 +274,7 @@ internal sealed class TestBroker : IAsyncDisposable
         meters.Dispose();
     }
 
-    private BrokerEnvironment BrokerSide() =>
+    public BrokerEnvironment BrokerSide() =>
         new()
         {
             Committers = Turns,

@@ -1,0 +1,61 @@
+using GoQueue.Broker.Backups.Cuts;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Metadata.Recovery;
+using GoQueue.Metadata.Topics;
+using GoQueue.Storage;
+using GoQueue.Storage.Directories;
+using GoQueue.Testing;
+using static GoQueue.Broker.Tests.Backups.BackupSite;
+
+namespace GoQueue.Broker.Tests.Backups;
+
+/// <summary>The first start after <c>goqueue cluster recover</c>, on a survivor without a copy of the partition.</summary>
+public sealed class StoreRecoveryTests
+{
+    private readonly BackupSite site = new();
+
+    [Fact]
+    public async Task A_partition_gets_the_ranges_that_were_uploaded_after_the_newest_backup()
+    {
+        await using TestBroker lost = site.Open();
+        TopicPartition partition = await lost.CreateAsync("orders", new TopicSettingsPatch { Tiered = true });
+        await lost.PublishAsync(partition, Batches.Of("early"));
+        await BackUpAsync(lost);
+        Offset late = (await lost.PublishAsync(partition, Batches.Of("late"))).BaseOffset;
+        await Eventually.TrueAsync(
+            () =>
+            {
+                lost.Time.Advance(TimeSpan.FromSeconds(30));
+                return lost.LoopOf(partition).Tier.Manifest.End > late;
+            },
+            "the message is uploaded"
+        );
+
+        Assert.True(await RecoverAsync(lost, partition) > late);
+    }
+
+    /// <summary>Returns the end offset of the recovered log.</summary>
+    private async Task<Offset> RecoverAsync(TestBroker lost, TopicPartition partition)
+    {
+        VirtualLogDirectory data = new VirtualDisk().Root;
+        StoreRecovery.Request(data);
+        StoreRecovery recovery = new(
+            new BrokerOptions { Node = new NodeId("n1") },
+            lost.BrokerSide() with
+            {
+                ObjectStore = new PrefixedStore(site, "tier"),
+            },
+            SurvivorMetadata.WithNewOwner(lost.Metadata.Image, Guid.AllBitsSet),
+            data
+        );
+        await lost.WhileTimePassesAsync(async () => Assert.Null(await recovery.RunAsync(default)));
+        using PartitionLog log = PartitionLog.Open(
+            data.Subdirectory("partitions").Subdirectory(partition.ToString()),
+            LogIdentity.Of(partition),
+            new PartitionLogOptions(),
+            UnixMillis.From(lost.Time)
+        );
+        return log.EndOffset;
+    }
+}
