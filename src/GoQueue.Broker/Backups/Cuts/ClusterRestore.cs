@@ -37,7 +37,7 @@ internal sealed class ClusterRestore(
         await services.ReadMetadataAsync(cancellationToken);
         CutName[] cuts = await StoredCut.SelectAsync(source, request, cancellationToken);
         CutName cut = Array.Find(cuts, one => one.Key == Image.Backup?.RestoredCut) ?? cuts[^1]; // an earlier run has chosen
-        StoredCut stored = await StoredCut.OpenAsync(source, cut, cancellationToken);
+        StoredCut stored = await StoredCut.OpenForRestoreAsync(source, cut, cancellationToken);
         CutManifest manifest = stored.Manifest;
         BackupReport report = BackupReport.Of(stored);
         if (IsComplete(cut))

@@ -63,12 +63,12 @@ public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment envir
             throw new BackupException(ErrorCode.PreconditionFailed, $"{store.Url} lacks this cluster's data");
         }
 
-        if (Array.FindLast(await store.ListCutsAsync(cancellationToken), one => one.Generation.Owner == state.Predecessor) is not { } name)
+        if (await OpenNewestAsync(store, state.Predecessor, cancellationToken) is not { } cut)
         {
             return false;
         }
 
-        StoredCut cut = await StoredCut.OpenAsync(store, name, cancellationToken);
+        CutName name = cut.Name;
         ILogDirectory partitions = data.Subdirectory("partitions");
         foreach (PartitionCopy copy in cut.Manifest.Partitions.Where(copy => !image.IsDeleted(copy.Partition.Topic)))
         {
@@ -84,6 +84,28 @@ public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment envir
         }
 
         return true;
+    }
+
+    private async Task<StoredCut?> OpenNewestAsync(BackupStore store, Guid owner, CancellationToken cancellationToken)
+    {
+        CutName[] cuts = await store.ListCutsAsync(cancellationToken);
+        foreach (CutName name in cuts.Where(one => one.Generation.Owner == owner).Reverse())
+        {
+            (byte[]? bytes, string problem) = await store.InspectAsync(
+                name.Key,
+                CutManifest.MaxBytes,
+                content => Crc32C.Compute(content) == name.Checksum,
+                cancellationToken
+            );
+            if (bytes is not null)
+            {
+                return new StoredCut(store, name, CutManifest.Read(bytes).OrThrow());
+            }
+
+            Log($"backup {name.Id} is skipped, because {problem}");
+        }
+
+        return null;
     }
 
     private async Task AdoptPartitionAsync(

@@ -9,6 +9,18 @@ internal sealed record StoredCut(BackupStore Store, CutName Name, CutManifest Ma
     public static async Task<StoredCut> OpenAsync(BackupStore store, CutName name, CancellationToken cancellationToken) =>
         new(store, name, await store.ReadAsync(name, cancellationToken));
 
+    /// <summary>Opens a backup, and tells the operator how to proceed if its manifest is corrupt.</summary>
+    public static async Task<StoredCut> OpenForRestoreAsync(BackupStore store, CutName name, CancellationToken cancellationToken)
+    {
+        Result<StoredCut> opened = await BackupSteps.CatchAsync(() => OpenAsync(store, name, cancellationToken));
+        return opened.Error.Code == ErrorCode.CorruptLog
+            ? throw new BackupException(
+                ErrorCode.CorruptLog,
+                $"backup {name.Id} cannot restore any topic: {opened.Error.Detail}; choose another backup with --backup"
+            )
+            : opened.OrThrow();
+    }
+
     /// <summary>Returns the backups that a request selects by id or by time, oldest first. Fails if there is none.</summary>
     public static async Task<CutName[]> SelectAsync(BackupStore store, BackupJobRequest request, CancellationToken cancellationToken)
     {

@@ -92,7 +92,7 @@ internal sealed class TopicRestore(
         CutName[] cuts = await StoredCut.SelectAsync(source, request, cancellationToken);
         foreach (CutName name in request.At is null ? Enumerable.Reverse(cuts) : [cuts[^1]])
         {
-            StoredCut cut = await StoredCut.OpenAsync(source, name, cancellationToken);
+            StoredCut cut = await StoredCut.OpenForRestoreAsync(source, name, cancellationToken);
             if (cut.Manifest.Image.TryGetTopic(request.Topic, out TopicImage? topic))
             {
                 return cut.Manifest.EmptyTopics.Any(empty => empty.Id == topic.Id)

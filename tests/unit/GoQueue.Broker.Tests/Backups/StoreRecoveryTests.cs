@@ -35,6 +35,21 @@ public sealed class StoreRecoveryTests
         Assert.True(await RecoverAsync(lost, partition) > late);
     }
 
+    [Fact]
+    public async Task A_recovery_skips_a_corrupt_manifest_and_a_restore_names_its_backup()
+    {
+        await using TestBroker lost = site.Open();
+        TopicPartition partition = await lost.CreateAsync("orders");
+        await lost.PublishAsync(partition, Batches.Of("early"));
+        await BackUpAsync(lost);
+        await BackUpAsync(lost);
+        await site.Bucket.PutAsync(site.Keys("tier/cuts/")[^1], [new byte[8]], default);
+
+        Assert.Equal(new Offset(1), await RecoverAsync(lost, partition));
+        await using TestBroker target = site.Open("other");
+        Assert.Contains("backup 0-2 cannot", (await RunAsync(target, BackupJobKind.DryRun, Tier)).Error.Detail, StringComparison.Ordinal);
+    }
+
     /// <summary>Returns the end offset of the recovered log.</summary>
     private async Task<Offset> RecoverAsync(TestBroker lost, TopicPartition partition)
     {
