@@ -57,7 +57,8 @@ internal sealed class BackupJob(
 
         if (store.IsTieringStore)
         {
-            return await continuous.BackUpAsync(request, progress, cancellationToken);
+            BackupReport report = await continuous.BackUpAsync(request, progress, cancellationToken);
+            return request.TakesOver ? await CheckTakenOverAsync(store, report) : report;
         }
 
         // No background verification reads this location, so every part is checked before it is reused.
@@ -67,6 +68,22 @@ internal sealed class BackupJob(
             (await verifier.VerifyPartsAsync(previous, previous.Manifest.Partitions, static _ => true)).Select(static one => one.Partition)
         );
         return BackupReport.Of(cut) with { Damage = [.. BackupReport.Shorten([.. cut.DescribeOutdated(static _ => true)])] };
+    }
+
+    /// <summary>The backup refers to ranges that may have been lost with the store, or deleted by its other owner.</summary>
+    private async Task<BackupReport> CheckTakenOverAsync(BackupStore store, BackupReport report)
+    {
+        BackupVerifier verifier = new(services, store, cancellationToken) { IsQuick = true, Repairs = true };
+        CutName[] cuts = Array.FindAll(await store.ListCutsAsync(cancellationToken), cut => cut.Id == report.Backup);
+        BackupAudit audit = await BackupAudit.RunAsync(verifier, store, cuts, progress, cancellationToken);
+        string[] problems = [.. audit.Damage.SelectMany(static one => one.Problems)];
+        if (problems.Length == 0)
+        {
+            return report; // intact footers do not make a verified backup
+        }
+
+        continuous.Record(audit);
+        return report with { Damage = [.. report.Damage.Union(BackupReport.Shorten(problems), StringComparer.Ordinal)] };
     }
 
     private async Task<BackupReport> VerifyAsync(BackupStore store)

@@ -41,6 +41,22 @@ public sealed class BackupSafetyTests
     }
 
     [Fact]
+    public async Task Taking_over_an_emptied_store_checks_the_ranges_and_uploads_those_on_disk_again()
+    {
+        await using TestBroker source = site.Open();
+        await FillAsync(source, "orders", Tiered);
+        await BackUpAsync(source);
+        foreach (string key in site.Keys("tier/"))
+        {
+            await site.Bucket.DeleteAsync(key, default);
+        }
+
+        BackupJobRequest takeOver = new(BackupJobKind.Create, string.Empty) { TakesOver = true };
+        Assert.Empty((await RunAsync(source, takeOver)).Require().Damage);
+        Assert.Single(await site.FindAsync("tier/data/", "orders-secret"));
+    }
+
+    [Fact]
     public async Task A_node_with_a_mistyped_url_writes_nothing_and_reports_the_cause()
     {
         VirtualDisk disk = new();
