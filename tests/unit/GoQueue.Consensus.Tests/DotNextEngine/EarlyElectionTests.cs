@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using DotNext.Net.Cluster.Consensus.Raft;
 using GoQueue.Consensus.DotNext;
 using GoQueue.Consensus.Tests.Cluster;
 using GoQueue.Consensus.Tests.Contract;
+using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Storage.Directories;
@@ -67,6 +69,7 @@ public sealed class EarlyElectionTests
         ReportLeaderLink(cluster, 3, PeerLinkState.Silent);
 
         await Eventually.TrueAsync(() => cluster[2].Status.Leader != cluster[1].Member.Node, "the voter has completed a pre-vote");
+        ExpireRequests(engines[0], cluster[2].Member.Node);
         cluster.Network.Heal();
         ReportLeaderLink(cluster, 2, PeerLinkState.Up);
         await CommitOnAllNodesAsync(cluster, 2);
@@ -121,6 +124,21 @@ public sealed class EarlyElectionTests
         MemoryTransport transport = cluster.Network.Find(cluster[node].Member.Node, cluster[node].Member.Node)!;
         transport.Post(() => transport.Tell(new PeerLinkChange(cluster[1].Member.Node, cluster[1].Member.Incarnation, state)));
     }
+
+    /// <summary>A cut can drop the response to a heartbeat. The request timeout, which repairs that, is twice the election timeout.</summary>
+    private static void ExpireRequests(DotNextCore leader, NodeId follower)
+    {
+        foreach (PeerStream stream in OpenOf(StreamsOf(leader)).Values.Where(stream => stream.Peer.Node == follower))
+        {
+            stream.Abort();
+        }
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "streams")]
+    private static extern ref PeerStreams StreamsOf(DotNextCore engine);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "open")]
+    private static extern ref ConcurrentDictionary<(GoQueue.Consensus.Core.MemberId, long, bool), PeerStream> OpenOf(PeerStreams streams);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "cluster")]
     private static extern ref RaftCluster? ClusterOf(DotNextCore engine);
