@@ -227,7 +227,7 @@ public sealed partial class RaftMetadataLog
     /// <summary>Reports the removal of entries that may have been committed before the other voters restarted without this node.</summary>
     private void ReportTruncation(long from)
     {
-        if (from <= doubtedThrough)
+        if (from <= doubtedThrough && restartGate.WasAbsent)
         {
             restartGate.ReportLoss(this, new OffsetRange(new Offset(from), new Offset(doubtedThrough + 1)));
             doubtedThrough = from - 1;

@@ -14,7 +14,7 @@ public sealed partial class RaftMetadataLog
         {
             HasLostVote = hasLostVote,
             IsUnconfirmed = restartGate.IsUnconfirmed,
-            MissedUnconfirmedStart = environment.MissedUnconfirmedStart,
+            MissedUnconfirmedStart = restartGate.WasAbsent,
             Engine = core is IRaftEngine ? MetadataEngine.DotNext : MetadataEngine.Builtin,
         };
 

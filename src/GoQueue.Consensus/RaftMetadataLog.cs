@@ -41,7 +41,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     private ReplicatedState state;
     private long boot;
     private bool isWithdrawn; // guarded by gate
-    private long doubtedThrough; // the last entry from before an unconfirmed start that this node missed
+    private long doubtedThrough; // the last entry that an earlier process wrote
 
     // Shared between callers and the loop. Guarded by gate.
     private readonly Lock gate = new();
@@ -81,7 +81,7 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
         core = engine is null
             ? new RaftCore(start, options, new Random(environment.Seed), TimeSpan.Zero)
             : engine(start, () => Post(() => Step(RaftInput.TimerFired.Instance)));
-        doubtedThrough = environment.MissedUnconfirmedStart ? core.Log.LastIndex : 0;
+        doubtedThrough = core.Log.LastIndex;
         feed = new Feed<MetadataImage>(state.Image, image => image.Version, typeof(IMetadataLog));
         status = new Feed<StatusFacts>(MakeFacts(0, TimeSpan.Zero), facts => facts.Sequence, typeof(IMetadataQuorum));
         timer = environment.Time.CreateTimer(

@@ -22,6 +22,10 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
 {
     private static readonly TimeSpan ConfirmationInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>The time that an absent voter gets to open its log after its first query. It is granted once, for a crash loop.</summary>
+    private static readonly TimeSpan OpeningTime = TimeSpan.FromSeconds(10);
+
+    private readonly Dictionary<NodeId, long> firstQueries = []; // guarded by gate
     private readonly bool mayVote = start.MayVote;
     private readonly CancellationTokenSource stopping = new();
     private readonly Lock gate = new();
@@ -30,6 +34,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
         && options.RestartWait > TimeSpan.Zero
         && (environment.IsRestart || start.Entries.Count > 0 || start.Snapshot is not null);
     private volatile bool isEstablished;
+    private volatile bool wasAbsent = environment.MissedUnconfirmedStart;
     private volatile NodeId[] complete = []; // the voters whose logs have every committed entry
     private volatile NodeId[] missing = []; // the voters without which the quorum has started; written under the gate
     private Task running = Task.CompletedTask;
@@ -40,6 +45,9 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
 
     /// <inheritdoc cref="Metadata.Quorum.QuorumStatus.IsUnconfirmed"/>
     public bool IsUnconfirmed => missing.Length > 0;
+
+    /// <summary>Whether the quorum has started without this voter. That can also happen after the voter's query at its start.</summary>
+    public bool WasAbsent => wasAbsent;
 
     private VoterState Own => new(facts().LastEntry, mayVote, IsUnconfirmed);
 
@@ -60,7 +68,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
     {
         if (environment.Peers is { } peers)
         {
-            peers.OnCall(PeerMessageKind.QuorumRestart, (call, _) => new(Respond(peers, call.Payload.Span)));
+            peers.OnCall(PeerMessageKind.QuorumRestart, (call, _) => new(Respond(peers, call.From, call.Payload.Span)));
             running = RunAsync(peers);
         }
     }
@@ -89,9 +97,23 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
         await reporting;
     }
 
-    private PeerReply Respond(IPeerTransport peers, ReadOnlySpan<byte> request)
+    private PeerReply Respond(IPeerTransport peers, NodeId from, ReadOnlySpan<byte> request)
     {
-        AwaitReturn(peers, RestartQuery.ReadAbsent(request));
+        lock (gate)
+        {
+            firstQueries.TryAdd(from, environment.Time.GetTimestamp());
+        }
+
+        NodeId[] absent = RestartQuery.ReadAbsent(request);
+        if (absent.Contains(environment.Node))
+        {
+            wasAbsent = true;
+        }
+        else
+        {
+            AwaitReturn(peers, absent);
+        }
+
         return new PeerReply(Own.Encode());
     }
 
@@ -135,7 +157,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
         }
     }
 
-    /// <summary>A voter that responds has opened its log, so it has already asked whether it missed an unconfirmed start.</summary>
+    /// <summary>Tells the missing voters that the quorum has started without them, until they respond.</summary>
     private async Task ConfirmAsync(IPeerTransport peers)
     {
         try
@@ -143,7 +165,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
             for (bool isWaiting = true; isWaiting; )
             {
                 await Task.Delay(ConfirmationInterval, environment.Time, stopping.Token);
-                Dictionary<NodeId, VoterState> returned = await AskAsync(peers, missing, []);
+                Dictionary<NodeId, VoterState> returned = await AskAsync(peers, missing, missing);
                 NodeId[] voters = OtherVoters();
                 lock (gate)
                 {
@@ -163,10 +185,17 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
     {
         long majoritySince = environment.Time.GetTimestamp();
         bool hasLogged = false;
+        HashSet<NodeId> reached = [];
         while (true)
         {
             NodeId[] others = OtherVoters();
             Dictionary<NodeId, VoterState> states = await AskAsync(peers, others, []);
+            if (states.Any(one => one.Value.IsUnconfirmed && !reached.Contains(one.Key)))
+            {
+                wasAbsent = true;
+            }
+
+            reached.UnionWith(states.Keys);
             NodeId[] absent = [.. others.Where(node => !states.ContainsKey(node))];
             bool isVoter = facts().Configuration!.Voters.Any(voter => voter.Node == environment.Node);
             states.Add(environment.Node, Own);
@@ -182,7 +211,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
             }
 
             TimeSpan waited = environment.Time.GetElapsedTime(majoritySince);
-            if (waited >= options.RestartWait)
+            if (waited >= options.RestartWait && !absent.Any(IsOpeningLog))
             {
                 Log.StartingUnconfirmed(environment.Logger, absent.Length > 0 ? string.Join(", ", absent) : "its most recent log");
                 return absent;
@@ -195,6 +224,17 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
             }
 
             await Task.Delay(options.HeartbeatInterval, environment.Time, stopping.Token);
+        }
+    }
+
+    private bool IsOpeningLog(NodeId voter)
+    {
+        lock (gate)
+        {
+            return firstQueries.TryGetValue(voter, out long at)
+                && environment.Time.GetElapsedTime(at) is var elapsed
+                && elapsed < OpeningTime
+                && elapsed < options.RestartWait;
         }
     }
 

@@ -253,11 +253,7 @@ internal sealed class RaftRecovery
     {
         if (log.Recovery.CorruptRanges is [CorruptRange damage, ..])
         {
-            throw Unusable(
-                $"entries {damage.Start.Value + 1} to {damage.End.Value} are corrupt on disk; if the cluster has other voters, first "
-                    + "start all of them and wait for a controller, then move this directory away and start the node (see \"Repairing a "
-                    + "corrupt metadata log\" in the runbook)"
-            );
+            throw Damaged($"entries {damage.Start.Value + 1} to {damage.End.Value} are corrupt on disk");
         }
     }
 
@@ -265,7 +261,7 @@ internal sealed class RaftRecovery
     {
         if (log.StartOffset.Value > snapshot.Index)
         {
-            throw Unusable(
+            throw Damaged(
                 $"the newest valid snapshot ends at entry {snapshot.Index}, but the log starts after entry {log.StartOffset.Value}: "
                     + "entries are missing"
             );
@@ -284,7 +280,7 @@ internal sealed class RaftRecovery
     {
         if (log.StartOffset.Value > above)
         {
-            throw Unusable($"the log starts after entry {log.StartOffset.Value} and no valid snapshot covers the earlier entries");
+            throw Damaged($"the log starts after entry {log.StartOffset.Value} and no valid snapshot covers the earlier entries");
         }
 
         List<RaftEntry> entries = [];
@@ -294,7 +290,7 @@ internal sealed class RaftRecovery
             LogRead read = log.Read(from, log.EndOffset, ReadBytes);
             if (read.Error is { } error)
             {
-                throw Unusable(error.Detail);
+                throw Damaged(error.Detail);
             }
 
             Invariant.Check(read.NextOffset > from, "a read below the end moves on", from.Value + 1, read.NextOffset.Value);
@@ -327,7 +323,7 @@ internal sealed class RaftRecovery
             using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
             if (error is { } refused)
             {
-                throw Unusable(refused.Detail);
+                throw Damaged(refused.Detail);
             }
 
             foreach (Record record in reader)
@@ -376,6 +372,12 @@ internal sealed class RaftRecovery
 
         return last;
     }
+
+    private MetadataLogUnusableException Damaged(string reason) =>
+        Unusable(
+            $"{reason}; if the cluster has other voters, first start all of them and wait for a controller, then move this directory away "
+                + "and start the node (see the runbook)"
+        );
 
     private MetadataLogUnusableException Unusable(string reason) =>
         new($"the metadata log in {directory.Path} cannot be used: {reason}. Nothing was changed.");

@@ -59,7 +59,8 @@ public sealed class RestartTests
         string segment = Entries(log.Disk).List().First(entry => entry.Name.EndsWith(".log", StringComparison.Ordinal)).Name;
         Flip(Entries(log.Disk), segment, position: 4096 + 150);
 
-        AssertUnusable(log.Disk, "corrupt on disk; if the cluster has other voters, first start all of them");
+        AssertUnusable(log.Disk, "corrupt");
+        AssertUnusable(log.Disk, "if the cluster has other voters, first start all of them");
     }
 
     /// <summary>

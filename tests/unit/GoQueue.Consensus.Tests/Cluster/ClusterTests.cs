@@ -357,6 +357,22 @@ public class ClusterTests
         Assert.Equal(3, follower.Status.Members.Count);
     }
 
+    /// <summary>A test node does not query its peers before it opens its log, like a node whose query came just too early.</summary>
+    [Fact]
+    public async Task A_voter_that_has_opened_its_log_learns_that_the_quorum_started_without_it()
+    {
+        await using TestCluster cluster = await StartAsync(options: new RaftOptions { RestartWait = TimeSpan.FromSeconds(1) });
+        await cluster[1].StopAsync();
+        await cluster[2].StopAsync();
+        await cluster[3].StopAsync();
+        cluster[2].Start();
+        cluster[3].Start();
+        await Eventually.TrueAsync(() => cluster[2].Status.IsUnconfirmed, "the wait ends");
+
+        cluster[1].Start();
+        await Eventually.TrueAsync(() => cluster[1].Status.MissedUnconfirmedStart, "the voter knows that it was absent");
+    }
+
     private Task<TestCluster> StartAsync(int voters = 3, RaftOptions? options = null) => TestCluster.StartAsync(voters, options, Engine);
 
     /// <summary>Leaves the first node stopped. Only it has the second topic.</summary>
