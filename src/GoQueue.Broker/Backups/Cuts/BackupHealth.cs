@@ -34,6 +34,25 @@ internal sealed record BackupHealth
     /// <summary>The ids of the listed backups that are known to be damaged.</summary>
     public string[] DamagedBackups { get; init; } = [];
 
+    /// <summary>Adds what the previous controller left in the store, unless this controller has newer results.</summary>
+    /// <param name="cuts">The backups of this generation, oldest first.</param>
+    public BackupHealth With(CutName[] cuts, Heartbeat? heartbeat)
+    {
+        CutName? complete = Array.FindLast(cuts, static cut => !cut.IsIncomplete);
+        string[] damaged = VerifiedAt.Value > 0 || DamagedBackups.Length > 0 ? [] : heartbeat?.Damaged ?? [];
+        return this with
+        {
+            IsLoaded = true,
+            CompleteAt = new UnixMillis(Math.Max(CompleteAt.Value, complete?.Time.Value ?? 0)),
+            VerifiedAt = new UnixMillis(Math.Max(VerifiedAt.Value, heartbeat?.Verified.Value ?? 0)),
+            DamagedBackups = [.. DamagedBackups, .. damaged],
+            Damage =
+                cuts is [.., var newest] && damaged.Contains(newest.Id)
+                    ? [$"the damage that an earlier verification found in backup {newest.Id}"]
+                    : Damage,
+        };
+    }
+
     public BackupHealth With(BackupAudit audit)
     {
         CutName? intact = audit.Damage.LastOrDefault(static one => one.Problems.Length == 0 && !one.Cut.IsIncomplete).Cut;

@@ -105,6 +105,17 @@ internal sealed class ContinuousBackup(BackupServices services)
         }
     }
 
+    /// <summary>Keeps a change of controller from resetting the ages and the known damage.</summary>
+    public async Task LoadAsync(BackupStore store, Generation own, CancellationToken cancellationToken)
+    {
+        if (!Health.IsLoaded)
+        {
+            CutName[] cuts = await store.ListCutsAsync(own, cancellationToken);
+            Heartbeat? heartbeat = await OwnerActivity.ReadAsync(store, own, cancellationToken);
+            Update(health => health.IsLoaded ? health : health.With(cuts, heartbeat));
+        }
+    }
+
     public void Record(BackupAudit audit)
     {
         Update(health => health.With(audit));
@@ -129,7 +140,12 @@ internal sealed class ContinuousBackup(BackupServices services)
         using IDisposable entered = await writing.EnterAsync([0u]);
         try
         {
-            await LoadAsync(store, cancellationToken);
+            Update(Started);
+            if (!Health.IsLoaded && await services.Claims.FindAsync(store, cancellationToken) is { } own)
+            {
+                await LoadAsync(store, own, cancellationToken);
+            }
+
             string[] damaged = [];
             CutWriter writer = new(services, store, progress, cancellationToken)
             {
@@ -220,27 +236,6 @@ internal sealed class ContinuousBackup(BackupServices services)
         return previous
             .Manifest.Partitions.Where(copy => copy.Parts.Any(part => !exists(part) || keys.Contains(previous.KeyOf(part))))
             .Select(static copy => copy.Partition);
-    }
-
-    /// <summary>Keeps a change of controller from resetting the ages.</summary>
-    private async Task LoadAsync(BackupStore store, CancellationToken cancellationToken)
-    {
-        Update(Started);
-        if (Health.IsLoaded || await services.Claims.FindAsync(store, cancellationToken) is not { } own)
-        {
-            return;
-        }
-
-        CutName? complete = Array.FindLast(await store.ListCutsAsync(own, cancellationToken), static cut => !cut.IsIncomplete);
-        Heartbeat? heartbeat = await OwnerActivity.ReadAsync(store, own, cancellationToken);
-        Update(health =>
-            health with
-            {
-                IsLoaded = true,
-                CompleteAt = complete?.Time ?? default,
-                VerifiedAt = new UnixMillis(Math.Max(health.VerifiedAt.Value, heartbeat?.Verified.Value ?? 0)),
-            }
-        );
     }
 
     private async Task CollectAsync(BackupStore store, CutName newest, CancellationToken cancellationToken)

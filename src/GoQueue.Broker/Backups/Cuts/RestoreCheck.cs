@@ -23,6 +23,7 @@ internal sealed record RestoreCheck(string[] Damage, IReadOnlySet<TopicId> Lost)
         PartitionCopy[] copies = Array.FindAll(cut.Manifest.Partitions, copy => selects(copy.Partition.Topic));
         BackupDamage[] damage = await verifier.VerifyAsync(cut, copies);
         string[] problems = [.. damage.Select(one => one.Describe(cut.Manifest)), .. cut.DescribeOutdated(selects)];
+        HashSet<TopicId> lost = [.. damage.Where(one => one.Offsets is null || !keepsRanges).Select(static one => one.Partition.Topic)];
         if (problems.Length > 0 && !request.AllowsPartial)
         {
             IEnumerable<TopicId> affected = damage
@@ -32,12 +33,11 @@ internal sealed record RestoreCheck(string[] Damage, IReadOnlySet<TopicId> Lost)
             throw new BackupException(
                 ErrorCode.PreconditionFailed,
                 $"backup {cut.Name.Id} cannot restore these topics in full: {NamesOf(cut, affected.Where(selects))} "
-                    + $"({string.Join("; ", BackupReport.Shorten(problems))}). Nothing was changed; choose another backup with --backup, "
-                    + "or restore the rest with --allow-partial"
+                    + $"({string.Join("; ", BackupReport.Shorten(problems))}). Nothing was changed; choose another backup with --backup"
+                    + (request.Topic.Length > 0 && lost.Count > 0 ? string.Empty : ", or restore the rest with --allow-partial")
             );
         }
 
-        HashSet<TopicId> lost = [.. damage.Where(one => one.Offsets is null || !keepsRanges).Select(static one => one.Partition.Topic)];
         string[] summary = lost.Count > 0 ? [$"these topics are not restored: {NamesOf(cut, lost)}"] : [];
         return new RestoreCheck([.. summary, .. BackupReport.Shorten(problems)], lost);
     }

@@ -200,15 +200,11 @@ public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment envir
             )
         )
         {
-            await new PartitionDownload(
-                copy,
-                download,
-                call =>
-                {
-                    log.Write(call.Step == StagingStep.Write ? call.Data.Span : []);
-                    return Task.FromResult<Result<long>>(log.Position);
-                }
-            ).RunAsync(import);
+            await new PartitionDownload(copy, download, call =>
+            {
+                log.Write(call.Step == StagingStep.Write ? call.Data.Span : []);
+                return Task.FromResult<Result<long>>(log.Position);
+            }).RunAsync(import);
         }
 
         if (partitions.Exists(name))

@@ -59,16 +59,21 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
             return false;
         }
 
-        // Until a new controller has read the time of the last verification, it keeps the stored one.
+        // A new controller reads the results of the last verification before it overwrites them.
+        await continuous.LoadAsync(store, own, cancellationToken);
         BackupHealth health = continuous.Health;
-        UnixMillis stored = health.IsLoaded ? default : (await OwnerActivity.ReadAsync(store, own, cancellationToken))?.Verified ?? default;
-        UnixMillis verified = stored > health.VerifiedAt ? stored : health.VerifiedAt;
-        if (health.Damage.Length + health.DamagedBackups.Length > 0)
+        if (!health.IsLoaded)
         {
-            verified = default; // only this controller knows the damage, so its successor must verify immediately
+            return false; // this node is no longer the controller
         }
 
-        Heartbeat heartbeat = new(UnixMillis.From(services.Time), services.HeartbeatPeriod, verified);
+        UnixMillis verified = health.VerifiedAt;
+        if (health.Damage.Length + health.DamagedBackups.Length > 0)
+        {
+            verified = default; // only this controller knows the damaged objects, so its successor must verify immediately
+        }
+
+        Heartbeat heartbeat = new(UnixMillis.From(services.Time), services.HeartbeatPeriod, verified) { Damaged = health.DamagedBackups };
         await store.PutAsync(Generation.Root + own, heartbeat.Encode(services.Metadata.Image.ClusterId), cancellationToken);
         return true;
     }

@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
+using GoQueue.Testing;
 using static GoQueue.Broker.Tests.Backups.BackupSite;
 
 namespace GoQueue.Broker.Tests.Backups;
@@ -54,6 +55,40 @@ public sealed class BackupSafetyTests
         BackupJobRequest takeOver = new(BackupJobKind.Create, string.Empty) { TakesOver = true };
         Assert.Empty((await RunAsync(source, takeOver)).Require().Damage);
         Assert.Single(await site.FindAsync("tier/data/", "orders-secret"));
+    }
+
+    [Fact]
+    public async Task A_new_controller_reports_the_damage_that_its_predecessor_found()
+    {
+        TestBroker first = site.Open();
+        await using (first)
+        {
+            await FillAsync(first, "orders", new());
+            await BackUpAsync(first);
+            await site.CorruptAsync("tier/parts/", "orders-secret");
+            Assert.NotEmpty((await RunAsync(first, BackupJobKind.Verify, Tier)).Require().Damage);
+            BackupJobRequest topic = new(BackupJobKind.Restore, Tier) { Topic = "orders", NewName = "copy" };
+            Assert.EndsWith("another backup with --backup", (await RunAsync(first, topic)).Error.Detail, StringComparison.Ordinal);
+            await PassUntilAsync(first, async () => await site.FindAsync("tier/generations/", "damaged 0-1") is [_]);
+        }
+
+        await using TestBroker second = site.Open(disk: first.Disk, now: first.Time.GetUtcNow());
+        await PassUntilAsync(second, async () => (await second.Api.BackupJobs.ListAsync(Tier, default)).Require().Backups[0].IsDamaged);
+        Assert.Contains(
+            "is damaged",
+            Assert.Single((await second.Api.BackupJobs.Monitor.GetStatusAsync(default)).Problems),
+            StringComparison.Ordinal
+        );
+
+        static Task PassUntilAsync(TestBroker broker, Func<Task<bool>> condition) =>
+            Eventually.TrueAsync(
+                async () =>
+                {
+                    broker.Time.Advance(TimeSpan.FromSeconds(5));
+                    return await condition();
+                },
+                "the damage is known"
+            );
     }
 
     [Fact]

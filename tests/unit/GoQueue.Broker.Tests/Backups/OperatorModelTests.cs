@@ -58,6 +58,7 @@ public sealed class OperatorModelTests
             DeleteBackupAsync,
             DrillAsync,
             TakeOverAsync,
+            RecoverAsync,
             MistypeUrlAsync,
             DamageAsync,
         ];
@@ -191,6 +192,17 @@ public sealed class OperatorModelTests
 
         await (fenced?.DisposeAsync() ?? default);
         (fenced, active, topics) = (active, successor, new(backups[id]));
+    }
+
+    private async Task RecoverAsync()
+    {
+        string[] before = await ListAsync();
+        await Survivor.RecoverAsync(active, site);
+        active = site.Open(disk: active.Disk, options: Options, now: active.Time.GetUtcNow());
+        BackupJobRequest request = new(BackupJobKind.Create, string.Empty) { TakesOver = true };
+        string first = (await RunAsync(active, request)).Require().Backup;
+        backups[first] = new(topics);
+        Assert.Equal(before.Prepend(first), await ListAsync());
     }
 
     private async Task MistypeUrlAsync()
