@@ -40,3 +40,33 @@ def test_a_worker_does_not_take_back_a_released_message_before_the_release_windo
     monkeypatch.setattr(time, "time", lambda: now)
     asyncio.run(worker.run(goqueue.Router()))
     assert polled_at == [2.499, 2.5]
+
+
+def test_a_worker_passes_a_backlog_of_an_unknown_type_in_a_few_polls(monkeypatch):
+    """Offsets 0 to 49 have an unknown type. Of the known messages, the worker keeps one for its only slot."""
+    backlog, polls, handled, released = list(range(53)), [], [], []
+    worker = goqueue.AsyncClient("unused").worker("t", group="g", concurrency=1, visibility=600, keep_key_order=True)
+    common = {"topic": "t", "partition": 0, "timestamp": 0, "priority": "normal", "attempt": 1}
+
+    async def send(_, request):
+        body, offsets = json.loads(request.content), []
+        if request.url.path.endswith("/poll"):
+            offsets, backlog[:] = backlog[: body["max"]], backlog[body["max"] :]
+            polls.append(len(offsets))
+        elif body.get("unstarted"):
+            released.extend(map(int, body["receipts"]))
+        messages = [{"offset": one, "receipt": str(one), "headers": {"message-type": "New" if one < 50 else "Old"}} for one in offsets]
+        return httpx.Response(200, json={"messages": [common | one for one in messages]})
+
+    async def handle(message):
+        if message.offset < 50:
+            raise goqueue.UnknownMessageType
+        handled.append(message.offset)
+        worker.stop()
+
+    monkeypatch.setattr(httpx.AsyncClient, "send", send)
+    monkeypatch.setattr(time, "time", lambda: 1.9)
+    asyncio.run(worker.run(handle))
+    assert len(polls) <= 4
+    assert handled == [50]
+    assert sorted(released) == [*range(50), 51, 52]

@@ -218,6 +218,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   #fail(error: unknown, message: LeasedMessage, onError: RunOptions['onError']): void {
     if (error instanceof StopTimeoutError) return; // Closing releases the message.
     if (error instanceof UnknownMessageTypeError && !message.isSettled && this.#unknownTypes.shouldLeave(message)) {
+      this.#ready.countLeft();
       return this.#leases.releaseAfter(message, this.#releaseWindow.reserve());
     }
 

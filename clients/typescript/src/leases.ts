@@ -111,6 +111,7 @@ export class Leases {
   readonly #pending = new Set<Promise<unknown>>();
   readonly #releases = new Set<Promise<unknown>>();
   readonly #delayed: LeasedMessage[] = [];
+  readonly #toExtend: LeasedMessage[] = [];
   readonly #closed = new AbortController();
   readonly #timer = setInterval(() => this.#check(), checkInterval).unref();
   #acks: { message: LeasedMessage; resolve: () => void; reject: (error: Error) => void }[] = [];
@@ -222,7 +223,7 @@ export class Leases {
   releaseAfter(message: LeasedMessage, delay: number): void {
     this.setSettling(message, true);
     this.#releaseFollowers(message);
-    if (delay > 0) track(this.#pending, this.#call('SetVisibility', [message], { visibilityMs: delay + 30_000 }));
+    if (delay > 0 && this.#toExtend.push(message) === 1) track(this.#pending, this.#extendDelayed(delay + 30_000));
     this.#delayed.push(message);
     this.#delayTimer ??= setTimeout(() => this.#releaseDelayed(), delay);
   }
@@ -250,6 +251,12 @@ export class Leases {
   close(): void {
     clearInterval(this.#timer);
     this.#closed.abort(new GoQueueError('TIMEOUT', 'the consumer was closed before the broker responded'));
+  }
+
+  /** Extends the leases of one poll's delayed messages in one request. */
+  async #extendDelayed(visibilityMs: number): Promise<void> {
+    await new Promise((resolve) => setImmediate(resolve));
+    await this.#call('SetVisibility', this.#toExtend.splice(0), { visibilityMs });
   }
 
   #releaseDelayed(): void {

@@ -5,6 +5,8 @@ const maxAhead = 1000;
 const quickRead = 100;
 /** A queue that needs more than this number of check intervals to drain is released. */
 const maxChecksToDrain = 5;
+/** Each message of an unknown type enlarges the next poll by this number of messages. */
+const pollGrowth = 8;
 
 /** What to request in a poll. Only a small poll waits; a large one would take a whole burst of slow jobs away from the other workers. */
 export interface Demand {
@@ -23,6 +25,7 @@ export class PrefetchQueue {
   #receivedAt = 0;
   #checkedAt = 0;
   #takenSinceCheck = 0;
+  #leftSincePoll = 0;
 
   /** How often the queue checks that the consumer keeps up, in ms. */
   checkInterval = 1000;
@@ -38,7 +41,8 @@ export class PrefetchQueue {
     else if (this.#hasBacklog && readTime > quickRead) this.#ahead = Math.floor((this.#ahead * quickRead) / readTime);
     this.#wasFull = false;
 
-    const wanted = Math.max(freeSlots, this.#ahead);
+    const wanted = Math.max(freeSlots, this.#ahead, Math.min(this.#leftSincePoll * pollGrowth, maxAhead));
+    this.#leftSincePoll = 0;
     const waits = wanted <= 2 * concurrency || !this.#hasBacklog;
     return { messages: waits ? Math.min(wanted, 2 * concurrency) : wanted, waits };
   }
@@ -59,6 +63,11 @@ export class PrefetchQueue {
     this.#check(); // A handler that blocks the event loop also delays the timer.
     this.#takenSinceCheck++;
     return this.#chains.pop();
+  }
+
+  /** Counts a message of an unknown type. Such messages return first, and small polls would not get past them between two release windows. */
+  countLeft(): void {
+    this.#leftSincePoll++;
   }
 
   releaseAll(): void {

@@ -32,3 +32,23 @@ test('a consumer does not take back a released message before the release window
   await consumer.run(() => Promise.reject(new UnknownMessageTypeError('New')));
   assert.deepEqual(polledAt, [2499, 2500]);
 });
+
+test('a consumer passes a backlog of an unknown type in a few requests', async (context) => {
+  context.mock.method(Date, 'now', () => 1000);
+  context.mock.method(performance, 'now', () => 0);
+  const message = { partition: 0, timestampMs: '0', headers: [], priority: '' };
+  const backlog = Array.from({ length: 501 }, (_, offset) => ({ topic: 't', receipt: `${offset}`, attempt: 1, message: { ...message, offset: `${offset}` } }));
+  const polls = [];
+  const extensions = [];
+  async function call(_, method, request) {
+    if (method === 'Poll') polls.push(request.maxMessages);
+    else if (request.visibilityMs > 0) extensions.push(request.receipts.length);
+    await nextTurn();
+    return { results: [], messages: backlog.splice(0, request.maxMessages ?? 0) };
+  }
+
+  const consumer = new Consumer({ call, warn: () => undefined }, { group: 'g', topics: 't', concurrency: 1 });
+  await consumer.run(({ receipt }) => (receipt === '500' ? consumer.stop() : Promise.reject(new UnknownMessageTypeError('New'))));
+  assert.deepEqual(polls, [1, 8, 64, 512]);
+  assert.deepEqual(extensions, [1, 8, 64, 427]);
+});

@@ -3,7 +3,7 @@
 import math
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from ._errors import Reject
@@ -57,6 +57,7 @@ class _Sighting:
     first_seen: float
     last_seen: float
     timed_out_at: float = -math.inf
+    topics: set[str] = field(default_factory=set)  # A handler can use another Router for each topic.
 
 
 class UnknownTypes:
@@ -69,8 +70,15 @@ class UnknownTypes:
         self._timeout = timeout
         self._types: dict[str, _Sighting] = {}
 
+    def is_still_unknown(self, message: LeasedMessage) -> bool:
+        """Returns whether a message can be left without calling the handler. The followed message keeps testing the handler."""
+        sighting, now = self._types.get(_type_of(message)), time.monotonic()
+        if sighting is None or message.topic not in sighting.topics or sighting.position in (None, str(message)):
+            return False
+        return now - sighting.last_seen <= _VALID_SECONDS and now - sighting.timed_out_at > _VALID_SECONDS
+
     def should_leave(self, message: LeasedMessage) -> bool:
-        name, now = (message.header(TYPE_HEADER) or "")[:_MAX_TYPE_CHARACTERS], time.monotonic()
+        name, now = _type_of(message), time.monotonic()
         self._types = {one: seen for one, seen in self._types.items() if now - seen.last_seen <= _VALID_SECONDS}
         if name not in self._types:
             if len(self._types) >= _MAX_TYPES or self._timeout == 0:
@@ -87,4 +95,10 @@ class UnknownTypes:
                 sighting.timed_out_at, is_overdue = now, True
             if is_overdue:
                 sighting.position = None
+        if name:
+            sighting.topics.add(message.topic)
         return not is_overdue
+
+
+def _type_of(message: LeasedMessage) -> str:
+    return (message.header(TYPE_HEADER) or "")[:_MAX_TYPE_CHARACTERS]

@@ -26,13 +26,15 @@ class Settler:
         self._knows_unstarted = True
         self._to_extend: list[str] = []
         self._to_release: list[str] = []
+        self._released_count = 0
         self.release_window = ReleaseWindow()
         self.tasks: set[asyncio.Task[None]] = set()
 
-    def spawn(self, work: Coroutine[Any, Any, None]) -> None:
+    def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         task = asyncio.create_task(work)
         self.tasks.add(task)
         task.add_done_callback(self.tasks.discard)
+        return task
 
     async def send(self, action: str, receipts: list[str], **values: object) -> Any:
         return await self._transport.run(
@@ -60,6 +62,11 @@ class Settler:
             self.spawn(self._release_held(delay))
         self._to_release.append(receipt)
 
+    def take_released_count(self) -> int:
+        """Returns the number of messages that were released to other workers since the last call."""
+        count, self._released_count = self._released_count, 0
+        return count
+
     async def _extend_held(self) -> None:
         receipts, self._to_extend = self._to_extend, []
         with suppress(Exception):  # The release has overtaken this request, or reports the same error.
@@ -68,6 +75,7 @@ class Settler:
     async def _release_held(self, delay: float) -> None:
         await asyncio.sleep(delay)
         receipts, self._to_release = self._to_release, []
+        self._released_count += len(receipts)
         try:
             for first in range(0, len(receipts), _MAX_RECEIPTS):
                 await self.release_unstarted(receipts[first : first + _MAX_RECEIPTS])

@@ -27,6 +27,12 @@ _MAX_ATTEMPT_SECONDS = 32
 _STOP_CHECK_SECONDS = 0.1
 # The minimum time that a stopping worker waits for its last poll, and for the broker to confirm its last settlements.
 _MIN_FLUSH_SECONDS = 3
+# Released messages of unknown types return first, and small polls would not get past them between two release windows.
+# A poll therefore has room for them, and for this number of messages per unknown one in a poll that brought too little work.
+_POLL_GROWTH = 8
+_MAX_POLL_MESSAGES = 1000
+# An unavailable partition must not stop the work on the others.
+_MAX_RELEASE_WAIT_SECONDS = 1
 
 
 class WorkerOptions:
@@ -123,7 +129,7 @@ class AsyncWorker:
 
 
 class _Run:
-    """Polls only for free handler slots, so a worker never holds messages that an idle worker could process."""
+    """Keeps messages only for free handler slots, so a worker never holds messages that an idle worker could process."""
 
     def __init__(
         self, session: Session, transport: AsyncTransport, options: WorkerOptions, handler: AsyncHandler, is_stopping: Callable[[], bool]
@@ -141,6 +147,7 @@ class _Run:
         self._is_ordered = options.keep_key_order
         self._has_polled = False
         self._awaits_topic = False
+        self._extra_demand = 0
         self._attempt_seconds = FIRST_ATTEMPT_SECONDS
 
     async def poll_until_stopped(self) -> None:
@@ -152,10 +159,8 @@ class _Run:
                 await asyncio.sleep(delay)
                 continue
             chains: dict[object, deque[Delivery]] = {}
-            for delivery in await self._poll():
-                message = delivery.message
-                key = (message.topic, message.partition, message.key) if self._is_ordered and message.key is not None else message.receipt
-                chains.setdefault(key, deque()).append(delivery)
+            for delivery in await self._keep_startable(await self._poll()):
+                chains.setdefault(self._chain_of(delivery.message), deque()).append(delivery)
             for chain in chains.values():
                 task = asyncio.create_task(self._process_in_order(chain))
                 self._running.add(task)
@@ -176,6 +181,38 @@ class _Run:
             task.cancel()
         await asyncio.wait([polling, *pending], timeout=_BACKOFF_SECONDS)
 
+    def _chain_of(self, message: LeasedMessage) -> object:
+        return (message.topic, message.partition, message.key) if self._is_ordered and message.key is not None else message.receipt
+
+    async def _keep_startable(self, deliveries: list[Delivery]) -> list[Delivery]:
+        """Leaves messages of unknown types to other workers, and releases the messages that exceed the free slots."""
+        kept: list[Delivery] = []
+        surplus: list[str] = []
+        left: dict[object, str] = {}
+        seen: set[object] = set()
+        for delivery in deliveries:
+            message, chain = delivery.message, self._chain_of(delivery.message)
+            if chain not in seen and self._unknown_types.is_still_unknown(message):
+                delivery.stop_renewing()
+                left[chain] = message.receipt
+            elif chain in left or len(kept) + len(self._running) >= self._options.concurrency:
+                delivery.stop_renewing()
+                surplus.append(message.receipt)
+            else:
+                kept.append(delivery)
+            seen.add(chain)
+        if surplus:
+            await asyncio.wait([self._settler.spawn(self._release(surplus))], timeout=_MAX_RELEASE_WAIT_SECONDS)
+        for receipt in left.values():
+            self._settler.release_to_others(receipt)
+        has_more_work = len(seen) > len(left) + len(kept)
+        self._extra_demand = 0 if has_more_work else len(left) * _POLL_GROWTH
+        return kept
+
+    async def _release(self, receipts: list[str]) -> None:
+        with suppress(Exception):  # The broker has already ended these leases, or they expire.
+            await self._settler.release_unstarted(receipts)
+
     async def _process_in_order(self, chain: deque[Delivery]) -> None:
         """After a message that did not finish, the broker must redeliver it before the rest of the chain."""
 
@@ -184,8 +221,7 @@ class _Run:
             while chain:
                 chain.pop().stop_renewing()
             if receipts:
-                with suppress(Exception):  # The broker has already ended these leases, or they expire.
-                    await self._settler.release_unstarted(receipts)
+                await self._release(receipts)
 
         try:
             while chain and not self._is_stopping() and not chain[0].is_lost:
@@ -198,7 +234,8 @@ class _Run:
 
     async def _poll(self) -> list[Delivery]:
         group = self._options.group
-        body = self._options.poll_body | {"consumer": self._name, "max": self._options.concurrency - len(self._running)}
+        wanted = self._options.concurrency - len(self._running) + self._extra_demand + self._settler.take_released_count()
+        body = self._options.poll_body | {"consumer": self._name, "max": min(wanted, _MAX_POLL_MESSAGES)}
         started_at = time.monotonic()
         try:
             if not self._has_polled and not self._is_ordered:
