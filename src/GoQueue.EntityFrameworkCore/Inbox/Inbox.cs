@@ -74,6 +74,18 @@ internal sealed class Inbox<TContext>(
     private static Task<bool> ContainsAsync(TContext db, Guid id, CancellationToken cancellationToken) =>
         db.Set<InboxMessage>().IgnoreQueryFilters().AnyAsync(row => row.Id == id, cancellationToken);
 
+    /// <summary>
+    /// A handler can catch an error that has aborted the transaction. PostgreSQL then turns the commit into a rollback without an error,
+    /// but rejects this query. In a database that rolls back immediately, the row is missing.
+    /// </summary>
+    private static async Task EnsureNotAbortedAsync(TContext db, Guid id, CancellationToken cancellationToken)
+    {
+        if (!await ContainsAsync(db, id, cancellationToken).ConfigureAwait(false))
+        {
+            throw new InvalidOperationException("The handler returned, but the database has rolled back the inbox's transaction");
+        }
+    }
+
     private async Task ProcessAsync(TContext db, Guid id, MessageContext context, Func<Task> next, CancellationToken cancellationToken)
     {
         if (await ContainsAsync(db, id, cancellationToken).ConfigureAwait(false))
@@ -111,6 +123,7 @@ internal sealed class Inbox<TContext>(
             }
 
             cancellationToken.ThrowIfCancellationRequested();
+            await EnsureNotAbortedAsync(db, id, cancellationToken).ConfigureAwait(false);
             await db.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
             await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
         }

@@ -298,6 +298,23 @@ public sealed class DatabaseTests : HostTest
         }
     }
 
+    /// <summary>SQLite has no aborted state. The handler's SQL has the same effect: the commit succeeds and stores nothing.</summary>
+    [Fact]
+    public async Task The_inbox_fails_an_attempt_whose_transaction_was_aborted()
+    {
+        IHost host = await StartWithDatabaseAsync(goqueue => goqueue.AddInbox<Db>());
+        await using AsyncServiceScope scope = host.Services.CreateAsyncScope();
+        MessageContext context = new(GoQueueModelFactory.GroupMessage("orders", ProducerMessage.OfText(null, "1")), scope.ServiceProvider);
+        Db db = context.Services.GetRequiredService<Db>();
+        Inbox<Db> inbox = host.Services.GetRequiredService<Inbox<Db>>();
+
+        InvalidOperationException error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            inbox.InvokeAsync(1, context, () => db.Database.ExecuteSqlRawAsync("DELETE FROM goqueue_inbox"), CancellationToken.None)
+        );
+
+        Assert.Contains("rolled back", error.Message);
+    }
+
     [Fact]
     public async Task The_inbox_deletes_expired_rows()
     {
