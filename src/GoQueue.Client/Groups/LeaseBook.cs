@@ -11,12 +11,16 @@ internal sealed class LeaseBook
 
     public void Remove(LeaseRun run) => runs.TryRemove(run, out _);
 
-    /// <summary>Releases unsettled messages in offset order, so that they are redelivered in order.</summary>
+    /// <summary>
+    /// Releases unsettled messages in offset order, so that they are redelivered in order. A key-ordered group needs the reverse order; see
+    /// <see cref="ReturnedKeys.Add"/>.
+    /// </summary>
     /// <param name="alsoInHands">Whether to include messages already delivered to the application.</param>
     /// <param name="partition">The partition to release; null for all.</param>
     public void GiveBack(bool alsoInHands, HeldPartition? partition = null)
     {
-        foreach (LeaseRun run in runs.Keys.Where(run => partition is null || run.Partition == partition).OrderBy(run => run.First))
+        IEnumerable<LeaseRun> selected = runs.Keys.Where(run => partition is null || run.Partition == partition);
+        foreach (LeaseRun run in selected.OrderBy(run => run.Returned is null ? run.First : -run.First))
         {
             run.GiveBack(alsoInHands);
         }

@@ -172,8 +172,9 @@ internal sealed class LeaseRun
     /// <param name="alsoInHands">Whether to include messages already delivered to the application.</param>
     public void GiveBack(bool alsoInHands)
     {
-        for (long offset = First; offset < End; offset++)
+        for (long i = 0; i < End - First; i++)
         {
+            long offset = Returned is null ? First + i : End - 1 - i;
             bool isInHands = IsSet(handedOut, offset);
             if ((alsoInHands || !isInHands) && TryTakeAway(offset))
             {

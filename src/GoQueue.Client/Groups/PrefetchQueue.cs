@@ -120,7 +120,7 @@ internal sealed class PrefetchQueue(GroupContext context)
         Window.Began(message);
         if (message.Lease.Poll <= Interlocked.Read(ref releasedThrough) || message.Lease.Returned?.Holds(message) == true)
         {
-            message.Lease.Settle(message.Offset, SettlementOperation.GiveBackUnstarted); // It must not overtake a returned message of its key.
+            Release(message); // It must not overtake a returned message of its key.
             return false;
         }
 
@@ -157,6 +157,15 @@ internal sealed class PrefetchQueue(GroupContext context)
         }
     }
 
+    private static void Release(GroupMessage message)
+    {
+        if (message.Lease.IsOpen(message.Offset))
+        {
+            message.Lease.Returned?.Add(message);
+            message.Lease.Settle(message.Offset, SettlementOperation.GiveBackUnstarted);
+        }
+    }
+
     private void ReleaseQueued()
     {
         List<GroupMessage> released = [];
@@ -166,7 +175,7 @@ internal sealed class PrefetchQueue(GroupContext context)
             Interlocked.Exchange(ref releasedThrough, lastPoll);
             while (queue.Reader.TryRead(out GroupMessage? message))
             {
-                message.Lease.Settle(message.Offset, SettlementOperation.GiveBackUnstarted);
+                Release(message);
                 released.Add(message);
             }
 

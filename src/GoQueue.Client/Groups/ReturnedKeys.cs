@@ -23,7 +23,7 @@ internal sealed class ReturnedKeys
 
     /// <summary>
     /// Call this before returning a message. It releases the unstarted later messages of the key, because the broker would count their
-    /// revoked leases as deliveries.
+    /// revoked leases as deliveries. It releases the last one first for the same reason: the batcher can send a request at any moment.
     /// </summary>
     public void Add(GroupMessage message)
     {
@@ -34,8 +34,9 @@ internal sealed class ReturnedKeys
 
         uint returned = Murmur3.Hash(message.Key);
         offsets.AddOrUpdate(returned, message.Offset, (_, other) => Math.Min(other, message.Offset));
-        foreach ((uint key, LeaseRun run, long offset) in received)
+        for (int i = received.Count - 1; i >= 0; i--)
         {
+            (uint key, LeaseRun run, long offset) = received[i];
             if (key == returned && offset > message.Offset && !run.IsHandedOut(offset))
             {
                 run.Settle(offset, SettlementOperation.GiveBackUnstarted);

@@ -59,6 +59,36 @@ public sealed class ReleaseTests
         }
     }
 
+    /// <summary>The broker revokes the later messages of a released message's key, and counts them as delivered.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task No_request_releases_a_message_before_the_later_messages_of_its_key(bool nacks)
+    {
+        const int Count = 5000; // The batcher sends its first request while the consumer still releases.
+        await using ClientFixture fixture = await ClientFixture.StartAsync();
+        fixture.Server.AddTopic("t");
+        ScriptedGroup group = fixture.Server.Group;
+        group.PollSize = Count;
+        group.Description = new() { Order = GroupOrder.Key, Settings = new() };
+        await fixture.WhileTimePassesAsync(() => fixture.SendAsync("t", [.. Enumerable.Repeat("a", Count)], key: value => value));
+        GoQueueGroupConsumer consumer = fixture.GroupConsumer();
+
+        await using (IAsyncEnumerator<GroupMessage> messages = consumer.ReadAsync().GetAsyncEnumerator())
+        {
+            Assert.True(await messages.MoveNextAsync());
+            group.PollSize = 0;
+            if (nacks)
+            {
+                messages.Current.Nack();
+            }
+        }
+
+        await fixture.WhileTimePassesAsync(() => consumer.DisposeAsync().AsTask());
+
+        Assert.Equal(Count, group.Settled.Where(part => part.Call == "Return").Select(part => part.First + part.Count).First());
+    }
+
     [Fact]
     public async Task A_consumer_leaves_a_released_message_at_the_broker_until_the_release_window_ends()
     {
