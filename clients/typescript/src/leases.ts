@@ -194,7 +194,7 @@ export class Leases {
     this.setSettling(message, true);
     if (method !== 'Reject') this.#releaseFollowers(message);
     try {
-      const [error] = await track(this.#pending, this.#call(method, [message], fields));
+      const [error] = await track(this.#pending, this.#callAfterReleases(method, [message], fields));
       if (error) throw error;
     } catch (error) {
       // After an invalid request, such as a delay that is too long, the message can still be settled.
@@ -285,7 +285,7 @@ export class Leases {
   #sendRelease(messages: LeasedMessage[], unstarted: boolean): void {
     for (let i = 0; i < messages.length; i += maxReceipts) {
       const part = messages.slice(i, i + maxReceipts);
-      const call = this.#call('SetVisibility', part, { visibilityMs: 0, unstarted });
+      const call = this.#callAfterReleases('SetVisibility', part, { visibilityMs: 0, unstarted });
       track(this.#releases, call.finally(() => part.forEach((message) => this.forget(message, false))));
     }
   }
@@ -317,6 +317,14 @@ export class Leases {
     const [error] = await this.#call('Ack', [message], {}).catch((failure: GoQueueError) => [failure]);
     this.forget(message, error !== undefined);
     if (error) throw error;
+  }
+
+  /** A request that overtakes the release of a key's later messages makes the broker revoke them, and count them as delivered. */
+  async #callAfterReleases(method: string, messages: readonly LeasedMessage[], fields: object): Promise<(GoQueueError | undefined)[]> {
+    const included = new Set(messages);
+    const followers = messages.map((message) => this.#held.get(message)?.next);
+    if (followers.some((next) => next && !included.has(next) && this.#held.get(next)?.isSettling)) await this.awaitReleases();
+    return this.#call(method, messages, fields);
   }
 
   /** The failure of each message, or undefined. Repeated until the leases would have run out. */
