@@ -60,9 +60,6 @@ internal sealed partial class HostingLog(ILoggerFactory factory)
     )]
     public partial void StopTimedOut();
 
-    [LoggerMessage(20111, LogLevel.Information, "The declaration changed group {Group}. {Changes}")]
-    public partial void GroupChanged(string group, string changes);
-
     [LoggerMessage(
         20112,
         LogLevel.Warning,

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using GoQueue.Client.Groups;
+using GoQueue.Client.Telemetry;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
 
@@ -44,7 +45,8 @@ public sealed class GoQueueGroupAdmin : IGoQueueGroupAdmin
 
     /// <summary>
     /// Creates a group or replaces all of its settings. Idempotent, so an application can call it at startup. An existing group keeps its
-    /// offsets. Error codes: GroupTypeMismatch, UnknownTopic, InvalidConfiguration.
+    /// offsets. A client with a logger first reads the settings, and logs those that change. Error codes: GroupTypeMismatch, UnknownTopic,
+    /// InvalidConfiguration.
     /// </summary>
     /// <param name="group">The group with its topics and settings.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -52,9 +54,19 @@ public sealed class GoQueueGroupAdmin : IGoQueueGroupAdmin
     {
         ArgumentNullException.ThrowIfNull(group);
         GroupsDeclareRequest request = new() { Definition = GroupDefinitionMapping.ToWire(group) };
+        ClientLog log = caller.Nodes.Log;
+        ConsumerGroupSettings? before = log.LogsGroupChanges
+            ? await FindSettingsAsync(group.Name, cancellationToken).ConfigureAwait(false)
+            : null;
         GroupsDeclareResponse response = await CallAsync("Declare", request, GroupsDeclareResponse.Parser, cancellationToken)
             .ConfigureAwait(false);
-        return GroupDefinitionMapping.FromWire(response.Definition);
+        ConsumerGroupDefinition declared = GroupDefinitionMapping.FromWire(response.Definition);
+        if (log.LogsGroupChanges && GroupChanges.Describe(before, declared.Settings) is { Length: > 0 } changes)
+        {
+            log.GroupChanged(group.Name, changes);
+        }
+
+        return declared;
     }
 
     /// <summary>Changes some settings of a group. Error codes: UnknownGroup, UnknownTopic, InvalidConfiguration.</summary>
@@ -370,4 +382,18 @@ public sealed class GoQueueGroupAdmin : IGoQueueGroupAdmin
         bool isRepeatable = true
     )
         where TResponse : IMessage<TResponse> => caller.CallAsync(Service + method, request, parser, isRepeatable, cancellationToken);
+
+    /// <summary>Returns null if the group is not declared or cannot be read. Logging must not make a declaration fail.</summary>
+    private async Task<ConsumerGroupSettings?> FindSettingsAsync(string group, CancellationToken cancellationToken)
+    {
+        try
+        {
+            ConsumerGroupDescription description = await DescribeAsync(group, cancellationToken).ConfigureAwait(false);
+            return description.Settings;
+        }
+        catch (GoQueueException)
+        {
+            return null;
+        }
+    }
 }

@@ -16,6 +16,8 @@ internal sealed partial class ClientLog(GoQueueClientOptions options)
     private readonly ILogger logger = options.LoggerFactory?.CreateLogger(GoQueueTelemetry.LogCategory) ?? NullLogger.Instance;
     private readonly ConcurrentDictionary<(string Operation, string Target, ErrorCode Code), long> warnedAt = new();
 
+    public bool LogsGroupChanges => logger.IsEnabled(LogLevel.Information);
+
     public void Retrying(string operation, string target, GoQueueException failure) =>
         Retrying(operation, target, failure.Code, failure.Detail);
 
@@ -72,6 +74,9 @@ internal sealed partial class ClientLog(GoQueueClientOptions options)
 
     [LoggerMessage(20013, LogLevel.Warning, "Group {Group} stopped before the broker confirmed all settlements; expect redeliveries")]
     public partial void StoppedUnconfirmed(string group);
+
+    [LoggerMessage(20014, LogLevel.Information, "The declaration changed group {Group}. {Changes}")]
+    public partial void GroupChanged(string group, string changes);
 
     [LoggerMessage(EventId = 20006, Message = "{Operation} {Target} failed and will be retried. {Code}: {Detail}")]
     private partial void Retrying(LogLevel level, string operation, string target, ErrorCode code, string detail);

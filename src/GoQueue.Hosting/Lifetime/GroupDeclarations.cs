@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Reflection;
 using GoQueue.Client;
 using GoQueue.Core;
 using Microsoft.Extensions.Hosting;
@@ -32,16 +31,11 @@ internal sealed class GroupDeclarations(IGoQueueClient client, HostSettings sett
 
         if (options.IsDeclared || (current?.DeclaredBy == application && !options.IsManagedElsewhere))
         {
-            // A mock of the client may return null.
-            ConsumerGroupDefinition? declared = await client.Groups.DeclareAsync(wanted, cancellationToken).ConfigureAwait(false);
-            if (Changes(current, declared?.Settings) is { Length: > 0 } changes)
-            {
-                log.GroupChanged(group, changes);
-            }
+            await client.Groups.DeclareAsync(wanted, cancellationToken).ConfigureAwait(false); // The client logs the changes.
         }
         else if (!options.IsManagedElsewhere && current is not null)
         {
-            if (Changes(wanted.Settings with { Topics = current.Topics }, current) is { Length: > 0 } kept)
+            if (GroupChanges.Describe(wanted.Settings with { Topics = current.Topics }, current) is { Length: > 0 } kept)
             {
                 log.GroupHasOtherSettings(group, kept);
             }
@@ -69,27 +63,6 @@ internal sealed class GroupDeclarations(IGoQueueClient client, HostSettings sett
 
         return null;
     }
-
-    private static string Changes(ConsumerGroupSettings? before, ConsumerGroupSettings? after) =>
-        string.Join(
-            "; ",
-            typeof(ConsumerGroupSettings)
-                .GetProperties()
-                .Where(static setting => setting.Name != nameof(ConsumerGroupSettings.DeclaredBy))
-                .Select(setting => (setting.Name, From: TextOf(setting, before), To: TextOf(setting, after)))
-                .Where(static change => change.From != change.To)
-                .Select(static change => $"{change.Name}: {change.From} -> {change.To}")
-        );
-
-    private static string TextOf(PropertyInfo setting, ConsumerGroupSettings? settings) =>
-        (settings is null ? null : setting.GetValue(settings)) switch
-        {
-            null or IReadOnlyList<string> { Count: 0 } or IReadOnlyList<TimeSpan> { Count: 0 } => "none",
-            false when setting.Name == nameof(ConsumerGroupSettings.DurableLeases) => "none",
-            IReadOnlyList<string> names => string.Join(',', names),
-            IReadOnlyList<TimeSpan> delays => string.Join(',', delays),
-            { } value => $"{value}",
-        };
 
     /// <summary>Returns null if the group is not declared. The declaration or the consumer reports a non-retriable error.</summary>
     private async Task<ConsumerGroupSettings?> FindSettingsAsync(string group, CancellationToken cancellationToken)

@@ -20,6 +20,30 @@ public sealed class DeclarationTests : HostTest
         await HealthIsAsync(second, HealthStatus.Healthy);
     }
 
+    [Fact]
+    public async Task The_client_logs_only_the_declarations_that_change_a_group()
+    {
+        IHost host = await StartAsync(_ => { });
+        IGoQueueClient client = host.Services.GetRequiredService<IGoQueueClient>();
+        await client.Admin.CreateTopicAsync("orders", 1);
+
+        foreach (int? attempts in new int?[] { 5, 5, null })
+        {
+            await client.Groups.DeclareAsync(
+                new("billing")
+                {
+                    Settings = new() { Topics = ["orders"], MaxAttempts = attempts },
+                }
+            );
+        }
+
+        Assert.Collection(
+            Log.Lines.Where(line => line.Contains("changed group billing")),
+            line => Assert.Contains("MaxAttempts: none -> 5", line),
+            line => Assert.Contains("MaxAttempts: 5 -> none", line)
+        );
+    }
+
     [Theory]
     [InlineData(false, HealthStatus.Degraded)]
     [InlineData(true, HealthStatus.Healthy)]
