@@ -137,6 +137,11 @@ internal sealed class LeaderRetention(
         Measure(options, status);
         waitsForGroups |= excess > firstUnsettled;
         string cause = slowestGroup is null ? "no group has processed" : $"group {slowestGroup} has not processed";
+        if (slowestGroup is null && DeadLetterTopic.IsDeadLetterTopic(NameOfTopic))
+        {
+            cause = "were neither redriven nor discarded";
+        }
+
         return excess <= firstUnsettled
             ? null
             : new Error(
@@ -203,7 +208,8 @@ internal sealed class LeaderRetention(
         groups.RemoveAll(static reader => reader is { IsDeclared: false, Group.Settings.Topics.Count: > 0 });
         groups.RemoveAll(reader => IsAbandoned(reader.Group, options.GroupIdleRetention));
         Offset end = Offset.Max(status.StableEnd, status.PromisedStart);
-        firstUnsettled = groups.Count > 0 ? end : GroupBacklog.OfAll(fold.State).First(status.PromisedStart, end);
+        bool keepsAll = groups.Count == 0 || (options.Topic.KeepUnsettled && AwaitsFirstRedrive(groups));
+        firstUnsettled = keepsAll ? GroupBacklog.OfAll(fold.State).First(status.PromisedStart, end) : end;
         slowestGroup = null;
         foreach ((GroupImage? group, GroupCursor cursor, _) in groups)
         {
@@ -216,5 +222,15 @@ internal sealed class LeaderRetention(
         }
 
         return groups.Exists(static reader => reader.IsDeclared);
+    }
+
+    /// <summary>
+    /// The redrive group of a dead-letter topic has no offset before the first redrive or discard. Until then every message is pending,
+    /// whatever other groups have settled.
+    /// </summary>
+    private bool AwaitsFirstRedrive(List<TopicReader> groups)
+    {
+        string topic = NameOfTopic;
+        return DeadLetterTopic.IsDeadLetterTopic(topic) && !groups.Exists(reader => reader.Group?.Name == topic);
     }
 }

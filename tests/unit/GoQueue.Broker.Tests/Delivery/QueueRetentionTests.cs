@@ -52,6 +52,23 @@ public sealed class QueueRetentionTests
     }
 
     [Fact]
+    public async Task A_dead_letter_that_another_group_has_settled_is_kept_for_the_redrive_group()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync(
+            "orders.dlq",
+            new TopicSettingsPatch { RetentionMillis = 1000, KeepUnsettled = true }
+        );
+        await broker.PublishAsync(partition, Batches.Of("a"));
+
+        Assert.Equal(1, await DrainAsync(broker, "alerts", "orders.dlq"));
+        Assert.Equal(0, await StartAfterAsync(broker, partition, 2));
+
+        Assert.Equal(1, await DrainAsync(broker, "orders.dlq", "orders.dlq"));
+        Assert.InRange(await StartAfterAsync(broker, partition, 2), 1, 10);
+    }
+
+    [Fact]
     public async Task Settled_messages_are_deleted_after_the_delay_and_only_for_a_declared_group()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -140,9 +157,9 @@ public sealed class QueueRetentionTests
         }
     }
 
-    private static async Task<int> DrainAsync(TestBroker broker, string group)
+    private static async Task<int> DrainAsync(TestBroker broker, string group, string topic = "orders")
     {
-        Worker worker = new(broker.Groups, group, "orders");
+        Worker worker = new(broker.Groups, group, topic);
         int count = 0;
         while (await worker.PollAsync() is { Count: > 0 } jobs)
         {
