@@ -20,7 +20,7 @@ export function verdictOf(state: MessageState, trace: Trace | undefined, offset:
       const done = state.groups.filter(hasFinished);
       return done.length === 0
         ? `Expired unread at ${time(state.expiredAt ?? 0)}.`
-        : `Expired at ${time(state.expiredAt ?? 0)}. Before that, ${names(done)} had processed it.`;
+        : `Expired at ${time(state.expiredAt ?? 0)}. Processed earlier or dropped by ${names(done)}.`;
     }
     case 'missing':
       if (last?.step === 'cancelled') return `Cancelled at ${time(last.timeMs)}${last.reason ? ` ${last.reason}` : ''}, before it was due.`;

@@ -11,9 +11,14 @@ namespace GoQueue.Cli.Explain;
 /// <summary>Determines the state of one message from ordinary broker responses.</summary>
 internal sealed class MessageInquiry(GoQueueClient client, string topic, int partition, long offset, CancellationToken cancel)
 {
+    private const string OutcomeUnknown = "; the broker does not know whether the group processed or skipped it";
+
     private readonly PartitionName partitionName = new(topic, partition);
     private ConsumedMessage? message;
     private bool isReadable;
+
+    /// <summary>Why no group can receive the message any more; null if a group still can.</summary>
+    private string? undeliverable;
 
     /// <summary>Looks the message up in the log. Call this first; the other queries use its result.</summary>
     public async Task<Finding> AskLogAsync()
@@ -30,6 +35,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
 
         if (offset < range.LogStart)
         {
+            undeliverable = "it was removed from the log";
             return new Finding("removed", $"retention or compaction has moved the start of the partition to {range.LogStart}");
         }
 
@@ -49,18 +55,27 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
                 return new Finding("aborted", "its transaction was aborted; read-committed consumers skip it");
             }
 
+            if (offset < range.LastStable)
+            {
+                undeliverable = "the log has no message at this offset";
+            }
+
             return new Finding(
                 "no message",
                 "this offset has no message: it holds an internal record, or compaction has removed the message"
             );
         }
 
-        return ExpiresAt(message) is { } at && at <= DateTimeOffset.UtcNow
-            ? new Finding("expired", $"its {RecordTtl.HeaderName} expired at {Text(at)}; consumers skip it")
-            : new Finding(
-                "readable",
-                $"published at {Text(message.Timestamp)}, leader epoch {message.LeaderEpoch}, key {message.KeyText ?? "none"}, {message.Value?.Length ?? 0} bytes, priority {PriorityText.Format(message.Priority)}{Owner(message)}{DelayText.Of(message)}"
-            );
+        if (ExpiresAt(message) is { } at && at <= DateTimeOffset.UtcNow)
+        {
+            undeliverable = "it has expired";
+            return new Finding("expired", $"its {RecordTtl.HeaderName} expired at {Text(at)}; consumers skip it");
+        }
+
+        return new Finding(
+            "readable",
+            $"published at {Text(message.Timestamp)}, leader epoch {message.LeaderEpoch}, key {message.KeyText ?? "none"}, {message.Value?.Length ?? 0} bytes, priority {PriorityText.Format(message.Priority)}{Owner(message)}{DelayText.Of(message)}"
+        );
     }
 
     public async Task<IEnumerable<string>> GroupsAsync() => await GroupNames.ListAsync(client, [partitionName.Topic], cancel);
@@ -120,7 +135,18 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
                     "skipped",
                     $"{(skipped.SkippedBy is { } who ? $"{who}'s" : "an")} offset reset moved the group past it at {Text(at)}"
                 )
-                : new Finding("settled", $"the committed offset is {committed}");
+                : new Finding("settled", $"the committed offset is {committed}{(undeliverable is null ? string.Empty : OutcomeUnknown)}");
+        }
+
+        if (undeliverable is not null)
+        {
+            ConsumerGroupMessage last = await client.Groups.DescribeMessageAsync(group.Name, partitionName, offset, cancel);
+            return last.State switch
+            {
+                ConsumerGroupMessageState.Done => new Finding("settled", undeliverable + OutcomeUnknown),
+                ConsumerGroupMessageState.InWork => new Finding("in work", $"{LeaseOf(last)}; {undeliverable}"),
+                _ => new Finding("skipped", $"the group has not settled it and will not receive it: {undeliverable}"),
+            };
         }
 
         if (!isReadable || message is null)
@@ -142,10 +168,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         return one.State switch
         {
             ConsumerGroupMessageState.Done => new Finding("settled", $"it was acknowledged out of order; {facts}"),
-            ConsumerGroupMessageState.InWork => new Finding(
-                "in work",
-                $"leased to {one.Consumer ?? "a consumer"}{Left(one.LeaseLeft)}, attempt {one.Attempt}; {facts}"
-            ),
+            ConsumerGroupMessageState.InWork => new Finding("in work", $"{LeaseOf(one)}; {facts}"),
             _ when one.ThrottledBy is { } limit && !(one.RetryAt > DateTimeOffset.UtcNow) => new Finding(
                 "throttled",
                 $"it waits for {GroupSettingsResult.DescribeLimit(limit, group.Settings)}; {facts}"
@@ -157,6 +180,9 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             _ => new Finding("waiting", $"it was not delivered yet; {facts}"),
         };
     }
+
+    private static string LeaseOf(ConsumerGroupMessage leased) =>
+        $"leased to {leased.Consumer ?? "a consumer"}{Left(leased.LeaseLeft)}, attempt {leased.Attempt}";
 
     private static string Left(TimeSpan? lease) =>
         lease is { } left ? $" for another {DurationText.Format(TimeSpan.FromSeconds(Math.Ceiling(left.TotalSeconds)))}" : string.Empty;

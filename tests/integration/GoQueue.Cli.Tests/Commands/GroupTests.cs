@@ -234,6 +234,24 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    public async Task Explain_does_not_report_an_expired_message_as_waiting()
+    {
+        string topic = await broker.CreateTopicAsync("--partitions", "1");
+        await broker.RunAsync("produce", topic, "-m", "gone", "--ttl", "1ms");
+        await broker.RunAsync("produce", topic, "-m", "stays");
+        await broker.RunAsync("group", "create", topic, topic);
+
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                string text = (await broker.RunAsync("message", "explain", topic, "0", "0", "-o", "json")).Text;
+                return text.Contains("will not receive it: it has expired", StringComparison.Ordinal);
+            },
+            "the message has expired"
+        );
+    }
+
+    [Fact]
     public async Task Explain_says_of_each_message_what_its_group_does_with_it()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
