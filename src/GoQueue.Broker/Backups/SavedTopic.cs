@@ -3,6 +3,7 @@ using System.Text;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Backups;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Topics;
@@ -15,6 +16,9 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
 {
     /// <summary>Whether the topic is restored without its logs.</summary>
     public bool IsEmpty { get; init; }
+
+    /// <summary>The sources of the backup's dead-letter topics. A topic that keeps its name keeps its sources.</summary>
+    public DeadLetterSources Sources { get; init; } = DeadLetterSources.Empty;
 
     public static Result<SavedTopic> Read(ReadOnlySpan<byte> entry, string prefix) =>
         !BackupEntries.Decode(entry).TryGet(out MetadataImage? image, out Error error) ? error
@@ -90,6 +94,7 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
                 Created = Topic.Created,
                 Creator = Topic.Creator,
             },
-            NextProducerId
+            NextProducerId,
+            Name == Topic.Name ? Sources.Protecting(Name) : DeadLetterSources.Empty
         );
 }

@@ -64,6 +64,15 @@ public sealed class DeadLetterSources
     /// <summary>Returns the recorded sources of a dead-letter topic and of every dead-letter topic upstream.</summary>
     internal IEnumerable<string> NamedUpstream(string name) => byTopic.IsEmpty ? [] : Upstream(name).SelectMany(Of);
 
+    /// <summary>Returns the entries that decide who can read one topic. The result is small enough for a metadata command.</summary>
+    public DeadLetterSources Protecting(string topic) =>
+        NamedUpstream(topic).Skip(MaxPerTopic).Any()
+            ? Empty.With(topic, NamedUpstream(topic))
+            : Upstream(topic).Aggregate(Empty, (all, name) => all.With(name, Of(name)));
+
+    internal DeadLetterSources Merge(DeadLetterSources other) =>
+        other.byTopic.Aggregate(this, static (all, entry) => all.With(entry.Key, entry.Value));
+
     /// <summary>Applies the effects of a successful command on the sources.</summary>
     internal static MetadataImage Follow(MetadataImage before, MetadataImage after, MetadataCommand command, MetadataOutcome outcome)
     {

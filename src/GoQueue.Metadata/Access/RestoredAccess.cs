@@ -24,7 +24,7 @@ public static class RestoredAccess
         DenialsOf(image, image.Access.Rules, image.DeadLetterSources.Upstream(topic), topic);
 
     /// <summary>
-    /// A restored cluster derives the sources of dead-letter topics from its groups. Returns the denials of all other sources.
+    /// Returns the denials that dead-letter topics inherit from the sources that no group declares.
     /// </summary>
     public static IEnumerable<AccessRule> DenialsOfFormerSources(MetadataImage image) =>
         from topic in image.Topics
@@ -34,7 +34,7 @@ public static class RestoredAccess
         select rule;
 
     /// <summary>Returns an error if the name of the restored topic gives it readers that the source topic does not have.</summary>
-    public static Error? CheckName(MetadataImage image, string source, string target)
+    public static Error? CheckName(MetadataImage image, DeadLetterSources sources, string source, string target)
     {
         if ((TenantName.Of(source) ?? TenantName.Default) != (TenantName.Of(target) ?? TenantName.Default))
         {
@@ -45,7 +45,10 @@ public static class RestoredAccess
             );
         }
 
-        return (FindWider(image, source, target) ?? FindWider(image, DeadLetterTopic.Of(source), DeadLetterTopic.Of(target))) is { } wider
+        string[] upstream = source == target ? [] : [.. sources.NamedUpstream(source)];
+        AccessRule? wider =
+            FindWider(image, source, upstream, target) ?? FindWider(image, DeadLetterTopic.Of(source), [], DeadLetterTopic.Of(target));
+        return wider is not null
             ? new Error(
                 ErrorCode.InvalidArgument,
                 $"ACL {wider.Id} ({wider}) would expose the messages of {source} under the name {target}; "
@@ -65,12 +68,26 @@ public static class RestoredAccess
             .Where(rule => rule.IsDenied && sources.Any(source => Covers(image, rule, source)))
             .Select(rule => rule with { Id = 0, Resource = ResourceKind.Topic, Name = name, IsPrefix = false });
 
-    private static AccessRule? FindWider(MetadataImage image, string source, string target)
+    /// <summary>As in <see cref="AccessPolicy"/>, reading a dead-letter topic takes its exact name, or all topics upstream.</summary>
+    private static AccessRule? FindWider(MetadataImage image, string source, string[] upstream, string target)
     {
         AccessRule[] readers = [.. AccessRoles.Rules.Concat(image.Access.Rules).Where(rule => AllowsReading(image, rule, source))];
         return image.Access.Rules.FirstOrDefault(rule =>
-            AllowsReading(image, rule, target) && !Array.Exists(readers, reader => Includes(image, reader, rule))
+            AllowsReading(image, rule, target)
+            && !Array.Exists(readers, reader => Includes(image, reader, rule) && (IsExact(reader) || ReadsUpstream(rule)))
         );
+
+        bool IsExact(AccessRule reader) => !reader.IsPrefix && reader.Name == source;
+
+        bool ReadsUpstream(AccessRule rule) =>
+            Array.TrueForAll(upstream, topic =>
+                AccessRoles.Rules.Concat(image.Access.Rules).Any(reader => ReadsAll(reader, topic) && Includes(image, reader, rule))
+            );
+
+        // An ACL for some of the topics that match a pattern is not enough.
+        bool ReadsAll(AccessRule reader, string topic) =>
+            AllowsReading(image, reader, topic)
+            && (!TopicPattern.IsPattern(topic) || (reader.IsPrefix && topic.StartsWith(reader.Name, StringComparison.Ordinal)));
     }
 
     /// <summary>Returns whether the first ACL applies to every caller to which the second applies.</summary>

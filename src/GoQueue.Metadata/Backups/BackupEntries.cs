@@ -55,6 +55,13 @@ public static class BackupEntries
             NextProducerId = nextProducerId,
         };
 
+    /// <summary>Returns the entry that creates a topic and records its sources atomically. The sources need format level 3.</summary>
+    public static MetadataImage Of(TopicImage topic, ProducerId nextProducerId, DeadLetterSources sources) =>
+        Of(topic, nextProducerId) with
+        {
+            DeadLetterSources = sources,
+        };
+
     /// <summary>Omits the members, whose sessions belong to the original cluster.</summary>
     public static MetadataImage Of(GroupImage group) =>
         Blank with

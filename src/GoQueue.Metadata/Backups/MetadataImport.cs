@@ -40,6 +40,8 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
         {
             Schemas = schemas,
             Backup = BackupState.Merge(image, entry.Backup),
+            DeadLetterSources =
+                image.Level < FormatLevel.Three ? image.DeadLetterSources : image.DeadLetterSources.Merge(entry.DeadLetterSources),
             // An ACL keeps its id unless this cluster has already used that id.
             Access = image.Access.SkipRuleIdsBelow(entry.Access.NextRule - entry.Access.RuleCount),
             NextProducerId = new ProducerId(Math.Max(image.NextProducerId.Value, entry.NextProducerId.Value)),

@@ -167,7 +167,11 @@ internal sealed class ClusterRestore(
         foreach (TopicImage topic in manifest.Image.Topics.OrderByDescending(static topic => DeadLetterTopic.IsDeadLetterTopic(topic.Name)))
         {
             // An empty topic starts at offset 0 again, so it needs a new id.
-            SavedTopic saved = new(topic, topic.Name, manifest.Image.NextProducerId) { IsEmpty = empty.Contains(topic.Id) };
+            SavedTopic saved = new(topic, topic.Name, manifest.Image.NextProducerId)
+            {
+                IsEmpty = empty.Contains(topic.Id),
+                Sources = manifest.Image.DeadLetterSources,
+            };
             TopicId id = saved.IsEmpty ? saved.IdIn(image, cut.Key) : topic.Id;
             if (!image.TryGetTopic(id, out _) && !image.IsDeleted(id) && !lost.Contains(topic.Id))
             {

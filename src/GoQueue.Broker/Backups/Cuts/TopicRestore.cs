@@ -34,7 +34,7 @@ internal sealed class TopicRestore(
         BackupSteps.ThrowIfFailed(Image.ValidateTopicName(Name));
         (StoredCut cut, TopicImage topic) = await FindAsync();
         PartitionCopy[] copies = Array.FindAll(cut.Manifest.Partitions, copy => copy.Partition.Topic == topic.Id);
-        SavedTopic saved = new(topic, Name, cut.Manifest.Image.NextProducerId);
+        SavedTopic saved = new(topic, Name, cut.Manifest.Image.NextProducerId) { Sources = cut.Manifest.Image.DeadLetterSources };
         TopicId id = saved.IdIn(Image, cut.Name.Key);
         BackupReport report = BackupReport.Of(cut) with
         {
@@ -51,7 +51,7 @@ internal sealed class TopicRestore(
             return report;
         }
 
-        CheckTarget(topic);
+        CheckTarget(topic, saved.Sources);
         RestorePlan plan = services.Restores.Place(saved, id, Image).OrThrow();
         warnings.AddRange(plan.Warnings);
         BackupVerifier verifier = new(services, source, cancellationToken) { IsQuick = request.IsQuick };
@@ -108,7 +108,7 @@ internal sealed class TopicRestore(
         throw new BackupException(ErrorCode.InvalidArgument, $"{searched} no topic {request.Topic}");
     }
 
-    private void CheckTarget(TopicImage topic)
+    private void CheckTarget(TopicImage topic, DeadLetterSources sources)
     {
         if (Image.Topics.Any(other => string.Equals(other.Name, Name, StringComparison.OrdinalIgnoreCase)))
         {
@@ -120,7 +120,7 @@ internal sealed class TopicRestore(
             throw new BackupException(ErrorCode.PreconditionFailed, $"topic {topic.Name} is tiered; set tiering.url on every node");
         }
 
-        BackupSteps.ThrowIfFailed(RestoredAccess.CheckName(Image, topic.Name, Name) ?? RestoreRequests.CheckTenant(Image, Name));
+        BackupSteps.ThrowIfFailed(RestoredAccess.CheckName(Image, sources, topic.Name, Name) ?? RestoreRequests.CheckTenant(Image, Name));
     }
 
     private void WarnAbout(GroupImage[] groups, StoredCut cut, TopicImage topic)

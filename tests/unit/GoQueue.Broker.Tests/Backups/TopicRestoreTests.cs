@@ -107,6 +107,32 @@ public sealed class TopicRestoreTests
     }
 
     [Fact]
+    public async Task A_restored_dead_letter_topic_stays_unreadable_without_access_to_its_sources()
+    {
+        await using TestBroker broker = site.Open();
+        TopicPartition shared = await broker.CreateAsync("shared.dlq");
+        (await broker.Metadata.ProposeAsync(new AddDeadLetterSourceCommand(shared.Topic, "salaries"), default)).Require();
+        await AddAsync(broker, Reading("bob", "shared") with { IsPrefix = true });
+        await BackUpAsync(broker);
+        (await broker.Metadata.ProposeAsync(new DeleteTopicCommand(shared.Topic), default)).Require();
+
+        BackupJobRequest renamed = Copy with { Topic = "shared.dlq", NewName = "shared-copy" };
+        Assert.Contains("would expose", (await RunAsync(broker, renamed)).Error.Detail, StringComparison.Ordinal);
+        (await RunAsync(broker, renamed with { NewName = string.Empty })).Require();
+        await using TestBroker other = site.Open("other");
+        (await RunAsync(other, BackupJobKind.Restore, Tier, "0-1")).Require();
+        foreach (TestBroker target in (TestBroker[])[broker, other])
+        {
+            AccessPolicy policy = AccessPolicy.Of(target.Metadata.Image);
+            Assert.Equal(["salaries"], policy.Sources.Of("shared.dlq"));
+            Assert.False(policy.Decide("bob", [], "default", AccessActions.Consume, ResourceKind.Topic, "shared.dlq").IsAllowed);
+        }
+
+        await AddAsync(broker, Reading("bob", "salaries"));
+        (await RunAsync(broker, renamed)).Require();
+    }
+
+    [Fact]
     public async Task Retention_restarts_for_the_tiered_ranges_of_an_old_backup()
     {
         await using TestBroker source = site.Open();
