@@ -136,13 +136,14 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
 
         return !(await GroupTopics.FindAsync(broker.Groups, () => broker.Image, group, gone)).TryGet(out string[]? topics, out Error error)
                 ? error.Code.ToGroupError()
-            : topics.Any(client.IsTopicDenied) ? KafkaError.GroupAuthorizationFailed
+            : client.RejectsByDenyRule(AccessActions.Describe, topics) ? KafkaError.GroupAuthorizationFailed
             : KafkaError.None;
     }
 
-    /// <summary>Returns false if a deny ACL hides a topic of a member that a leave or a join with these IDs can remove.</summary>
+    /// <summary>Returns false if a deny ACL covers a topic of a member that a leave or a join with these IDs can remove.</summary>
     public bool MayRemoveMember(string group, string member, string? instanceId) =>
-        !broker.Image.TryGetGroup(group, out GroupImage? image) || !image.TopicsOfMembers(member, instanceId).Any(client.IsTopicDenied);
+        !broker.Image.TryGetGroup(group, out GroupImage? image)
+        || !client.RejectsByDenyRule(AccessActions.Consume, image.TopicsOfMembers(member, instanceId));
 
     /// <summary>Converts an internal group name to the client-facing group ID.</summary>
     public string ToGroupId(string group) => EscapedGroupName.ToId(client.ToExternal(group));

@@ -86,6 +86,9 @@ public interface IKafkaClient
     /// <summary>Whether a deny ACL hides the topic, or any topic that matches the pattern.</summary>
     bool IsTopicDenied(string topic);
 
+    /// <summary>Returns whether a deny ACL forbids the action on one of the topics, and records that denial.</summary>
+    bool RejectsByDenyRule(AccessActions action, IEnumerable<string> topics);
+
     /// <summary>Adds an applied change to the audit record of the current request.</summary>
     void AuditChange(string change);
 

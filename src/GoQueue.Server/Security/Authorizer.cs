@@ -70,6 +70,11 @@ internal sealed class Authorizer(
     public bool IsHiddenByDenyRule(Caller caller, ResourceKind kind, string name) =>
         Decide(caller, AccessActions.Describe, kind, name).Rule is { IsDenied: true };
 
+    /// <summary>Returns whether a deny ACL forbids the action on one of the topics, and records that denial.</summary>
+    public bool RejectsByDenyRule(HttpContext http, AccessActions action, IEnumerable<string> topics) =>
+        topics.FirstOrDefault(topic => Decide(http.Caller(), action, ResourceKind.Topic, topic).Rule is { IsDenied: true }) is { } denied
+        && Authorize(http, action, ResourceKind.Topic, denied) is not null;
+
     /// <summary>
     /// Authorizes the effect of copying messages to another topic, as a redrive or a restore does: neither the caller nor the principal
     /// of a deny ACL may gain access to them. Returns null if it is allowed. Code: PermissionDenied.

@@ -145,13 +145,7 @@ internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
     private Error? AuthorizeMember(HttpContext http, string group, string? member, string? instanceId) =>
         access.IsOn
         && broker.Image.TryGetGroup(group, out GroupImage? image)
-        && image
-            .TopicsOfMembers(member, instanceId)
-            .FirstOrDefault(topic =>
-                access.Decide(http.Caller(), AccessActions.Consume, ResourceKind.Topic, topic).Rule is { IsDenied: true }
-            )
-            is { } denied
-        && access.Authorize(http, AccessActions.Consume, ResourceKind.Topic, denied) is not null
+        && access.RejectsByDenyRule(http, AccessActions.Consume, image.TopicsOfMembers(member, instanceId))
             ? new Error(
                 ErrorCode.PermissionDenied,
                 $"{http.Caller()} may not remove a member of group '{group}' that consumes a denied topic"

@@ -213,6 +213,8 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public bool IsTopicDenied(string topic) => authorizer.IsHiddenByDenyRule(http.Caller(), ResourceKind.Topic, topic);
 
+    public bool RejectsByDenyRule(AccessActions action, IEnumerable<string> topics) => authorizer.RejectsByDenyRule(http, action, topics);
+
     public bool IsAllowed(AclOperation operation, ResourceKind kind, string name) =>
         authorizer.Allows(http.Caller(), operation.ToAction(), kind, name, new(operation));
 

@@ -234,6 +234,31 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     }
 
     [Fact]
+    public async Task A_Kafka_client_that_is_denied_only_consume_cannot_remove_a_member_and_is_audited()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");
+        string user = $"user-{scene.Number}";
+        string topic = scene["topic"];
+        await Node.AddRuleAsync($$"""{"user":"{{user}}","deny":true,"actions":["consume"],"resource":"topic","name":"{{topic}}"}""");
+        string key = await Node.CreateKeyAsync(user, "consumer");
+        await RunAsync(scene, "POST", "/v1/groups/$newGroup/join", """{"topics":["$topic"],"joinId":"first"}""");
+        ConsumerGroupHeartbeatRequest leave = new()
+        {
+            Group = scene["newGroup"],
+            MemberId = "first",
+            Epoch = -1,
+        };
+
+        Reply reply = await KafkaCall.Of<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(leave).SendAsync(Node, key);
+
+        Assert.Equal(Reply.Denied, reply.Error);
+        await Eventually.TrueAsync(
+            () => Node.AuditLines().Any(line => line.Contains($"{topic}\"],\"result\":\"denied\"", StringComparison.Ordinal)),
+            "the denial is audited"
+        );
+    }
+
+    [Fact]
     public async Task A_redrive_follows_a_copied_source_header_only_to_a_real_or_named_source()
     {
         await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "newTopic");
