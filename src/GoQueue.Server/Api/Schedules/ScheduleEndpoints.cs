@@ -169,7 +169,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         }
 
         rule = rule with { IsLegacyCron = body.LegacyCron == true };
-        IScheduleRequests schedules = broker.Api.Schedules.By(context.Caller().Author);
+        IScheduleRequests schedules = broker.Api.Schedules.By(ScheduleAccess.AuthorOf(context.Caller(), topic.Name));
         return replaces
             ? await schedules.UpsertAsync(topic, name, rule, message.Partition, message.Batch, context.RequestAborted)
             : await schedules.CreateAsync(topic, name, rule, message.Partition, message.Batch, context.RequestAborted);

@@ -26,7 +26,7 @@ internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, Tim
         byte[] message = Encode(topic, request.Message);
         ScheduleDescription schedule = (
             await broker
-                .Api.Schedules.By(http.Caller().Author)
+                .Api.Schedules.By(ScheduleAccess.AuthorOf(http.Caller(), topic.Name))
                 .CreateAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)
         ).OrThrowRpc();
         return new V1.SchedulesCreateResponse { Schedule = ToWire(topic, schedule) };
@@ -43,7 +43,7 @@ internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, Tim
         byte[] message = Encode(topic, request.Message);
         ScheduleDescription schedule = (
             await broker
-                .Api.Schedules.By(http.Caller().Author)
+                .Api.Schedules.By(ScheduleAccess.AuthorOf(http.Caller(), topic.Name))
                 .UpsertAsync(topic, request.Name, RuleOf(request.Rule), partition, message, cancellationToken)
         ).OrThrowRpc();
         return new V1.SchedulesUpsertResponse { Schedule = ToWire(topic, schedule) };

@@ -194,6 +194,13 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
         Assert.Contains("replaced", (await SendAsync(producer, scene, "GET", Route)).Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("default", "orders", "ada")]
+    [InlineData("acme", "acme/orders", "ada")]
+    [InlineData("default", "acme/orders", "default/ada")]
+    public void The_author_of_a_schedule_differs_from_a_namesake_in_another_tenant(string tenant, string topic, string author) =>
+        Assert.Equal(author, GoQueue.Server.Api.Schedules.ScheduleAccess.AuthorOf(new() { User = "ada", Tenant = tenant }, topic));
+
     [Fact]
     public async Task A_user_cannot_replace_a_member_that_consumes_a_denied_topic()
     {
