@@ -46,8 +46,8 @@ public static class RestoredAccess
         }
 
         string[] upstream = source == target ? [] : [.. sources.NamedUpstream(source)];
-        AccessRule? wider =
-            FindWider(image, source, upstream, target) ?? FindWider(image, DeadLetterTopic.Of(source), [], DeadLetterTopic.Of(target));
+        AccessRule? wider = FindWider(image, source, upstream, target)
+            ?? FindWider(image, DeadLetterTopic.Of(source), [], DeadLetterTopic.Of(target));
         return wider is not null
             ? new Error(
                 ErrorCode.InvalidArgument,
