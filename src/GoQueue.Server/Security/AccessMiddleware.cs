@@ -2,6 +2,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Server.Security.Audit;
 using GoQueue.Server.Security.Authentication;
+using GoQueue.Server.Security.Tenants;
 using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Connections.Features;
@@ -17,11 +18,12 @@ internal sealed class AccessMiddleware(
     CallerAuthentication authentication,
     CredentialCheck credentials,
     AuthenticationThrottle throttle,
+    ConnectionShares connections,
     AccessMetrics metrics,
     AuditLog audit
 )
 {
-    /// <summary>Returns null if the request may proceed. Codes: Unauthenticated, PermissionDenied.</summary>
+    /// <summary>Returns null if the request may proceed. Codes: Unauthenticated, Overloaded, PermissionDenied.</summary>
     public ValueTask<Error?> CheckAsync(HttpContext http)
     {
         if (http.GetEndpoint() is { } endpoint && endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null)
@@ -46,7 +48,9 @@ internal sealed class AccessMiddleware(
 
     /// <summary>Checks a request to the metrics listener, which has no endpoints.</summary>
     public async ValueTask<Error?> CheckMetricsAsync(HttpContext http) =>
-        await AuthenticateAsync(http) ?? authorizer.Authorize(http, AccessActions.Describe, ResourceKind.Cluster);
+        await AuthenticateAsync(http)
+        ?? CheckConnectionShare(http)
+        ?? authorizer.Authorize(http, AccessActions.Describe, ResourceKind.Cluster);
 
     /// <summary>Writes the audit entry of a completed request.</summary>
     /// <param name="result">The outcome, as one word.</param>
@@ -72,7 +76,7 @@ internal sealed class AccessMiddleware(
     }
 
     private async ValueTask<Error?> IdentifyAsync(HttpContext http, Endpoint endpoint) =>
-        await AuthenticateAsync(http) ?? Authorize(http, endpoint);
+        await AuthenticateAsync(http) ?? CheckConnectionShare(http) ?? Authorize(http, endpoint);
 
     /// <summary>Authenticates the caller. Returns null on success. Codes: Unauthenticated, MetadataUnavailable.</summary>
     public async ValueTask<Error?> AuthenticateAsync(HttpContext http)
@@ -88,6 +92,22 @@ internal sealed class AccessMiddleware(
         }
 
         return rejection;
+    }
+
+    /// <summary>Counts an authenticated connection toward its tenant's share. A rejected one closes after the HTTP response.</summary>
+    public Error? CheckConnectionShare(HttpContext http)
+    {
+        if (
+            http.Features.Get<Caller>() is not { User.Length: > 0 } caller
+            || http.Features.Get<ClientConnection>() is not { } connection
+            || connections.Admit(connection, caller.Tenant) is not { } exceeded
+        )
+        {
+            return null;
+        }
+
+        http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        return exceeded;
     }
 
     /// <summary>Counts and audits a failed authentication, and throttles clients that fail repeatedly.</summary>

@@ -44,7 +44,6 @@ internal static class AccessServices
             all.GetRequiredService<IMetadataView>(),
             () => all.GetService<BrokerPorts>()?.IfOpen?.Quotas,
             all.GetRequiredService<WritingTenants>(),
-            all.GetRequiredService<ConnectionShares>(),
             all.GetRequiredService<TimeProvider>()
         ));
         services.AddSingleton<CertificateWatch>();

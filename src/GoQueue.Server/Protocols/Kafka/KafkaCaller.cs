@@ -227,11 +227,6 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public async ValueTask<Error?> AdmitAsync(string? clientId, CancellationToken cancellationToken)
     {
-        if (quotas.CheckConnectionShare(http) is { } full)
-        {
-            return full;
-        }
-
         if (!quotas.IsOn)
         {
             return null;
@@ -342,5 +337,9 @@ internal sealed class KafkaCaller : IKafkaClient
         http.Features.Set(caller is null ? null : caller with { ClientId = http.Caller().ClientId });
         allowed.Clear();
         seen = null;
+        if (access.CheckConnectionShare(http) is not null)
+        {
+            Open?.Close(); // clients reconnect, whereas a SASL error would be fatal
+        }
     }
 }

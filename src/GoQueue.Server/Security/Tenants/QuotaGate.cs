@@ -13,13 +13,7 @@ namespace GoQueue.Server.Security.Tenants;
 /// Throttles callers that exceed a tenant, user or client quota, and rejects connections beyond the quota. Without quotas, the cost is one
 /// metadata lookup.
 /// </summary>
-internal sealed class QuotaGate(
-    IMetadataView metadata,
-    Func<IQuotas?> quotas,
-    WritingTenants writing,
-    ConnectionShares connections,
-    TimeProvider time
-)
+internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, WritingTenants writing, TimeProvider time)
 {
     /// <summary>Response header with the throttle time in milliseconds.</summary>
     public const string Header = "goqueue-throttle-ms";
@@ -37,25 +31,6 @@ internal sealed class QuotaGate(
     /// proceed. Codes: Overloaded, QuotaExceeded.
     /// </summary>
     public ValueTask<Error?> AdmitAsync(HttpContext http) =>
-        CheckConnectionShare(http) is { } exceeded ? new ValueTask<Error?>(exceeded) : ApplyQuotasAsync(http);
-
-    /// <summary>Counts an authenticated connection toward its tenant's share. A rejected connection closes after the response.</summary>
-    public Error? CheckConnectionShare(HttpContext http)
-    {
-        if (
-            http.Features.Get<Caller>() is not { User.Length: > 0 } caller
-            || http.Features.Get<ClientConnection>() is not { } connection
-            || connections.Admit(connection, caller.Tenant) is not { } exceeded
-        )
-        {
-            return null;
-        }
-
-        http.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
-        return exceeded;
-    }
-
-    private ValueTask<Error?> ApplyQuotasAsync(HttpContext http) =>
         quotas() is null
         || !IsOn
         || http.GetEndpoint() is not { } endpoint

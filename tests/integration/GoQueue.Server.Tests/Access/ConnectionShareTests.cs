@@ -9,14 +9,14 @@ public sealed class ConnectionShareTests
     [Fact]
     public async Task A_tenant_cannot_take_the_connections_of_the_other_tenants()
     {
-        await using SecureNode node = await SecureNode.StartAsync("kafka-port=0", "http.max-connections=20");
+        await using SecureNode node = await SecureNode.StartAsync("kafka-port=0", "http.max-connections=21");
         string loud = await CreateTenantAsync(node, "loud");
         string quiet = await CreateTenantAsync(node, "quiet");
         List<KafkaWire> held = [];
         do
         {
-            held.Add(await node.ConnectKafkaAsync("PLAIN", loud));
-        } while (await held[^1].IsServedAsync());
+            held.Add(await KafkaWire.ConnectAsync(node.Node.Host.Addresses.Kafka!));
+        } while (await held[^1].AuthenticateAsync("PLAIN", loud) is not null);
 
         Assert.Equal(10, held.Count - 1);
         Assert.Equal(HttpStatusCode.TooManyRequests, await ListOnNewConnectionAsync(node, loud));
