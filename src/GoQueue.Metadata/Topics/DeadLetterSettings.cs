@@ -33,6 +33,8 @@ public static class DeadLetterSettings
             && source.ReplicationFactor == deadLetters.ReplicationFactor
             && topic.Partitions.All(partition => partition.Target.Count >= source.MinInSyncReplicas);
 
+        bool followsAll = isShared && deadLetters.InheritsRetention;
+
         // The size limit never shrinks, because the source may still hold larger messages.
         int sizeLimit = Math.Max(SizeLimitOf(source), deadLetters.MaxMessageBytes);
         TopicSettingsPatch patch = (
@@ -40,6 +42,11 @@ public static class DeadLetterSettings
         ) with
         {
             MinInSyncReplicas = followsMinimum ? source.MinInSyncReplicas : null,
+            FlushMode =
+                source.FlushMode == TopicFlushMode.Flush && (followsAll || before.FlushMode != source.FlushMode)
+                    ? TopicFlushMode.Flush
+                    : null,
+            UncleanLeaderElection = !source.UncleanLeaderElection && (followsAll || before.UncleanLeaderElection) ? false : null,
             MaxMessageBytes = sizeLimit,
             SegmentBytes = Math.Max(sizeLimit, deadLetters.SegmentBytes),
             Tiered = source.Tiered && (deadLetters with { Tiered = true }).ValidateStored() is null ? true : null,
