@@ -65,7 +65,7 @@ public static class GoQueueOutboxExtensions
 
         ModelConventions.CheckLengths(entity, row);
         row.Id = ModelConventions.NextOrderedId(context, entity);
-        context.Add(row);
+        ModelConventions.Add(context, row);
         signal?.WakeOnSave(context);
         return row.MessageId;
     }

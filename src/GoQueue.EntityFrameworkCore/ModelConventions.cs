@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
@@ -10,10 +11,25 @@ namespace GoQueue.EntityFrameworkCore;
 /// <summary>Keeps the application's model-wide conventions from breaking this library's entities.</summary>
 internal static class ModelConventions
 {
+    /// <summary>The annotation with which <c>UseChangeTrackingProxies</c> forbids snapshot tracking.</summary>
+    private const string NotificationsRequired = "ModelValidator.FullChangeTrackingNotificationsRequired";
+
+    /// <summary>Adds the row, or a copy that EF Core creates as a proxy if the context tracks changes through proxies.</summary>
+    public static void Add(DbContext context, object row)
+    {
+        EntityEntry entry = context.Entry(row);
+        bool needsProxy = entry.Metadata.GetChangeTrackingStrategy() != ChangeTrackingStrategy.Snapshot;
+        context.Add(needsProxy ? entry.CurrentValues.ToObject() : row);
+    }
+
     /// <summary>Removes length limits. A model without such conventions stays unchanged, so it needs no migration.</summary>
     public static void Exempt(EntityTypeBuilder entity)
     {
-        entity.HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot); // The library creates plain instances, not proxies.
+        if (entity.Metadata.Model[NotificationsRequired] is not true)
+        {
+            entity.HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot); // Plain instances raise no change notifications.
+        }
+
         foreach (IMutableProperty property in entity.Metadata.GetProperties().Where(IsTextOrBytes))
         {
             // An explicit null also takes precedence over conventions that run later.

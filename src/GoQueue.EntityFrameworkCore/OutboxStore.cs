@@ -95,7 +95,7 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, OutboxO
             // The seeded row is missing, for example because a test emptied all tables.
             try
             {
-                db.Add(new OutboxLease { Owner = owner, ExpiresAt = expiresAt });
+                ModelConventions.Add(db, new OutboxLease { Owner = owner, ExpiresAt = expiresAt });
                 await db.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
                 return true;
             }

@@ -99,7 +99,7 @@ internal sealed class Inbox<TContext>(
         {
             try
             {
-                db.Add(new InboxMessage { Id = id, ProcessedAt = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() });
+                ModelConventions.Add(db, new InboxMessage { Id = id, ProcessedAt = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() });
                 await db.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (DbUpdateException)
