@@ -37,19 +37,26 @@ internal sealed class Inbox<TContext>(
 
         TContext db = context.Services.GetRequiredService<TContext>();
         Guid id = IdOf(context);
-        int tries = 0;
         await db.Database.CreateExecutionStrategy().ExecuteAsync(TryAsync, cancellationToken).ConfigureAwait(false);
         outboxes.FirstOrDefault(one => one.ContextType.IsInstanceOfType(db))?.Wake(db);
         await cleaner.CleanIfDueAsync(db, cancellationToken).ConfigureAwait(false);
 
-        Task TryAsync(CancellationToken cancel)
+        async Task TryAsync(CancellationToken cancel)
         {
-            if (tries++ > 0)
+            if (HasFailed(context))
             {
-                db.ChangeTracker.Clear(); // A retrying execution strategy must not save the changes of the failed try.
+                return;
             }
 
-            return HasFailed(context) ? Task.CompletedTask : ProcessAsync(db, id, context, next, cancel);
+            try
+            {
+                await ProcessAsync(db, id, context, next, cancel).ConfigureAwait(false);
+            }
+            catch
+            {
+                db.ChangeTracker.Clear(); // Neither a retry nor outer middleware may save the changes of the failed try.
+                throw;
+            }
         }
     }
 

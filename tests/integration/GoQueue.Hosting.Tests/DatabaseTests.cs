@@ -332,6 +332,40 @@ public sealed class DatabaseTests : HostTest
         await host.StopAsync();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Outer_middleware_does_not_save_the_changes_of_a_handler_that_threw(bool retries)
+    {
+        int calls = 0;
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+            goqueue
+                .UseMiddleware((_, context, next, cancel) => RecoverAsync(context, next, cancel))
+                .AddInbox<Db>()
+                .AddHandler<OrderPlaced>("orders", "billing", PayAsync)
+        );
+        Db db = await OpenAsync(host);
+
+        await PublishAsync(host, new OrderPlaced(1));
+
+        await HandledAsync(1);
+        Assert.Equal(retries ? [2] : [], await db.Set<Payment>().Select(payment => payment.Attempt).ToListAsync());
+        await host.StopAsync();
+
+        async Task RecoverAsync(MessageContext context, Func<Task> next, CancellationToken cancellationToken)
+        {
+            await Assert.ThrowsAsync<IOException>(next);
+            await (retries ? next() : context.Services.GetRequiredService<Db>().SaveChangesAsync(cancellationToken));
+            Handled.Enqueue("recovered");
+        }
+
+        Task PayAsync(OrderPlaced order, MessageContext context, CancellationToken cancellationToken)
+        {
+            context.Services.GetRequiredService<Db>().Add(new Payment { Attempt = ++calls });
+            return calls == 1 ? throw new IOException("The bank is unreachable") : Task.CompletedTask;
+        }
+    }
+
     [Fact]
     public Task An_inbox_for_a_misspelled_group_fails_at_startup() =>
         Assert.ThrowsAsync<InvalidOperationException>(() =>
