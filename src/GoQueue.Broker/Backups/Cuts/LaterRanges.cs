@@ -25,8 +25,8 @@ internal sealed class LaterRanges(StoredCut cut, CancellationToken cancellationT
     public Offset StoredEnd { get; private set; }
 
     /// <summary>Adds ranges up to the first gap, damaged object or divergence.</summary>
-    /// <param name="localEnd">Nothing is downloaded unless a range ends after this offset.</param>
-    public async Task<PartitionCopy> ExtendAsync(PartitionCopy copy, Offset localEnd)
+    /// <remarks>Nothing is downloaded unless a range ends after the local log or comes from a later leader.</remarks>
+    public async Task<PartitionCopy> ExtendAsync(PartitionCopy copy, Offset localEnd, LeaderEpoch localEpoch)
     {
         List<(StoredObject Stored, RangeName Name)> ranges = [];
         foreach (StoredObject stored in await cut.Store.ListAsync(RangeName.PrefixOf(copy.Partition), cancellationToken))
@@ -38,7 +38,7 @@ internal sealed class LaterRanges(StoredCut cut, CancellationToken cancellationT
             }
         }
 
-        if (StoredEnd <= localEnd)
+        if (StoredEnd <= localEnd && !ranges.Exists(one => one.Name.Epoch > localEpoch))
         {
             return copy;
         }

@@ -10,7 +10,7 @@ namespace GoQueue.Broker.Backups.Cuts;
 
 /// <summary>
 /// Completes <c>goqueue cluster recover</c> on the node's next start, when its store is known and before its partitions open. A partition
-/// that is longer in the lost cluster's newest backup and its later tiered ranges than on the survivor's disk is replaced by that copy.
+/// that is newer in the lost cluster's newest backup and its later tiered ranges than on the survivor's disk is replaced by that copy.
 /// The store is only read.
 /// </summary>
 public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment environment, MetadataImage image, ILogDirectory data)
@@ -119,19 +119,20 @@ public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment envir
         string partition = cut.Manifest.Describe(saved.Partition);
         (Offset start, Offset end, LeaderEpoch epoch) = ReadLocal(saved.Partition, partitions);
         LaterRanges later = new(cut, cancellationToken);
-        PartitionCopy copy = topic.Settings.Tiered ? await later.ExtendAsync(saved, end) : saved;
+        PartitionCopy copy = topic.Settings.Tiered ? await later.ExtendAsync(saved, end, epoch) : saved;
         if (later.StoredEnd > Offset.Max(end, copy.CutEnd))
         {
             Log($"{partition} has tiered ranges up to offset {later.StoredEnd}, which stay in the store but cannot all be recovered");
         }
 
-        // A log with a later leader epoch wins even if it is shorter, because that leader has truncated the copied log.
-        if (copy.CutEnd <= end || copy.Epoch < epoch)
+        // A log with a later leader epoch wins even if it is shorter, because that leader has truncated the other log.
+        bool hasLaterEpoch = epoch != LeaderEpoch.None && copy.LastEpoch > epoch;
+        if ((copy.CutEnd <= end && !hasLaterEpoch) || copy.Epoch < epoch)
         {
             return;
         }
 
-        if (end >= saved.CutEnd)
+        if (end >= saved.CutEnd && end < copy.CutEnd && epoch >= saved.LastEpoch)
         {
             // The disk is newer than the backup, so its acknowledgements and purges stay in effect.
             ExportHead head = copy.Head with { LogStart = Offset.Max(copy.Head.LogStart, start) };
@@ -143,7 +144,7 @@ public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment envir
         BackupSteps.ThrowIfFailed(isDamaged ? null : result.Error);
         Log(
             isDamaged
-                ? $"{partition} keeps its shorter log, because {result.Error.Detail}"
+                ? $"{partition} keeps its older log, because {result.Error.Detail}"
                 : $"{partition} continues from backup {cut.Name.Id} at offset {copy.CutEnd}; "
                     + $"any former log is in {copy.Partition}{ReplacedSuffix}, which can be deleted"
         );

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata.Recovery;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage;
@@ -10,7 +11,7 @@ using static GoQueue.Broker.Tests.Backups.BackupSite;
 
 namespace GoQueue.Broker.Tests.Backups;
 
-/// <summary>The first start after <c>goqueue cluster recover</c>, on a survivor without a copy of the partition.</summary>
+/// <summary>The first start after <c>goqueue cluster recover</c>, on a survivor without a current copy of the partition.</summary>
 public sealed class StoreRecoveryTests
 {
     private readonly BackupSite site = new();
@@ -50,10 +51,45 @@ public sealed class StoreRecoveryTests
         Assert.Contains("backup 0-2 cannot", (await RunAsync(target, BackupJobKind.DryRun, Tier)).Error.Detail, StringComparison.Ordinal);
     }
 
-    /// <summary>Returns the end offset of the recovered log.</summary>
-    private async Task<Offset> RecoverAsync(TestBroker lost, TopicPartition partition)
+    [Fact]
+    public async Task A_later_leaders_backup_replaces_a_longer_uncommitted_tail()
     {
-        VirtualLogDirectory data = new VirtualDisk().Root;
+        const int tailEnd = 20;
+        (VirtualDisk disk, VirtualDisk survivor) = (new(), new());
+        TopicPartition partition;
+        await using (TestBroker first = site.Open(disk: disk))
+        {
+            partition = await first.CreateAsync("orders");
+            await first.PublishAsync(partition, Batches.Of("early"));
+            LeaderEpoch epoch = first.LoopOf(partition).LeadingEpoch;
+            using PartitionLog log = OpenLog(survivor.Root, partition, first.Time);
+            log.Epochs.Assign(epoch, Offset.Zero);
+            using SharedBuffer batch = Batches.Of([.. Enumerable.Repeat("uncommitted", tailEnd)]);
+            RecordBatchHeader.Stamp(batch.Span, Offset.Zero, epoch);
+            log.Append([batch], UnixMillis.From(first.Time));
+            log.Flush();
+        }
+
+        await using TestBroker lost = site.Open(disk: disk);
+        Offset late = (await lost.PublishAsync(partition, Batches.Of("late"))).BaseOffset;
+        await BackUpAsync(lost);
+
+        Offset end = await RecoverAsync(lost, partition, survivor);
+        Assert.InRange(end.Value, late.Value + 1, tailEnd - 1);
+    }
+
+    private static PartitionLog OpenLog(VirtualLogDirectory data, TopicPartition partition, TimeProvider time) =>
+        PartitionLog.Open(
+            data.Subdirectory("partitions").Subdirectory(partition.ToString()),
+            LogIdentity.Of(partition),
+            new PartitionLogOptions(),
+            UnixMillis.From(time)
+        );
+
+    /// <summary>Returns the end offset of the recovered log.</summary>
+    private async Task<Offset> RecoverAsync(TestBroker lost, TopicPartition partition, VirtualDisk? survivor = null)
+    {
+        VirtualLogDirectory data = (survivor ?? new VirtualDisk()).Root;
         StoreRecovery.Request(data);
         StoreRecovery recovery = new(
             new BrokerOptions { Node = new NodeId("n1") },
@@ -65,12 +101,7 @@ public sealed class StoreRecoveryTests
             data
         );
         await lost.WhileTimePassesAsync(async () => Assert.Null(await recovery.RunAsync(default)));
-        using PartitionLog log = PartitionLog.Open(
-            data.Subdirectory("partitions").Subdirectory(partition.ToString()),
-            LogIdentity.Of(partition),
-            new PartitionLogOptions(),
-            UnixMillis.From(lost.Time)
-        );
+        using PartitionLog log = OpenLog(data, partition, lost.Time);
         return log.EndOffset;
     }
 }
