@@ -75,7 +75,7 @@ public sealed class StoreRecovery(BrokerOptions options, BrokerEnvironment envir
             string partition = cut.Manifest.Describe(copy.Partition);
             if (!image.TryGetPartition(copy.Partition, out _) || !image.TryGetTopic(copy.Partition.Topic, out TopicImage? topic))
             {
-                Log($"{partition} is only in backup {name.Id}; restore it with `goqueue backup restore --backup {name.Id} --topic NAME`");
+                Log($"{partition} is only in backup {name.Id}; run `goqueue backup restore --backup {name.Id} --topic NAME --as NEW`");
             }
             else
             {
