@@ -20,6 +20,7 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
     public Task HandleAsync(object message, MessageContext context, CancellationToken cancellationToken)
     {
         Member member = new(new BatchItem<object>(message, context), cancellationToken);
+        context.SetTimeout(Timeout.InfiniteTimeSpan); // Waiting for the calls of other messages must not cost an attempt.
         lock (gate)
         {
             if (open is null)
@@ -59,6 +60,7 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
     /// <summary>Returns on cancellation, so that a hung handler does not keep its turn. Never throws.</summary>
     private async Task RunAsync(List<Member> members)
     {
+        members.ForEach(member => member.Item.Context.SetTimeout(options.HandlerTimeout));
         members.RemoveAll(static member => member.TryEndEarly());
         if (members.Count == 0)
         {
@@ -68,6 +70,7 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
         (Task<Exception?> handling, bool isCancelled) = await HandleAsync(members).ConfigureAwait(false);
         if (members.Count > 1 && !isCancelled && await handling.ConfigureAwait(false) is not null)
         {
+            members.ForEach(static member => member.Item.Context.SetTimeout(Timeout.InfiniteTimeSpan));
             int half = members.Count / 2;
             await RunAsync(members[..half]).ConfigureAwait(false);
             await RunAsync(members[half..]).ConfigureAwait(false);

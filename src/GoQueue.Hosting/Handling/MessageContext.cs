@@ -25,6 +25,9 @@ public sealed class MessageContext(GroupMessage delivery, IServiceProvider servi
     /// <inheritdoc cref="GroupMessage.Attempt"/>
     public int Attempt => delivery.Attempt;
 
+    /// <summary>Restarts the delivery's timeout with the given duration.</summary>
+    internal Action<TimeSpan> SetTimeout { get; init; } = static _ => { };
+
     internal string? DeadLetterReason { get; private set; }
 
     /// <summary>Returns the last value of a header as UTF-8 text, or null.</summary>

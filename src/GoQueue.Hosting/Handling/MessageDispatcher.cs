@@ -73,7 +73,7 @@ internal sealed class MessageDispatcher(
         Interlocked.Increment(ref inFlight);
 
         // Task.Run keeps the timeout effective for a handler that blocks its thread.
-        Task handling = Task.Run(() => HandleInScopeAsync(message, cancel), CancellationToken.None);
+        Task handling = Task.Run(() => HandleInScopeAsync(message, timeout => Restart(limit, timeout), cancel), CancellationToken.None);
         await handling.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await handling.WaitAsync(CancellationGrace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interlocked.Decrement(ref inFlight);
@@ -101,7 +101,19 @@ internal sealed class MessageDispatcher(
         }
     }
 
-    private async Task HandleInScopeAsync(GroupMessage message, CancellationToken cancellationToken)
+    private static void Restart(CancellationTokenSource limit, TimeSpan timeout)
+    {
+        try
+        {
+            limit.CancelAfter(timeout);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The delivery was cancelled and has ended.
+        }
+    }
+
+    private async Task HandleInScopeAsync(GroupMessage message, Action<TimeSpan> setTimeout, CancellationToken cancellationToken)
     {
         using IDisposable? logScope = log.BeginScope(message, group);
         if (message.Attempt > 1)
@@ -112,7 +124,7 @@ internal sealed class MessageDispatcher(
         AsyncServiceScope scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            MessageContext context = new(message, scope.ServiceProvider) { Group = group };
+            MessageContext context = new(message, scope.ServiceProvider) { Group = group, SetTimeout = setTimeout };
             if (FindHandler(context) is { } handler && Deserialize(context, handler) is { } body)
             {
                 await InvokeAsync(0, handler, body, context, cancellationToken).ConfigureAwait(false);
