@@ -207,13 +207,15 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Durably copies all batches from <paramref name="from"/> on to <c>lost-{from}-{end}.batches</c> in the log directory. Called before a
-    /// truncation removes committed records. The copy is for operators; recovery ignores it. It is skipped if the disk is full.
+    /// Durably copies all batches from <paramref name="from"/> on to <c>lost-{from}-{end}-{epoch}.batches</c> in the log directory. Called
+    /// before a truncation removes committed records. The copy is for operators; recovery ignores it. It is skipped if the disk is full.
     /// </summary>
     /// <returns>The file name, or null if the disk is full.</returns>
     public string? KeepCopy(Offset from)
     {
-        string name = $"lost-{from}-{EndOffset}.batches";
+        // Offsets are reused after a truncation. With the epoch in the name, a retry replaces its own copy, but a later loss does not.
+        LeaderEpoch lastEpoch = Epochs.EpochAt(new Offset(EndOffset.Value - 1));
+        string name = $"lost-{from}-{EndOffset}-{lastEpoch}.batches";
         try
         {
             directory.Delete(name);

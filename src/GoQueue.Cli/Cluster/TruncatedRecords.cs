@@ -10,7 +10,7 @@ using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Cluster;
 
-/// <summary>Prints the messages in the <c>lost-FROM-END.batches</c> files that a replica writes before it truncates its log.</summary>
+/// <summary>Prints the messages in the <c>lost-*.batches</c> files that a replica writes before it truncates its log.</summary>
 /// <param name="readsLog">Whether to print the segments instead, for a topic that the metadata has lost.</param>
 internal sealed class TruncatedRecords(string topic, ResultWriter results, bool readsLog)
 {

@@ -95,6 +95,23 @@ public sealed class ReplicatedAppendTests
     }
 
     [Fact]
+    public void A_second_loss_of_the_same_offsets_keeps_the_first_copy()
+    {
+        using SharedBuffer first = Run([], [(0, 0), (1, 1)]);
+        using SharedBuffer second = Run([], [(1, 2)]);
+        using PartitionLog log = Open();
+        log.AppendReplicated(new BufferSlice(first, 0, first.Length), Batches.Now);
+        log.Flush();
+        Assert.Equal("lost-1-2-1.batches", log.KeepCopy(new Offset(1)));
+        log.TruncateTo(new Offset(1));
+        log.AppendReplicated(new BufferSlice(second, 0, second.Length), Batches.Now);
+        log.Flush();
+
+        Assert.Equal("lost-1-2-2.batches", log.KeepCopy(new Offset(1)));
+        Assert.True(disk.Root.Subdirectory("log").Exists("lost-1-2-1.batches"));
+    }
+
+    [Fact]
     public void A_leaders_snapshot_waits_beside_the_log_until_it_is_dropped()
     {
         PartitionLog.KeepIncomingState(disk.Root.Subdirectory("log"), Batches.Log, new Offset(7), [1, 2, 3]);
