@@ -136,7 +136,7 @@ internal sealed class RoleTransitions(
 
         if (!hasLed && loop.LostAtOpen is { } lost)
         {
-            replication.Losses.Report(loop.Partition, lost); // no other replica can restore these records
+            replication.Losses.ReportCorruption(loop.Partition, lost); // no other replica can restore these records
         }
 
         hasLed = true;

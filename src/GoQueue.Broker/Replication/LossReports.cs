@@ -58,6 +58,22 @@ internal sealed class LossReports(NodeId self, ReplicationOptions options, Broke
         }
     }
 
+    /// <summary>Reports a corrupt range. Recovery finds that range at every start, so a known range is only logged. Thread-safe.</summary>
+    public void ReportCorruption(TopicPartition partition, OffsetRange range)
+    {
+        bool isKnown = metadata.Image.Events.Any(known =>
+            known.Kind == ClusterEventKind.RecordsLost && known.Partition == partition && known.Leader == self && known.AtRisk == range
+        );
+        if (isKnown)
+        {
+            DiskLog.RecordsLost(environment.Logger, partition, range.First, range.End);
+        }
+        else
+        {
+            Report(partition, range);
+        }
+    }
+
     public async Task StopAsync()
     {
         Task last;

@@ -5,7 +5,7 @@ namespace GoQueue.Metadata.Commands;
 
 /// <summary>
 /// Records that a node truncated or lost records that may have been committed, when no election event accounts for them (L8).
-/// Idempotent. Precondition: the node is a replica of the partition.
+/// Idempotent within a leader epoch. Precondition: the node is a replica of the partition.
 /// </summary>
 /// <param name="Partition">The partition, or the default value for the metadata log.</param>
 /// <param name="Range">The affected offsets or log indexes; not empty.</param>

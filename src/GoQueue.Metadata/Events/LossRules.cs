@@ -34,8 +34,11 @@ public static class LossRules
             partition?.LeaderEpoch ?? LeaderEpoch.Zero,
             command.Range
         );
+
+        // Offsets are reused after a loss, so the same range in a later leader epoch may hold other records.
         ClusterEvent? known = image.Events.FirstOrDefault(happened =>
             (happened.Kind, happened.Partition, happened.Leader, happened.AtRisk) == (lost.Kind, lost.Partition, lost.Leader, lost.AtRisk)
+            && happened.LeaderEpoch == lost.LeaderEpoch
         );
         return known is null
             ? (image with { Version = version, EventHistory = image.EventHistory.With([lost]) }, new MetadataOutcome.LossRecorded(lost))

@@ -114,6 +114,20 @@ public sealed class LogComparisonTests
     }
 
     [Fact]
+    public void L8_a_loss_of_the_same_offsets_in_a_later_epoch_is_a_new_event()
+    {
+        RecordLossCommand loss = new(new TopicPartition(Sample.Id(1), new PartitionIndex(0)), Node(2), new(new(40), new(100)));
+        cluster.Apply(loss);
+        cluster.ComeBack(0);
+        cluster.ComeBack(1);
+        cluster.Apply(new ClearLossCommand(long.MaxValue));
+
+        cluster.Apply(loss);
+
+        Assert.Equal(loss.Range, Assert.Single(LossRules.Uncleared(cluster.Image)).AtRisk);
+    }
+
+    [Fact]
     public void M1_an_election_skips_epochs_that_the_metadata_has_forgotten()
     {
         logs[1] = new ReplicaLog(new Offset(120), Offset.Zero, Offset.None, [(new(0), new(0)), (new(7), new(100))]);
