@@ -169,10 +169,10 @@ internal static partial class Log
     [LoggerMessage(
         2043,
         LogLevel.Error,
-        "Stored data of partition {Partition} is corrupt (at offset {At}); rebuilding the replica from {Leader} and keeping the "
+        "Stored data of partition {Partition} is corrupt (at offset {At}, in {File}); rebuilding the replica from {Leader} and keeping the "
             + "corrupt files as {Aside}"
     )]
-    public static partial void BeginsAnew(ILogger logger, TopicPartition partition, Offset at, NodeId leader, string aside);
+    public static partial void BeginsAnew(ILogger logger, TopicPartition partition, Offset at, string file, NodeId leader, string aside);
 
     [LoggerMessage(
         2040,

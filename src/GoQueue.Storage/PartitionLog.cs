@@ -76,6 +76,13 @@ public sealed partial class PartitionLog : IDisposable
             .Distinct(StringComparer.Ordinal)
             .Select(name => $"{directory.Path}/{name}");
 
+    /// <summary>Returns the path of the segment file that holds an offset. Thread-safe.</summary>
+    public string PathOf(Offset offset)
+    {
+        Segment[] list = Volatile.Read(ref segments);
+        return $"{directory.Path}/{SegmentName.Of(list[FindSegment(list, offset)].BaseOffset, SegmentName.Log)}";
+    }
+
     /// <summary>The durable epoch list. Changed by the writer only.</summary>
     public LeaderEpochs Epochs { get; }
 

@@ -239,6 +239,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     /// <summary>The first corrupt offset in the retained log; None if none is known.</summary>
     public Offset DamagedAt => partitionLog.FirstCorruptOffset;
 
+    public string DamagedSegment => partitionLog.PathOf(DamagedAt);
+
     /// <summary>The first offset still on disk. Only in a tiered log can it be after the log start offset.</summary>
     public Offset FirstKept => partitionLog.StartOffset;
 

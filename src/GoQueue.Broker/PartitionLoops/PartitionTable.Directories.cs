@@ -182,7 +182,7 @@ internal sealed partial class PartitionTable
         }
 
         TryRemove(id, out _);
-        Log.BeginsAnew(environment.Logger, id, loop.DamagedAt, partition!.Leader!.Value, id + DamagedSuffix);
+        Log.BeginsAnew(environment.Logger, id, loop.DamagedAt, loop.DamagedSegment, partition!.Leader!.Value, id + DamagedSuffix);
         await loop.CloseAsync();
         await inventory.RemoveAsync(this, id);
         try
