@@ -14,6 +14,7 @@ public sealed partial class RaftMetadataLog
         {
             HasLostVote = hasLostVote,
             IsUnconfirmed = restartGate.IsUnconfirmed,
+            MustSkipEpochs = restartGate.MustSkipEpochs,
             MissedUnconfirmedStart = restartGate.WasAbsent,
             Engine = core is IRaftEngine ? MetadataEngine.DotNext : MetadataEngine.Builtin,
         };

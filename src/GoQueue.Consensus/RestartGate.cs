@@ -25,6 +25,9 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
     /// <summary>The time that an absent voter gets to open its log after its first query. It is granted once, for a crash loop.</summary>
     private static readonly TimeSpan OpeningTime = TimeSpan.FromSeconds(10);
 
+    /// <summary>Long enough for the election of a controller, which may end after the last voter has returned.</summary>
+    private static readonly TimeSpan RecentTime = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<NodeId, long> firstQueries = []; // guarded by gate
     private readonly bool mayVote = start.MayVote;
     private readonly CancellationTokenSource stopping = new();
@@ -37,6 +40,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
     private volatile bool wasAbsent = environment.MissedUnconfirmedStart;
     private volatile NodeId[] complete = []; // the voters whose logs have every committed entry
     private volatile NodeId[] missing = []; // the voters without which the quorum has started; written under the gate
+    private long? unconfirmedAt; // guarded by gate
     private Task running = Task.CompletedTask;
     private Task confirming = Task.CompletedTask; // guarded by gate
     private Task reporting = Task.CompletedTask;
@@ -45,6 +49,18 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
 
     /// <inheritdoc cref="Metadata.Quorum.QuorumStatus.IsUnconfirmed"/>
     public bool IsUnconfirmed => missing.Length > 0;
+
+    /// <inheritdoc cref="Metadata.Quorum.QuorumStatus.MustSkipEpochs"/>
+    public bool MustSkipEpochs
+    {
+        get
+        {
+            lock (gate)
+            {
+                return IsUnconfirmed || (unconfirmedAt is { } at && environment.Time.GetElapsedTime(at) < RecentTime);
+            }
+        }
+    }
 
     /// <summary>Whether the quorum has started without this voter. That can also happen after the voter's query at its start.</summary>
     public bool WasAbsent => wasAbsent;
@@ -152,6 +168,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
             missing = [.. missing.Union(absent).Where(node => node != environment.Node)];
             if (!wasUnconfirmed && IsUnconfirmed && !stopping.IsCancellationRequested)
             {
+                unconfirmedAt = environment.Time.GetTimestamp();
                 confirming = ConfirmAsync(peers);
             }
         }

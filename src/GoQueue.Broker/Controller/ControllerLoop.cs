@@ -203,11 +203,11 @@ internal sealed partial class ControllerLoop
             changes = ControllerPolicy.PreferredLeaders(view, options.MaxPreferredLeaders);
         }
 
-        unconfirmed ??= status.IsUnconfirmed ? image : null;
+        unconfirmed ??= status.MustSkipEpochs ? image : null;
         if (unconfirmed is not null)
         {
             changes = EpochSkipPolicy.Extend(changes, unconfirmed, image);
-            unconfirmed = status.IsUnconfirmed || changes.Count > 0 ? unconfirmed : null;
+            unconfirmed = status.MustSkipEpochs || changes.Count > 0 ? unconfirmed : null;
         }
 
         commands.AddRange(ControllerPolicy.Batches(changes));

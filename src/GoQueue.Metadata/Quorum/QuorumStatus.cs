@@ -34,6 +34,9 @@ public sealed record QuorumStatus
     /// </summary>
     public bool IsUnconfirmed { get; init; }
 
+    /// <summary>True if the quorum is unconfirmed, or has recently started so. The return of a voter does not restore lost entries.</summary>
+    public bool MustSkipEpochs { get; init; }
+
     /// <summary>True if this node was that absent voter. Whatever it truncates from before its start may have been committed.</summary>
     public bool MissedUnconfirmedStart { get; init; }
 

@@ -371,6 +371,8 @@ public class ClusterTests
 
         cluster[1].Start();
         await Eventually.TrueAsync(() => cluster[1].Status.MissedUnconfirmedStart, "the voter knows that it was absent");
+        await Eventually.TrueAsync(() => !cluster[2].Status.IsUnconfirmed, "the quorum is confirmed");
+        Assert.True(cluster[2].Status.MustSkipEpochs);
     }
 
     private Task<TestCluster> StartAsync(int voters = 3, RaftOptions? options = null) => TestCluster.StartAsync(voters, options, Engine);
