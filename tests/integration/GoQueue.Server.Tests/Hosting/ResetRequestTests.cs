@@ -45,7 +45,11 @@ public sealed class ResetRequestTests
         http.Request.Protocol = protocol;
         http.Features.Set(connection);
         bool isHandled = false;
-        await resets.InvokeAsync(http, _ => Task.FromResult(isHandled = true));
+        await resets.InvokeAsync(http, _ =>
+        {
+            isHandled = true;
+            return Task.CompletedTask;
+        });
         return isHandled;
     }
 }
