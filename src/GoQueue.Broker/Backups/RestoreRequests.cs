@@ -184,7 +184,7 @@ public sealed class RestoreRequests
             );
         }
 
-        foreach (AccessRule denial in RestoredAccess.MissingDenials(metadata.Image, savedAcls, saved.Topic.Name, saved.Name))
+        foreach (AccessRule denial in RestoredAccess.MissingDenials(metadata.Image, savedAcls, saved.Sources, saved.Topic.Name, saved.Name))
         {
             if (await ProposeAsync(BackupEntries.Of(denial), cancellationToken) is { Code: not ErrorCode.None } rejection)
             {

@@ -10,10 +10,22 @@ public static class RestoredAccess
 {
     /// <summary>Returns the deny ACLs that the cluster needs before the restored topic appears.</summary>
     /// <param name="saved">The ACLs in the backup. The source topic may have lost its ACLs since, or belong to another cluster.</param>
-    public static AccessRule[] MissingDenials(MetadataImage image, IEnumerable<AccessRule> saved, string source, string target)
+    public static AccessRule[] MissingDenials(
+        MetadataImage image,
+        IEnumerable<AccessRule> saved,
+        DeadLetterSources savedSources,
+        string source,
+        string target
+    )
     {
         HashSet<AccessRule> present = [.. DenialsOf(image, image.Access.Rules, [target], target)];
         HashSet<string> sources = image.DeadLetterSources.Upstream(source);
+        if (source != target)
+        {
+            // A renamed topic inherits nothing, and the cluster forgets the sources of a permanently deleted dead-letter topic.
+            sources.UnionWith(savedSources.Upstream(source));
+        }
+
         return [.. DenialsOf(image, image.Access.Rules.Concat(saved), sources, target).Where(present.Add)];
     }
 

@@ -125,9 +125,10 @@ internal sealed class TopicRestore(
 
     private void WarnAbout(GroupImage[] groups, StoredCut cut, TopicImage topic)
     {
+        IEnumerable<AccessRule> savedAcls = RestoredAccess.DenialsOf(cut.Manifest.Image, topic.Name);
         warnings.AddRange(
             RestoredAccess
-                .MissingDenials(Image, RestoredAccess.DenialsOf(cut.Manifest.Image, topic.Name), topic.Name, Name)
+                .MissingDenials(Image, savedAcls, cut.Manifest.Image.DeadLetterSources, topic.Name, Name)
                 .Select(static rule => $"ACL added: {rule}")
         );
         foreach (GroupImage group in groups)

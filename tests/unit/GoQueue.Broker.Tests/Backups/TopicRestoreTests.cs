@@ -133,6 +133,21 @@ public sealed class TopicRestoreTests
     }
 
     [Fact]
+    public async Task A_copy_of_a_deleted_dead_letter_topic_gets_the_deny_ACLs_added_after_the_backup()
+    {
+        await using TestBroker broker = site.Open();
+        TopicPartition shared = await broker.CreateAsync("shared.dlq");
+        (await broker.Metadata.ProposeAsync(new AddDeadLetterSourceCommand(shared.Topic, "salaries"), default)).Require();
+        await BackUpAsync(broker);
+        await AddAsync(broker, Reading("bob", "salaries") with { IsDenied = true });
+        (await broker.Metadata.ProposeAsync(new DeleteTopicCommand(shared.Topic), default)).Require();
+
+        (await RunAsync(broker, Copy with { Topic = "shared.dlq" })).Require();
+
+        Assert.Contains(broker.Metadata.Image.Access.Rules, static rule => rule is { IsDenied: true, Name: "copy" });
+    }
+
+    [Fact]
     public async Task Retention_restarts_for_the_tiered_ranges_of_an_old_backup()
     {
         await using TestBroker source = site.Open();
