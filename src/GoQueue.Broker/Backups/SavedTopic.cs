@@ -24,7 +24,7 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
         !BackupEntries.Decode(entry).TryGet(out MetadataImage? image, out Error error) ? error
         : image.Topics is not [TopicImage topic] ? new Error(ErrorCode.InvalidArgument, "the entry is not a topic")
         : TopicName.ValidateQualified(prefix + topic.Name) is { } invalid ? invalid
-        : new SavedTopic(topic, prefix + topic.Name, image.NextProducerId);
+        : new SavedTopic(topic, prefix + topic.Name, image.NextProducerId) { Sources = image.DeadLetterSources };
 
     /// <summary>
     /// Derives the id of the restored topic, so that a resumed restore finds its uploads. The original id is not reused: a client that has

@@ -133,7 +133,9 @@ public static class BackupEntries
             )),
             BackupEntryKind.Group => image.Groups.Select(static group => new Item(group.Name, () => Of(group))),
             BackupEntryKind.Offsets => image.Groups.SelectMany(group => ItemsOf(image.Offsets, group)),
-            BackupEntryKind.Topic => image.Topics.Select(topic => new Item(topic.Name, () => Of(topic, image.NextProducerId))),
+            BackupEntryKind.Topic => image.Topics.Select(topic => new Item(topic.Name, () =>
+                Of(topic, image.NextProducerId, image.DeadLetterSources.Protecting(topic.Name))
+            )),
             _ => [],
         };
 

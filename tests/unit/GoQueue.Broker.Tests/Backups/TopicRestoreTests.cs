@@ -147,6 +147,25 @@ public sealed class TopicRestoreTests
         Assert.Contains(broker.Metadata.Image.Access.Rules, static rule => rule is { IsDenied: true, Name: "copy" });
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("old-")]
+    public async Task A_dead_letter_topic_from_a_snapshot_is_denied_like_its_former_sources(string prefix)
+    {
+        await using TestBroker broker = site.Open();
+        TopicPartition shared = await broker.CreateAsync("shared.dlq");
+        (await broker.Metadata.ProposeAsync(new AddDeadLetterSourceCommand(shared.Topic, "salaries"), default)).Require();
+        TestBackup snapshot = await TestBackup.CreateAsync(broker.Api);
+        await using TestBroker other = site.Open("other");
+        await AddAsync(other, Reading("bob", "salaries") with { IsDenied = true });
+
+        Assert.True(TestBackup.Ok(await snapshot.RestoreAsync(other.Api, prefix: prefix)));
+
+        AccessPolicy policy = AccessPolicy.Of(other.Metadata.Image);
+        AccessRule? rule = policy.Decide("bob", [], "default", AccessActions.Consume, ResourceKind.Topic, prefix + "shared.dlq").Rule;
+        Assert.True(rule is { IsDenied: true });
+    }
+
     [Fact]
     public async Task Retention_restarts_for_the_tiered_ranges_of_an_old_backup()
     {
