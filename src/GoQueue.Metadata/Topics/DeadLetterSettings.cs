@@ -70,8 +70,8 @@ public static class DeadLetterSettings
     private static TopicSettingsPatch Inherited(TopicSettings source, TopicSettings deadLetters, bool isShared) =>
         RetentionOf(source) with
         {
-            RetentionMillis = isShared ? Longer(source.RetentionMillis, deadLetters.RetentionMillis) : source.RetentionMillis,
-            RetentionBytes = isShared ? Longer(source.RetentionBytes, deadLetters.RetentionBytes) : source.RetentionBytes,
+            RetentionMillis = isShared ? Longer(RetentionMillisOf(source), deadLetters.RetentionMillis) : RetentionMillisOf(source),
+            RetentionBytes = isShared ? Longer(RetentionBytesOf(source), deadLetters.RetentionBytes) : RetentionBytesOf(source),
             KeepUnsettled = deadLetters.CleanupPolicy.Deletes() && (source.KeepUnsettled || (isShared && deadLetters.KeepUnsettled)),
         };
 
@@ -81,12 +81,17 @@ public static class DeadLetterSettings
     private static TopicSettingsPatch RetentionOf(TopicSettings source) =>
         new()
         {
-            RetentionMillis = source.RetentionMillis,
-            RetentionBytes = source.RetentionBytes,
+            RetentionMillis = RetentionMillisOf(source),
+            RetentionBytes = RetentionBytesOf(source),
             KeepUnsettled = source.KeepUnsettled,
             InheritsRetention = true,
             UsesKafkaBounds = true, // a Kafka client may have configured the source
         };
+
+    /// <summary>A source whose cleanup policy does not delete ignores its retention settings, so its retention is unlimited.</summary>
+    private static long RetentionMillisOf(TopicSettings source) => source.CleanupPolicy.Deletes() ? source.RetentionMillis : -1;
+
+    private static long RetentionBytesOf(TopicSettings source) => source.CleanupPolicy.Deletes() ? source.RetentionBytes : -1;
 
     private static int SizeLimitOf(TopicSettings source) =>
         Math.Min(source.MaxMessageBytes + ExtraHeaderBytes, TopicSettings.LargestMessageBytes);

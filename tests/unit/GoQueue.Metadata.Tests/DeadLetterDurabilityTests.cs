@@ -21,4 +21,26 @@ public sealed class DeadLetterDurabilityTests
 
         Assert.Equal((isRaised, isRaised), (result.FlushMode == TopicFlushMode.Flush, !result.UncleanLeaderElection));
     }
+
+    [Theory]
+    [InlineData(CleanupPolicy.Delete, false)]
+    [InlineData(CleanupPolicy.CompactDelete, false)]
+    [InlineData(CleanupPolicy.Compact, true)]
+    [InlineData(CleanupPolicy.None, true)]
+    public void A_dead_letter_topic_inherits_only_the_retention_that_its_source_applies(CleanupPolicy policy, bool isUnlimited)
+    {
+        TopicImage topic = StateAfter(Create(1, "orders.dlq")).Image.Topics[0];
+        TopicSettings before = topic.Settings with { RetentionMillis = 1000, RetentionBytes = 1 << 20, InheritsRetention = true };
+        TopicSettings source = before with { CleanupPolicy = policy, RetentionMillis = 5000, RetentionBytes = 2 << 20 };
+        (long, long) expected = isUnlimited ? (-1L, -1L) : (source.RetentionMillis, source.RetentionBytes);
+        topic = topic.With(before, topic.Version);
+
+        TopicSettings created = DeadLetterSettings.For(source).ApplyTo(before);
+        TopicSettings followed = DeadLetterSettings.Follow(before, source, topic)!.ApplyTo(before);
+        TopicSettings shared = DeadLetterSettings.Follow(before, source, topic, isShared: true)!.ApplyTo(before);
+
+        Assert.Equal(expected, (created.RetentionMillis, created.RetentionBytes));
+        Assert.Equal(expected, (followed.RetentionMillis, followed.RetentionBytes));
+        Assert.Equal(expected, (shared.RetentionMillis, shared.RetentionBytes));
+    }
 }
