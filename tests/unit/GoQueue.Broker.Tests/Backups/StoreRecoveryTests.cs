@@ -55,22 +55,19 @@ public sealed class StoreRecoveryTests
     public async Task A_later_leaders_backup_replaces_a_longer_uncommitted_tail()
     {
         const int tailEnd = 20;
-        (VirtualDisk disk, VirtualDisk survivor) = (new(), new());
-        TopicPartition partition;
-        await using (TestBroker first = site.Open(disk: disk))
+        VirtualDisk survivor = new();
+        await using TestBroker lost = site.Open();
+        TopicPartition partition = await lost.CreateAsync("orders");
+        using (PartitionLog log = OpenLog(survivor.Root, partition, lost.Time))
         {
-            partition = await first.CreateAsync("orders");
-            await first.PublishAsync(partition, Batches.Of("early"));
-            LeaderEpoch epoch = first.LoopOf(partition).LeadingEpoch;
-            using PartitionLog log = OpenLog(survivor.Root, partition, first.Time);
+            LeaderEpoch epoch = new(lost.LoopOf(partition).LeadingEpoch.Value - 1);
             log.Epochs.Assign(epoch, Offset.Zero);
             using SharedBuffer batch = Batches.Of([.. Enumerable.Repeat("uncommitted", tailEnd)]);
             RecordBatchHeader.Stamp(batch.Span, Offset.Zero, epoch);
-            log.Append([batch], UnixMillis.From(first.Time));
+            log.Append([batch], UnixMillis.From(lost.Time));
             log.Flush();
         }
 
-        await using TestBroker lost = site.Open(disk: disk);
         Offset late = (await lost.PublishAsync(partition, Batches.Of("late"))).BaseOffset;
         await BackUpAsync(lost);
 
