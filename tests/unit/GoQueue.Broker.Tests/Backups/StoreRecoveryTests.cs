@@ -2,6 +2,7 @@ using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Recovery;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage;
@@ -58,9 +59,20 @@ public sealed class StoreRecoveryTests
         VirtualDisk survivor = new();
         await using TestBroker lost = site.Open();
         TopicPartition partition = await lost.CreateAsync("orders");
+        PartitionImage before = lost.Metadata.Image.Topics[0].Partitions[0];
+        LeaderEpoch epoch = before.LeaderEpoch;
+        PartitionChange election = new()
+        {
+            Partition = partition,
+            Expected = before.PartitionEpoch,
+            Leader = before.Leader,
+            InSync = before.InSync,
+            SkipsEpochs = true,
+        };
+        (await lost.Metadata.ProposeAsync(new AlterPartitionsCommand([election]), default)).Require();
+        await Eventually.TrueAsync(() => lost.LoopOf(partition).LeadingEpoch > epoch, "the next epoch begins");
         using (PartitionLog log = OpenLog(survivor.Root, partition, lost.Time))
         {
-            LeaderEpoch epoch = new(lost.LoopOf(partition).LeadingEpoch.Value - 1);
             log.Epochs.Assign(epoch, Offset.Zero);
             using SharedBuffer batch = Batches.Of([.. Enumerable.Repeat("uncommitted", tailEnd)]);
             RecordBatchHeader.Stamp(batch.Span, Offset.Zero, epoch);

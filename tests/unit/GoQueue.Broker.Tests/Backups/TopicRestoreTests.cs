@@ -162,8 +162,12 @@ public sealed class TopicRestoreTests
         Assert.True(TestBackup.Ok(await snapshot.RestoreAsync(other.Api, prefix: prefix)));
 
         AccessPolicy policy = AccessPolicy.Of(other.Metadata.Image);
-        AccessRule? rule = policy.Decide("bob", [], "default", AccessActions.Consume, ResourceKind.Topic, prefix + "shared.dlq").Rule;
-        Assert.True(rule is { IsDenied: true });
+        Assert.Equal((true, false), (MayRead("ann"), MayRead("bob")));
+
+        bool MayRead(string user) =>
+            policy
+                .Decide(user, [AccessRoles.Consumer], "default", AccessActions.Consume, ResourceKind.Topic, prefix + "shared.dlq")
+                .IsAllowed;
     }
 
     [Fact]
