@@ -28,9 +28,9 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
         Signs signs = seen = await ObserveAsync();
 
         // An owner of an earlier release writes only backups, probably at the interval that this cluster has.
-        TimeSpan period = signs.Heartbeat?.Period ?? services.Interval;
+        TimeSpan period = signs.Period ?? services.Interval;
         TimeSpan window = (MissedHeartbeats * period) + Slack;
-        long lastWrite = Math.Max(signs.Heartbeat?.Time.Value ?? 0, signs.Cut?.Time.Value ?? 0);
+        long lastWrite = Math.Max(signs.HeartbeatAt?.Value ?? 0, signs.Cut?.Time.Value ?? 0);
         if (UnixMillis.From(services.Time).Value - lastWrite > (window + MaxSkew).TotalMilliseconds)
         {
             return false;
@@ -57,8 +57,9 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
     {
         Generation owner = (await store.ListGenerationsAsync(cancellationToken)).LastOrDefault();
         CutName[] cuts = await store.ListCutsAsync(owner, cancellationToken);
-        return new Signs(owner, await ReadAsync(store, owner, cancellationToken), cuts.LastOrDefault());
+        Heartbeat? heartbeat = await ReadAsync(store, owner, cancellationToken);
+        return new Signs(owner, heartbeat?.Time, heartbeat?.Period, cuts.LastOrDefault());
     }
 
-    private sealed record Signs(Generation Owner, Heartbeat? Heartbeat, CutName? Cut);
+    private sealed record Signs(Generation Owner, UnixMillis? HeartbeatAt, TimeSpan? Period, CutName? Cut);
 }

@@ -92,6 +92,23 @@ public sealed class BackupSafetyTests
     }
 
     [Fact]
+    public async Task A_stopped_owner_whose_last_heartbeat_lists_damage_does_not_block_a_restore()
+    {
+        TestBroker lost = site.Open();
+        await using (lost)
+        {
+            await FillAsync(lost, "orders", new());
+            await BackUpAsync(lost);
+        }
+
+        Heartbeat last = new(UnixMillis.From(lost.Time), Heartbeat.LongestPeriod, default) { Damaged = ["0-0"] };
+        await site.Bucket.PutAsync(Assert.Single(site.Keys("tier/generations/")), [last.Encode("test")], default);
+
+        await using TestBroker successor = site.Open(now: lost.Time.GetUtcNow().AddHours(1));
+        Assert.Equal(1, (await RunAsync(successor, new BackupJobRequest(BackupJobKind.Restore, Tier))).Require().Topics);
+    }
+
+    [Fact]
     public async Task A_node_with_a_mistyped_url_writes_nothing_and_reports_the_cause()
     {
         VirtualDisk disk = new();
