@@ -13,6 +13,7 @@ namespace GoQueue.Storage.Cleaning;
 /// - A live producer's last batch, even if empty, to preserve its sequence number (I5).
 /// - A leader epoch's first batch, even if empty, so that a replica built from this log knows where the epoch began (E1). Otherwise that
 ///   replica could mistake a deposed leader's records there for its own.
+/// - The last batch of the pass, even if empty. If it ends the log, consumers, followers and backups need it to reach the end offset.
 /// </summary>
 internal sealed class RecordRetention(
     KeyMap keys,
@@ -122,7 +123,10 @@ internal sealed class RecordRetention(
     }
 
     private bool IsNeededEmpty(in RecordBatchHeader header, bool isProducerGone) =>
-        epochStarts.Contains(header.BaseOffset) || IsStateRecord(header) || (!isProducerGone && IsLastOfProducer(header));
+        header.NextOffset == mappedUpTo
+        || epochStarts.Contains(header.BaseOffset)
+        || IsStateRecord(header)
+        || (!isProducerGone && IsLastOfProducer(header));
 
     private bool IsStateRecord(in RecordBatchHeader header) =>
         header.BaseOffset >= stateRecordsGoBelow && DeliveredMessages.TryRead(header, out _);

@@ -1,4 +1,5 @@
 using System.Text;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
@@ -67,6 +68,20 @@ public sealed class LogSettingsTests
         Assert.Single(await MaintainAsync(broker, partition, minutes: 1));
         Assert.Single(await MaintainAsync(broker, partition, minutes: 9));
         Assert.Equal(remaining, (await MaintainAsync(broker, partition, minutes: 1)).Count);
+    }
+
+    [Fact]
+    public async Task A_read_reaches_the_end_offset_after_the_last_message_is_compacted()
+    {
+        await using TestBroker broker = Open();
+        TopicPartition partition = await broker.CreateAsync("users", Compacted with { DeleteRetentionMillis = Minute });
+        await broker.PublishAsync(partition, Batch("a", "old"));
+        await broker.PublishAsync(partition, Batch("a", null));
+        await MaintainAsync(broker, partition, minutes: 1);
+        Assert.Empty(await MaintainAsync(broker, partition, minutes: 2));
+
+        using FetchResult read = await broker.Partitions.FetchAsync(new(partition, new Offset(1), 1 << 20, TimeSpan.Zero), default);
+        Assert.Equal(new Offset(2), read.NextOffset);
     }
 
     [Theory]
