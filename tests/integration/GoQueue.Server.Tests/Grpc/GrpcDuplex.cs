@@ -48,20 +48,27 @@ internal sealed class GrpcDuplex(HttpRequestMessage request, DuplexContent conte
     }
 
     /// <summary>Resets the stream, as a client that cancels does.</summary>
-    public async Task CancelAsync()
+    public Task CancelAsync()
     {
-        if (response.IsCompletedSuccessfully)
-        {
-            (await response).Dispose();
-        }
-
+        _ = DisposeResponseAsync();
         content.Abort();
         request.Dispose();
+        return Task.CompletedTask;
     }
 
     public async ValueTask DisposeAsync()
     {
         await CancelAsync();
+    }
+
+    /// <summary>A response whose headers arrive after the cancellation would otherwise keep its stream and its connection open.</summary>
+    private async Task DisposeResponseAsync()
+    {
+        await ((Task)response).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (response.IsCompletedSuccessfully)
+        {
+            (await response).Dispose();
+        }
     }
 }
 
