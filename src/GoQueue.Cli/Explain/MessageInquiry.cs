@@ -74,7 +74,9 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
 
         return new Finding(
             "readable",
-            $"published at {Text(message.Timestamp)}, leader epoch {message.LeaderEpoch}, key {message.KeyText ?? "none"}, {message.Value?.Length ?? 0} bytes, priority {PriorityText.Format(message.Priority)}{Owner(message)}{DelayText.Of(message)}"
+            $"published at {Text(message.Timestamp)}, leader epoch {message.LeaderEpoch}, key {message.KeyText ?? "none"}, "
+                + $"{message.Value?.Length ?? 0} bytes, priority {PriorityText.Format(message.Priority)}"
+                + $"{Owner(message)}{DelayText.Of(message)}"
         );
     }
 
