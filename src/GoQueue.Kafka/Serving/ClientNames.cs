@@ -26,6 +26,10 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     /// <inheritdoc cref="IKafkaClient.HidesLag"/>
     public bool HidesLag(string group, string topic) => client.HidesLag(group, topic);
 
+    /// <summary>Records one entry of an administrative request in the audit log, because the entries can have different results.</summary>
+    public void AuditEntry(string name, KafkaError error, string details = "") =>
+        client.AuditChange($"{(error == KafkaError.None ? "ok" : error)}: {name}{details}");
+
     /// <summary>Authorizes the producer ID of a batch outside of transactions.</summary>
     public KafkaError Producer(ProducerId producer) => client.AuthorizeProducer(producer)?.Code.ToKafka() ?? KafkaError.None;
 

@@ -47,6 +47,7 @@ internal sealed partial class AlterConfigsRequest
                 : asked.Kind == DescribeConfigsRequest.OfNode
                     ? await brokerConfigs.AlterAsync(asked.Name, changes[^asked.Configs.Length..], replacesAll: true, IsDryRun, gone)
                 : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
+            ConfigChange.Audit(names, asked.Name, error, changes[^asked.Configs.Length..]);
             resources[i] = new AlterConfigsResponse.Resource
             {
                 Error = error,
@@ -83,6 +84,7 @@ internal sealed partial class IncrementalAlterConfigsRequest
                 : asked.Kind == DescribeConfigsRequest.OfNode
                     ? await brokerConfigs.AlterAsync(asked.Name, changes, replacesAll: false, IsDryRun, gone)
                 : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
+            ConfigChange.Audit(names, asked.Name, error, changes);
             resources[i] = new IncrementalAlterConfigsResponse.Resource
             {
                 Error = error,
@@ -106,6 +108,23 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
 
     /// <summary>Maximum attempts for a list operation that conflicts with concurrent changes.</summary>
     private const int MaxAttempts = 100;
+
+    /// <summary>Omits rejected changes, which can be the passwords of another broker's configuration.</summary>
+    public static void Audit(ClientNames names, string resource, KafkaError error, ConfigChange[] changes)
+    {
+        names.AuditEntry(resource, error);
+        foreach (ConfigChange change in error == KafkaError.None ? changes : [])
+        {
+            string operation = change.Operation switch
+            {
+                Unset => " deleted",
+                Append => $"+={change.Value}",
+                Subtract => $"-={change.Value}",
+                _ => $"={change.Value}",
+            };
+            names.AuditEntry(resource, error, $" {change.Name}{operation}");
+        }
+    }
 
     /// <summary>Applies the changes to a topic's settings atomically.</summary>
     public static async ValueTask<(KafkaError Error, string? Why)> AlterAsync(

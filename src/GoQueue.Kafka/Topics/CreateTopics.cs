@@ -21,6 +21,7 @@ internal sealed partial class CreateTopicsRequest
         for (int i = 0; i < topics.Length; i++)
         {
             (KafkaError error, string? reason, TopicImage? topic) = await CreateAsync(Topics[i], broker, names, nodes, gone);
+            names.AuditEntry(Topics[i].Name, error);
             topics[i] = new CreateTopicsResponse.Topic
             {
                 Name = Topics[i].Name,

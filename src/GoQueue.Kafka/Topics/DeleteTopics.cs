@@ -23,6 +23,7 @@ internal sealed partial class DeleteTopicsRequest
                 Error = error == KafkaError.None ? failed.Code.ToAdminError() : error,
                 Why = failed.Code == ErrorCode.None ? null : names.ToExternalText(failed.Detail),
             };
+            names.AuditEntry(topics[i].Name ?? asked[i].Id.ToString(), topics[i].Error);
         }
 
         new DeleteTopicsResponse { Topics = topics }.Write(to);

@@ -1,3 +1,4 @@
+using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Server.Security.Audit;
@@ -17,7 +18,7 @@ internal sealed class AuditBudget(TimeProvider time)
     private const int PruneAbove = 10_000;
 
     private readonly Lock gate = new();
-    private readonly Dictionary<(string Tenant, string? User), (long At, double Used)> holders = [];
+    private readonly Dictionary<Holder, (long At, double Used)> holders = [];
 
     public void Charge(Caller caller, long bytes)
     {
@@ -25,16 +26,16 @@ internal sealed class AuditBudget(TimeProvider time)
         {
             if (holders.Count > PruneAbove)
             {
-                foreach ((string, string?) repaid in holders.Keys.Where(holder => UsedBy(holder) == 0))
+                foreach (Holder repaid in holders.Keys.Where(holder => UsedBy(holder) == 0))
                 {
                     holders.Remove(repaid);
                 }
             }
 
-            Add((caller.Tenant, caller.User), bytes);
+            Add(new Holder(caller.Tenant, caller.User, IsOfAdmins: false), bytes);
             if (caller.Tenant != TenantName.Default)
             {
-                Add((caller.Tenant, null), (double)bytes / UsersPerTenant);
+                Add(PoolOf(caller), (double)bytes / UsersPerTenant);
             }
         }
     }
@@ -44,15 +45,20 @@ internal sealed class AuditBudget(TimeProvider time)
     {
         lock (gate)
         {
-            double used = Math.Max(UsedBy((caller.Tenant, caller.User)), UsedBy((caller.Tenant, null)));
+            double used = Math.Max(UsedBy(new Holder(caller.Tenant, caller.User, IsOfAdmins: false)), UsedBy(PoolOf(caller)));
             return TimeSpan.FromSeconds(Math.Max(0, used - BurstBytes) / BytesPerSecond);
         }
     }
 
-    private void Add((string, string?) holder, double bytes) => holders[holder] = (time.GetTimestamp(), UsedBy(holder) + bytes);
+    /// <summary>The admins of a tenant have a budget of their own, so that its other users cannot block them.</summary>
+    private static Holder PoolOf(Caller caller) => new(caller.Tenant, null, caller.Roles.Contains(AccessRoles.Admin));
 
-    private double UsedBy((string, string?) holder) =>
+    private void Add(Holder holder, double bytes) => holders[holder] = (time.GetTimestamp(), UsedBy(holder) + bytes);
+
+    private double UsedBy(Holder holder) =>
         holders.TryGetValue(holder, out (long At, double Used) last)
             ? Math.Max(0, last.Used - (time.GetElapsedTime(last.At).TotalSeconds * BytesPerSecond))
             : 0;
+
+    private readonly record struct Holder(string Tenant, string? User, bool IsOfAdmins);
 }

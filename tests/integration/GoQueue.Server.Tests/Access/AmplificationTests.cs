@@ -131,6 +131,17 @@ public sealed class AmplificationTests
         budget.Charge(new Caller { Tenant = "acme", User = "eve" }, AuditBudget.UsersPerTenant * AuditBudget.BurstBytes);
 
         Assert.NotEqual(TimeSpan.Zero, budget.DebtOf(new Caller { Tenant = "acme", User = "bob" }));
+        Assert.Equal(
+            TimeSpan.Zero,
+            budget.DebtOf(
+                new Caller
+                {
+                    Tenant = "acme",
+                    User = "ada",
+                    Roles = ["admin"],
+                }
+            )
+        );
         Assert.Equal(TimeSpan.Zero, budget.DebtOf(new Caller { User = "ann" }));
     }
 

@@ -656,6 +656,10 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
             ["refused: TopicAuthorizationFailed", "partly refused: TopicAuthorizationFailed", "refused: GroupIdNotFound"],
             results
         );
+        Assert.Contains(Node.AuditLines(), line =>
+            line.Contains($"\"TopicAuthorizationFailed: {scene["topic"]}\"", StringComparison.Ordinal)
+            && line.Contains($"\"ok: {scene["newTopic"]}\"", StringComparison.Ordinal)
+        );
         Assert.DoesNotContain(Node.AuditLines(), static line => line.Contains("hunter2", StringComparison.Ordinal));
 
         Task DeleteAsync(params string[] topics) =>
