@@ -27,6 +27,10 @@ internal sealed class MetadataPoll(IMetadataView metadata, StaleMetadataGuard st
             );
         }
 
+        // A waiting call must not keep repeated names in memory, or look them up after each change.
+        string[] distinct = [.. request.Topics.Distinct()];
+        request.Topics.Clear();
+        request.Topics.Add(distinct);
         MetadataImage image = metadata.Image;
         if (request.KnownVersion > 0 && request.WaitMs > 0)
         {
@@ -113,7 +117,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, StaleMetadataGuard st
             );
         }
 
-        foreach (string name in request.Topics.Distinct())
+        foreach (string name in request.Topics)
         {
             if (!image.TryGetTopic(name, out TopicImage? topic))
             {
