@@ -21,6 +21,15 @@ internal static class AccessCatalog
             + "use the key on any node."
     );
 
+    public static readonly Option<TimeSpan> MaxStaleness = OptionKinds.Duration(
+        "auth.max-staleness",
+        "30s",
+        "0s",
+        "1d",
+        "How long a node that cannot reach the metadata quorum trusts its copy of the API keys and ACLs. After that, it rejects "
+            + "requests with a retriable error. 0s removes the limit, so an isolated node accepts revoked keys."
+    );
+
     public static readonly Option<string> Issuer = Location(
         "auth.jwt-issuer",
         ClusterTexts.None,
@@ -124,6 +133,7 @@ internal static class AccessCatalog
     [
         Enabled,
         AdminKeyFile,
+        MaxStaleness,
         Issuer,
         Audience,
         Keys,
@@ -143,6 +153,11 @@ internal static class AccessCatalog
     /// <summary>Reports options that are invalid only in combination.</summary>
     public static void Check(EffectiveConfiguration values, List<string> problems)
     {
+        if (values.Get(MaxStaleness) is { Ticks: > 0, TotalSeconds: < 5 })
+        {
+            problems.Add($"{MaxStaleness.Key} ({values.SourceOf(MaxStaleness)}): use 0s or at least 5s, which covers an election");
+        }
+
         if (!ClusterTexts.IsNone(values.Get(Tenants)) && ClusterTexts.IsNone(values.Get(TenantClaim)))
         {
             problems.Add($"{Tenants.Key} ({values.SourceOf(Tenants)}): set {TenantClaim.Key} to the claim whose values are mapped");
@@ -158,6 +173,7 @@ internal static class AccessCatalog
             IsOn = isOn,
             AdminKeyFile =
                 values.Get(AdminKeyFile) is var file && file != InData ? file : Path.Combine(data, AccessOptions.DefaultAdminKeyFileName),
+            MaxStaleness = values.Get(MaxStaleness),
             AreMetricsOpen = !isOn || values.Get(OpenMetrics),
             Tokens = ClusterTexts.TextOrNone(values.Get(Issuer)) is not { } issuer
                 ? null

@@ -14,6 +14,9 @@ internal sealed record AccessOptions
     /// </summary>
     public string AdminKeyFile { get; init; } = string.Empty;
 
+    /// <summary>How long the node trusts its keys and ACLs without a confirmation by the quorum; zero for no limit.</summary>
+    public TimeSpan MaxStaleness { get; init; }
+
     /// <summary>Whether metrics can be read without authentication.</summary>
     public bool AreMetricsOpen { get; init; } = true;
 

@@ -20,6 +20,7 @@ using GoQueue.Server.Protocols.Connections;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
 using GoQueue.Server.Security.Audit;
+using GoQueue.Server.Security.Authentication;
 
 namespace GoQueue.Server.Hosting;
 
@@ -141,14 +142,16 @@ internal static class BrokerComposition
                     WaitUntilDeadlineAsync("running redrives", node.RedriveAsync(audit.Ended, access.CheckRedrive, stopping), state, log),
                 closing
             );
-            await ServingAsync(member, node, cluster.Metadata, time, cancellationToken);
+            AccessFreshness freshness = services.GetRequiredService<AccessFreshness>();
+            ClusterComposition.StartLoop(freshness.Watch(cluster.Metadata), closing);
+            await ServingAsync(member, node, cluster.Metadata, freshness, time, cancellationToken);
             ClusterComposition.StartLoop(node.MonitorAsync, closing); // compiling its first sample would delay readiness
             return new RunningBroker(node.Api, () => CloseAsync(closing))
             {
                 Quorum = cluster.Metadata,
                 Cluster = member.Requests,
                 HasReachedQuorum = () => !member.Epoch.IsNone || cluster.Metadata.Status.Members.Count == 1,
-                Unavailability = () => member.Unavailability,
+                Unavailability = () => freshness.Check() is { } stale ? [.. member.Unavailability, stale.Detail] : member.Unavailability,
                 IsBlockedByLeader = node.IsBlockedByLeader,
                 PublishRefused = metrics.PublishRejected,
                 PeerEndpoint = cluster.Transport.Endpoint,
@@ -240,6 +243,7 @@ internal static class BrokerComposition
         ClusterMember member,
         BrokerNode node,
         RaftMetadataLog metadata,
+        AccessFreshness freshness,
         TimeProvider time,
         CancellationToken cancellationToken
     )
@@ -250,6 +254,7 @@ internal static class BrokerComposition
         {
             await member.WaitUntilServingAsync(either.Token);
             await node.ReachedAsync(metadata.Image.Version).WaitAsync(either.Token); // wait until the partitions have applied it
+            await freshness.WaitAsync(either.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -26,7 +26,7 @@ internal sealed class AccessMiddleware(
     BrokerPorts broker
 )
 {
-    /// <summary>Returns null if the request may proceed. Codes: Unauthenticated, Overloaded, PermissionDenied.</summary>
+    /// <summary>Returns null if the request may proceed. Codes: Unauthenticated, MetadataUnavailable, Overloaded, PermissionDenied.</summary>
     public ValueTask<Error?> CheckAsync(HttpContext http)
     {
         if (http.GetEndpoint() is { } endpoint && endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null)
@@ -86,6 +86,7 @@ internal sealed class AccessMiddleware(
     private async ValueTask<Error?> IdentifyAsync(HttpContext http, Endpoint endpoint) =>
         await AuthenticateAsync(http)
         ?? CheckConnectionShare(http)
+        ?? (NeedsAttribute.OnlyDescribesCluster(endpoint) ? null : credentials.CheckFreshness(http.Caller()))
         ?? (IsAudited(http.Request.Method, endpoint) && !IsFrequent(endpoint) ? await ConfirmAsync(http, http.RequestAborted) : null)
         ?? Authorize(http, endpoint);
 
@@ -100,7 +101,7 @@ internal sealed class AccessMiddleware(
             return null;
         }
 
-        Error? rejection = await broker.Api.Offsets.CatchUpAsync(cancellationToken) ?? credentials.Check(http.Caller());
+        Error? rejection = await broker.Api.Offsets.CatchUpAsync(cancellationToken) ?? credentials.CheckLocally(http.Caller());
         if (rejection is { Code: ErrorCode.Unauthenticated } ended)
         {
             CountFailure(http, ended);

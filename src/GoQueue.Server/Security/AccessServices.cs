@@ -18,9 +18,11 @@ internal static class AccessServices
         services.AddSingleton<AccessMetrics>();
         services.AddSingleton<AuditLog>();
         services.AddSingleton<AuthenticationThrottle>();
+        services.AddSingleton<AccessFreshness>();
         services.AddSingleton(static all => new CredentialCheck(
             all.GetRequiredService<AccessOptions>(),
             all.GetService<IssuerKeys>(),
+            all.GetRequiredService<AccessFreshness>(),
             all.GetRequiredService<IMetadataView>(),
             all.GetRequiredService<TimeProvider>()
         ));

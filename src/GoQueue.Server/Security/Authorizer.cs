@@ -196,7 +196,7 @@ internal sealed class Authorizer(
     public Error? Reauthorize(HttpContext http, AccessActions action, ResourceKind kind, string name)
     {
         Caller caller = http.Caller();
-        return credentials.Check(caller) ?? (Decide(caller, action, kind, name).IsAllowed ? null : Denied(caller, action, kind, name));
+        return CheckCredential(http) ?? (Decide(caller, action, kind, name).IsAllowed ? null : Denied(caller, action, kind, name));
     }
 
     /// <summary>
@@ -205,7 +205,7 @@ internal sealed class Authorizer(
     /// </summary>
     public Error? Reauthorize(HttpContext http)
     {
-        Error? rejection = credentials.Check(http.Caller());
+        Error? rejection = CheckCredential(http);
         if (rejection is not null || !IsOn || http.GetEndpoint() is not { } endpoint)
         {
             return rejection;
@@ -331,6 +331,14 @@ internal sealed class Authorizer(
 
         return null;
     }
+
+    private Error? CheckCredential(HttpContext http) =>
+        credentials.CheckLocally(http.Caller())
+        ?? (
+            credentials.CheckFreshness(http.Caller()) is { } stale && !NeedsAttribute.OnlyDescribesCluster(http.GetEndpoint())
+                ? stale
+                : null
+        );
 
     private Error Denied(Caller caller, AccessActions action, ResourceKind kind, string name)
     {

@@ -32,6 +32,10 @@ internal sealed class NeedsAttribute(AccessActions action, ResourceKind resource
             ResourceKind.Schema => "subject",
             _ => Handler,
         };
+
+    /// <summary>Operators need these endpoints to diagnose a node that has lost the quorum.</summary>
+    public static bool OnlyDescribesCluster(Endpoint? endpoint) =>
+        endpoint?.Metadata.GetOrderedMetadata<NeedsAttribute>() is [{ Action: AccessActions.Describe, Resource: ResourceKind.Cluster }];
 }
 
 /// <summary>Requires the admin role.</summary>

@@ -89,7 +89,7 @@ internal sealed class KafkaCaller : IKafkaClient
     public Error? CheckSession()
     {
         Error? rejection = credentials.Check(http.Caller());
-        if (rejection is { } ended)
+        if (rejection is { Code: ErrorCode.Unauthenticated } ended)
         {
             access.CountFailure(http, ended);
         }

@@ -25,7 +25,7 @@ internal sealed class CallerAuthentication(
     {
         string header = http.Request.Headers.Authorization.ToString();
         ClientConnection? connection = http.Features.Get<ClientConnection>();
-        if (connection?.Known is { } known && known.Header == header && credentials.Check(known.Caller) is null)
+        if (connection?.Known is { } known && known.Header == header && credentials.CheckLocally(known.Caller) is null)
         {
             http.Features.Set(known.Caller);
             return null;
@@ -36,7 +36,7 @@ internal sealed class CallerAuthentication(
             return error;
         }
 
-        if (credentials.Check(caller) is { } ended)
+        if (credentials.CheckLocally(caller) is { } ended)
         {
             return ended;
         }

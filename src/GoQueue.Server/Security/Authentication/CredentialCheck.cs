@@ -10,15 +10,28 @@ namespace GoQueue.Server.Security.Authentication;
 /// <summary>
 /// Decides whether the credential of an authenticated caller is still valid. Every interface calls it for each request, for each stream
 /// message and after each wait. The result is cached on the caller until the keys, tenants or signing keys change, so a check costs three
-/// reference comparisons, and a clock read if the credential expires. Thread-safe.
+/// reference comparisons and at most two clock reads. Thread-safe.
 /// </summary>
 /// <param name="issuer">Null if no issuer is configured.</param>
-internal sealed class CredentialCheck(AccessOptions options, IssuerKeys? issuer, IMetadataView metadata, TimeProvider time)
+internal sealed class CredentialCheck(
+    AccessOptions options,
+    IssuerKeys? issuer,
+    AccessFreshness freshness,
+    IMetadataView metadata,
+    TimeProvider time
+)
 {
     private readonly TimeSpan clockSkew = options.Tokens?.ClockSkew ?? TimeSpan.Zero;
 
-    /// <summary>Null while the credential is valid. Code: Unauthenticated.</summary>
-    public Error? Check(Caller caller)
+    /// <summary>Null while the credential is known to be valid. Codes: Unauthenticated, MetadataUnavailable.</summary>
+    public Error? Check(Caller caller) => CheckLocally(caller) ?? CheckFreshness(caller);
+
+    /// <summary>The node's own admin key is exempt, because the cluster cannot revoke it. Code: MetadataUnavailable.</summary>
+    public Error? CheckFreshness(Caller caller) =>
+        caller is { Credential: CredentialKind.None } or { Credential: CredentialKind.Key, KeyId: null } ? null : freshness.Check();
+
+    /// <summary>Null if the credential is valid according to this node's metadata, however old that is. Code: Unauthenticated.</summary>
+    public Error? CheckLocally(Caller caller)
     {
         if (CheckCertificate(caller.CertificateExpires) is { } expired)
         {

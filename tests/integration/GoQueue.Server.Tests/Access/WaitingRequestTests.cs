@@ -12,6 +12,7 @@ using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Server.Tests.Kafka;
 using Microsoft.Extensions.DependencyInjection;
+using AccessFreshness = GoQueue.Server.Security.Authentication.AccessFreshness;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Tests.Access;
@@ -69,6 +70,27 @@ public sealed class WaitingRequestTests
         // A lease that the request took is released, so another consumer does not wait for the visibility timeout.
         RestAnswer polled = await node.SendAsync(node.AdminKey, "POST", "/v1/groups/workers/poll", """{"topic":"orders","waitMs":20000}""");
         Assert.Equal(1, polled.Json.GetProperty("messages").GetArrayLength());
+    }
+
+    [Theory]
+    [InlineData("REST fetch", "ServiceUnavailable")]
+    [InlineData("REST poll", "ServiceUnavailable")]
+    [InlineData("gRPC fetch", "14")]
+    [InlineData("gRPC subscribe", "14")]
+    [InlineData("gRPC poll", "14")]
+    [InlineData("Kafka fetch", "None, then closed")]
+    [InlineData("Kafka share fetch", "None, then closed")]
+    public async Task A_waiting_request_delivers_nothing_once_the_ACLs_may_be_outdated(string request, string expected)
+    {
+        await using SecureNode node = await StartAsync();
+        Task<string> outcome = SendAsync(node, await node.CreateKeyAsync("ada", "consumer"), request);
+        await Task.WhenAny(reachedBroker.Task, outcome);
+
+        Assert.NotNull(node.Node.Host.Services.GetRequiredService<AccessFreshness>().Watch(FreshnessTests.Quorum(static () => false)));
+        await node.SendAsync(node.AdminKey, "POST", "/v1/topics/orders/publish", $$"""{"value":"{{Secret}}"}""");
+
+        Assert.Equal(expected, await outcome);
+        Assert.True(reachedBroker.Task.IsCompleted);
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using GoQueue.Core.Peers;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Server.Peers;
 using GoQueue.Server.Peers.Formation;
+using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Server.Tests.Forwarding;
 using GoQueue.Server.Tests.Peers;
 using GoQueue.Testing;
@@ -40,43 +41,5 @@ public sealed class PeerDirectoryTests
         await Eventually.TrueAsync(() => links(leader.Self) == PeerLinkState.Up, "it is called back");
         await stop.CancelAsync();
         await running;
-    }
-
-    /// <summary>A quorum that knows its founding members and nothing else.</summary>
-    private sealed class FoundingMembers(params QuorumMember[] voters) : IMetadataQuorum
-    {
-        public QuorumMember[] Voters => voters;
-
-        public QuorumStatus Status { get; } =
-            new()
-            {
-                Sequence = 1,
-                Leader = null,
-                IsLeader = false,
-                Term = 9,
-                CommitIndex = 0,
-                AppliedIndex = 0,
-                Members = [.. voters.Select(static voter => new QuorumMemberStatus(voter, QuorumRole.Voter, null, null, false))],
-            };
-
-        public async ValueTask WaitForStatusChangeAsync(long seen, CancellationToken cancellationToken) =>
-            await Task.Delay(Timeout.Infinite, cancellationToken);
-
-        public ValueTask<Result<long>> ReadIndexAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
-
-        public ValueTask<Error?> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken) =>
-            throw new NotSupportedException();
-
-        public ValueTask<Error?> AddLearnerAsync(QuorumMember member, CancellationToken cancellationToken) =>
-            throw new NotSupportedException();
-
-        public ValueTask<Error?> PromoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
-            throw new NotSupportedException();
-
-        public ValueTask<Error?> DemoteAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
-            throw new NotSupportedException();
-
-        public ValueTask<Error?> RemoveAsync(NodeId node, Guid incarnation, CancellationToken cancellationToken) =>
-            throw new NotSupportedException();
     }
 }
