@@ -64,6 +64,9 @@ internal sealed partial class PartitionQueue
     /// <summary>The connection for this partition's batches; null before the first send.</summary>
     public PublishLink? Link { get; set; }
 
+    /// <summary>Whether the default linger time ends early, because nothing is in flight on the partition's connection.</summary>
+    public bool EndsLingering => context.Options.SendsWhenIdle && !context.HoldsDrafts && Link?.Outstanding.Count is null or 0;
+
     /// <summary>Whether ready batches may keep growing. Guarded by <c>gate</c>.</summary>
     private bool DraftsMayGrow => closed.Count > 0 && context.Options.MaxBatchBytes > context.Options.BatchBytes;
 

@@ -20,6 +20,8 @@ public enum ProducerAcks
 /// <summary>Batching, delivery and retry options of a producer. Validated by <see cref="GoQueueClient.CreateProducer"/>.</summary>
 public sealed record ProducerOptions
 {
+    private readonly TimeSpan? linger;
+
     /// <summary>The acknowledgement level. Default <see cref="ProducerAcks.All"/>.</summary>
     public ProducerAcks Acks { get; init; } = ProducerAcks.All;
 
@@ -46,10 +48,15 @@ public sealed record ProducerOptions
     public int MaxBatchBytes { get; init; } = 512 << 10;
 
     /// <summary>
-    /// The maximum time after its first message until a batch is ready. Default 5 ms; at most a minute. Zero sends whenever the connection
-    /// is free, which gives the lowest latency and still batches under load.
+    /// The maximum time after its first message until a batch is ready; at most a minute. By default, a batch is sent immediately if
+    /// nothing is in flight on its connection, and otherwise waits for up to 5 ms. A value that is set also applies to an idle connection.
+    /// Zero sends whenever the connection is free, which gives the lowest latency and still batches under load.
     /// </summary>
-    public TimeSpan Linger { get; init; } = TimeSpan.FromMilliseconds(5);
+    public TimeSpan Linger
+    {
+        get => linger ?? TimeSpan.FromMilliseconds(5);
+        init => linger = value;
+    }
 
     /// <summary>
     /// Whether a partition stores messages of different priorities in send order. Default true: every change of priority starts a new
@@ -97,6 +104,8 @@ public sealed record ProducerOptions
 
     /// <summary>Invoked for every batch that is delivered or fails; see <see cref="DeliveryCallback"/>.</summary>
     public DeliveryCallback? OnDelivery { get; init; }
+
+    internal bool SendsWhenIdle => linger is null;
 
     internal bool IsIdempotent => Idempotence ?? Acks != ProducerAcks.None;
 

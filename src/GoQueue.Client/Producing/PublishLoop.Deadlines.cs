@@ -18,7 +18,7 @@ internal sealed partial class PublishLoop
         long linger = context.Options.Linger.Ticks;
         while (
             lingering.TryPeek(out ProducerBatch? draft)
-            && (draft.IsClosed || now >= draft.CreatedAt + linger)
+            && (draft.IsClosed || now >= draft.CreatedAt + linger || draft.Partition.EndsLingering)
             && lingering.TryDequeue(out _)
         )
         {
@@ -146,7 +146,7 @@ internal sealed partial class PublishLoop
         {
             Volatile.Write(ref lingerWatched, 1);
             due = Math.Min(due, draft.CreatedAt + context.Options.Linger.Ticks);
-            if (due <= now)
+            if (due <= now || draft.IsClosed || draft.Partition.EndsLingering)
             {
                 return false;
             }

@@ -109,6 +109,30 @@ public sealed class BatchingTests
     }
 
     [Fact]
+    public async Task By_default_only_a_message_that_finds_its_connection_busy_waits()
+    {
+        await using ClientFixture fixture = await ClientFixture.StartAsync(); // the clock stands still, so no linger time ends
+        ScriptedPartition[] stored = fixture.Server.AddTopic("t");
+        GoQueueProducer producer = fixture.Producer(new ProducerOptions());
+        await producer.SendAsync("t", ProducerMessage.OfText(null, "idle"));
+        TaskCompletionSource arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource gate = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        fixture.Server.BeforePublish = () =>
+        {
+            arrived.TrySetResult();
+            return gate.Task;
+        };
+        await producer.EnqueueAsync("t", ProducerMessage.OfText(null, "in flight"));
+        await arrived.Task;
+
+        Task[] waiting = [.. Messages(0, 20).Select(async message => await producer.SendAsync("t", message))];
+        gate.SetResult();
+        await Task.WhenAll(waiting);
+
+        Assert.Equal([1, 1, 20], stored[0].Headers().Select(static header => header.Records));
+    }
+
+    [Fact]
     public async Task Linger_zero_sends_at_once_and_batches_what_comes_while_the_connection_is_busy()
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
