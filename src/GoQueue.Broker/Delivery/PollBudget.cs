@@ -17,6 +17,9 @@ internal static class PollBudget
     /// </summary>
     public static readonly TimeSpan OnlyRequest = TimeSpan.FromSeconds(3);
 
+    /// <summary>The forwarded acknowledgements of a poll, which wait for replication.</summary>
+    public static readonly TimeSpan Acknowledgement = TimeSpan.FromSeconds(5);
+
     /// <summary>The quorum read that confirms a filter.</summary>
     public static readonly TimeSpan Filter = TimeSpan.FromMilliseconds(400);
 

@@ -3,6 +3,9 @@ namespace GoQueue.Broker.Groups;
 /// <summary>Consumer group timeouts and limits.</summary>
 public sealed record GroupOptions
 {
+    /// <summary>The <see cref="MaxInFlight"/> that is 1,000, and grows to 10,000 for a consumer that settles quickly.</summary>
+    public const int AdaptiveInFlight = 0;
+
     /// <summary>
     /// Time without a heartbeat after which a member is evicted, unless it requested its own timeout. Default 30 s; 1 s to 30 min.
     /// </summary>
@@ -37,9 +40,9 @@ public sealed record GroupOptions
 
     /// <summary>
     /// Maximum leased messages per shared-group consumer, across all partitions. Stops a consumer that never settles from draining topics
-    /// into its memory. Default 1,000.
+    /// into its memory. Default <see cref="AdaptiveInFlight"/>.
     /// </summary>
-    public int MaxInFlight { get; set; } = 1_000;
+    public int MaxInFlight { get; set; }
 
     /// <summary>How long a request waits for a coordinator, including during failover. Default 10 s.</summary>
     public TimeSpan CoordinatorWait { get; init; } = TimeSpan.FromSeconds(10);

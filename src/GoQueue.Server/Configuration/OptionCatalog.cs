@@ -600,13 +600,13 @@ internal static class OptionCatalog
     public static readonly Option<int> GroupsMaxInFlight = OptionKinds
         .Number(
             "groups.max-in-flight",
-            1_000,
-            1,
+            0,
+            0,
             1_000_000,
             "messages",
             "Maximum in-flight (leased) messages per consumer of a shared group, across all partitions and topics. A consumer at the "
-                + "limit receives more messages after it settles some; other consumers are not affected. A rate of 100,000 messages per "
-                + "second needs about 10000."
+                + "limit receives more messages after it settles some; other consumers are not affected. 0 adapts the limit to each "
+                + "consumer: the messages that it processes in 100 ms, from 1000 to 10000."
         )
         .WhileRunning(static (options, value) => options.Broker.Groups.MaxInFlight = value);
 

@@ -21,7 +21,8 @@ internal static class ListLimits
         $"the request exceeds the limit of {MaxTotalEntries} entries in total; split the request"
     );
 
-    public static int Of(string field) => field is "receipts" or "leases" or "messages" ? MaxMessages : MaxEntries;
+    public static int Of(string field) =>
+        field is "receipts" or "leases" or "messages" or "ackReceipts" or "ack_receipts" or "ack_leases" ? MaxMessages : MaxEntries;
 
     public static Error TooLong(string list, int limit) =>
         new(ErrorCode.InvalidArgument, $"{list} exceeds the limit of {limit} entries; split the request");

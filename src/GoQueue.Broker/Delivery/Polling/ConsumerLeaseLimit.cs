@@ -67,6 +67,34 @@ internal sealed class ConsumerLeaseLimit
         }
     }
 
+    /// <summary>
+    /// Starts a poll with all counts at zero, provided that the limit is unchanged and the consumer has acknowledged as many messages as
+    /// it is known to hold. Returns false otherwise.
+    /// </summary>
+    public bool TryBeginAfterSettling(int most, long acknowledged, long time)
+    {
+        lock (gate)
+        {
+            if (limit != most || leaders.Values.Any(static one => one.Reserved > 0 || one.IsSilent))
+            {
+                return false;
+            }
+
+            if (leaders.Values.Sum(static one => one.UpperBound) != acknowledged)
+            {
+                return false;
+            }
+
+            foreach (Leased leased in leaders.Values)
+            {
+                leased.Before = -leased.Total;
+            }
+
+            UsedAt = time;
+            return true;
+        }
+    }
+
     /// <summary>Returns the running total leased from a leader through this node. Pass it to <see cref="UpdateCount"/>.</summary>
     public long TotalLeasedFrom(NodeId leader)
     {

@@ -91,6 +91,22 @@ internal sealed class ConsumerLeaseLimits(IPartitionRoutes routes, IMetadataLog 
     }
 
     /// <summary>
+    /// Returns the counts of a consumer whose poll has acknowledged all of its known leases; otherwise null. Only a poll on another node
+    /// can have added to them.
+    /// </summary>
+    public ConsumerLeaseLimit? TryResumeAfterSettling(GroupId group, string consumer, int limit, long acknowledged)
+    {
+        lock (limits)
+        {
+            return
+                limits.TryGetValue((group, consumer), out ConsumerLeaseLimit? counts)
+                && counts.TryBeginAfterSettling(limit, acknowledged, time.GetTimestamp())
+                ? counts
+                : null;
+        }
+    }
+
+    /// <summary>
     /// Updates the count of one leader. Without a response, the last known count stays. A leader that failed recently may be reachable
     /// again and may have leased messages through another node, so the poll still queries it, with a short timeout.
     /// </summary>

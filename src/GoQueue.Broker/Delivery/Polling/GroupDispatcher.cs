@@ -87,6 +87,15 @@ internal sealed class GroupDispatcher(GroupId group)
         }
     }
 
+    /// <summary>Returns whether no partition of the poll is known to have messages, so that the poll would wait for a hint.</summary>
+    public bool IsDrained(PollTicket poll)
+    {
+        lock (gate)
+        {
+            return Array.TrueForAll(poll.Queue!.Entries, static entry => entry.Readiness.Lanes == 0 && entry.Error.Code == ErrorCode.None);
+        }
+    }
+
     /// <param name="mayQueue">Whether the poll can wait behind earlier polls. It must do so if this returns false.</param>
     public bool TryBeginWalk(PollTicket poll, bool mayQueue)
     {

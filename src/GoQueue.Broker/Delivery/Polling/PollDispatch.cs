@@ -90,6 +90,20 @@ internal sealed class PollDispatch
             Leaders.QueryAsync(dispatcher, leader, consumer, unasked.Remove(leader, out List<PartitionEntry>? led) ? led : []);
     }
 
+    /// <summary>
+    /// Starts a long poll without queries if it has acknowledged the consumer's last leases and has nothing to take. Hints then wake it
+    /// like a poll that never ended. Returns the consumer's in-flight limit, or null if the poll needs <see cref="SurveyAsync"/>.
+    /// </summary>
+    public ConsumerLeaseLimit? TryResume(RunningPoll poll, bool joinsQueue) =>
+        poll.Request.Acknowledged > 0 && metadata.Image.Level >= FormatLevel.Three && (joinsQueue || poll.Dispatcher.IsDrained(poll.Ticket))
+            ? limits.TryResumeAfterSettling(
+                poll.Dispatcher.Group,
+                poll.Request.Consumer,
+                poll.Sources.MaxInFlight,
+                poll.Request.Acknowledged
+            )
+            : null;
+
     /// <inheritdoc cref="ConsumerLeaseLimits.MarkIdle"/>
     public void MarkIdle(GroupId group, string consumer, ConsumerLeaseLimit limit) => limits.MarkIdle(group, consumer, limit);
 

@@ -32,6 +32,7 @@ internal sealed class Poller(
     private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly InFlightLimiter forwardedWaits = new(MaxForwardedWaits, long.MaxValue);
+    private readonly ConsumerWindows windows = new(services.Time);
 
     public async ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken cancellationToken)
     {
@@ -62,6 +63,7 @@ internal sealed class Poller(
             if (result.MessageCount > 0)
             {
                 await walker.HandOverAsync(poll.Sources, result, cancellationToken);
+                windows.Delivered(poll.Sources.Group.Id, request.Consumer, result.MessageCount);
                 return result;
             }
 
@@ -116,6 +118,11 @@ internal sealed class Poller(
             sources = sources with { IsResumed = true };
         }
 
+        if (sources.MaxInFlight == GroupOptions.AdaptiveInFlight)
+        {
+            sources = sources with { MaxInFlight = windows.LimitOf(sources.Group.Id, poll.Request.Consumer) };
+        }
+
         poll.Bind(sources, dispatch.Of(sources.Group.Id));
         return default;
     }
@@ -165,13 +172,9 @@ internal sealed class Poller(
                 }
 
                 bool joinsQueue = mayQueue && poll.Dispatcher.HasWaiters(poll.Ticket);
-                poll.Limit = await dispatch.SurveyAsync(
-                    poll.Dispatcher,
-                    poll.Ticket,
-                    poll.Request.Consumer,
-                    sources.MaxInFlight,
-                    joinsQueue
-                );
+                ConsumerLeaseLimit? resumed = mayQueue && poll.Limit is null ? dispatch.TryResume(poll, joinsQueue) : null;
+                poll.Limit = resumed
+                    ?? await dispatch.SurveyAsync(poll.Dispatcher, poll.Ticket, poll.Request.Consumer, sources.MaxInFlight, joinsQueue);
             }
 
             Walk walk = poll.Dispatcher.TryBeginWalk(poll.Ticket, mayQueue && !sources.IsExclusive)

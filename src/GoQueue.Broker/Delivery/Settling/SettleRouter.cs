@@ -64,7 +64,10 @@ internal sealed class SettleRouter(GroupMembership membership, IPartitionRoutes 
         // Not cancellable: the caller would not know the outcome.
         using OperationReply reply = await routes.OperateAsync(
             partition,
-            operation.ToOperation().In(request.Transaction),
+            operation.ToOperation().In(request.Transaction) with
+            {
+                Timeout = request.PrecedesPoll ? PollBudget.Acknowledgement : null,
+            },
             CancellationToken.None
         );
         SettleOutcome[]? settled = reply.Error.Code == ErrorCode.None ? SettleReply.Read(reply.Body.Span) : null;

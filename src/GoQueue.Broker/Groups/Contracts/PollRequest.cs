@@ -49,6 +49,9 @@ public sealed record PollRequest(
     /// </summary>
     public bool MayRedrive { get; init; }
 
+    /// <summary>The number of messages that the same request has just acknowledged.</summary>
+    public long Acknowledged { get; init; }
+
     /// <summary>The member's identity; null for a caller that has not joined.</summary>
     public MemberIdentity? Member { get; init; }
 }

@@ -19,6 +19,12 @@ public sealed record SettleRequest(
     /// <summary>If set, the settlement takes effect when this transaction commits. The messages stay leased until then.</summary>
     public ProducerIdentity? Transaction { get; init; }
 
+    /// <summary>
+    /// Whether a poll waits for this request. An unavailable partition then fails without waiting for a leader, so that the consumer
+    /// continues with the other partitions.
+    /// </summary>
+    public bool PrecedesPoll { get; init; }
+
     /// <summary>Whether a discard job sends the request. Otherwise only a transaction can mark a dead letter as redriven.</summary>
     public bool IsDiscard { get; init; }
 

@@ -57,6 +57,12 @@ internal sealed record PollBody
             + "nor acknowledged. Set it if the last poll got no response. A consumer that commits before each poll can always set it."
     )]
     public bool? Resume { get; init; }
+
+    [Description(
+        "Up to 10000 receipts to acknowledge before the poll, which saves a request. If one fails, the response has no messages and "
+            + "returns immediately. If all succeed, the response has the header goqueue-acked, even if the poll then fails."
+    )]
+    public IReadOnlyList<string>? AckReceipts { get; init; }
 }
 
 /// <summary>Body of POST /v1/groups/{group}/ack.</summary>

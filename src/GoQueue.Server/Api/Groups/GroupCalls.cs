@@ -26,6 +26,7 @@ internal sealed class GroupCalls(
         services.AddSingleton<ReliabilityEndpoint>();
         services.AddSingleton<GroupMapping>();
         services.AddSingleton<MessageLeasing>();
+        services.AddSingleton<PollAcknowledgements>();
     }
 
     public void Declare(CallTable calls)

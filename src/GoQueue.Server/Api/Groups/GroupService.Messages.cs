@@ -1,6 +1,7 @@
 using Google.Protobuf.Collections;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Groups;
 using GoQueue.Server.Protocols;
 using GoQueue.Server.Protocols.Grpc;
@@ -27,6 +28,8 @@ internal sealed partial class GroupService
             throw GrpcErrors.Of(MessageLeasing.NotReceived);
         }
 
+        List<Receipt?> acks = Receipts(request.AckReceipts, request.AckLeases);
+        IReadOnlyList<SettleOutcome> acked = (await pollAcks.SettleAsync(http, request.Group, acks, cancellationToken)).OrThrowRpc();
         PollRequest poll = new(
             request.Group,
             request.HasMember ? null : request.Topics,
@@ -41,16 +44,21 @@ internal sealed partial class GroupService
             IsResumed = request.Resume,
             MayRedrive = true, // the server cannot distinguish the redrive of an older .NET client from other polls
             Received = received,
+            Acknowledged = PollAcknowledgements.CountMessages(acks),
             Consumer = request.Consumer.Length > 0 ? request.Consumer : GroupMapping.HostOf(http),
             Member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null,
         };
-        PollResult polled = (await leasing.PollAsync(http, poll, cancellationToken)).OrThrowRpc();
+        PollResult polled = PollAcknowledgements.AllSucceeded(acked)
+            ? (await leasing.PollAsync(http, poll, sendsHeaders: acks.Count > 0, cancellationToken)).OrThrowRpc()
+            : new PollResult([]) { Received = received ?? ReceivedDeliveries.Nothing };
         http.Response.RegisterForDispose(polled); // The response references these buffers and is sent after this method returns.
         V1.GroupsPollResponse response =
             request.Format == V1.SubscribeFormat.Batches ? PollResponseBuilder.AsBatches(polled) : PollResponseBuilder.AsMessages(polled);
         response.GroupVisibilityMs = broker.Image.TryGetGroup(request.Group, out GroupImage? group)
             ? group.Settings?.VisibilityMillis ?? 0
             : 0;
+        response.AckResults.Add(ToResults(acked));
+        response.AcceptsAcks = broker.Image.Level >= FormatLevel.Three; // below that level, the next poll may reach an older node
         return response;
     }
 
@@ -129,12 +137,15 @@ internal sealed partial class GroupService
             throw GrpcErrors.Of(first);
         }
 
-        return outcomes.Select(static outcome =>
+        return ToResults(outcomes);
+    }
+
+    private static IEnumerable<V1.SettleResult> ToResults(IReadOnlyList<SettleOutcome> outcomes) =>
+        outcomes.Select(static outcome =>
             outcome.Error.Code == ErrorCode.None
                 ? new V1.SettleResult { LeaseExpiresMs = Math.Max(0, outcome.LeaseExpiresAt.Value) }
                 : new V1.SettleResult { Error = (V1.ErrorCode)outcome.Error.Code, Detail = outcome.Error.Detail }
         );
-    }
 
     /// <summary>
     /// Returns the text receipts followed by the leases. A malformed entry becomes null, which the broker reports as an unknown receipt.

@@ -18,6 +18,7 @@ namespace GoQueue.Server.Api.Groups;
 internal sealed partial class GroupService(
     BrokerPorts broker,
     MessageLeasing leasing,
+    PollAcknowledgements pollAcks,
     GroupMapping mapping,
     MessageStates states,
     TransactionLookup transactions,

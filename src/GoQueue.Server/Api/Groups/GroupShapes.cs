@@ -15,6 +15,9 @@ internal sealed record PollAnswer
 
     [Description("For a group member: send it unchanged with the next poll.")]
     public string? Received { get; init; }
+
+    [Description("If the request has ackReceipts: one result for each receipt, in request order.")]
+    public IReadOnlyList<SettleResultAnswer>? AckResults { get; init; }
 }
 
 /// <summary>A message held by the caller until its lease expires.</summary>

@@ -25,13 +25,25 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
     public const int MaxBytes = 32 << 20;
     public const int MaxWaitMillis = 30_000;
 
+    /// <summary>
+    /// A poll that returns sooner sends its headers with the response, which saves a write. The delay uses the system clock, because the
+    /// clock of a test broker can stand still.
+    /// </summary>
+    private static readonly TimeSpan HeaderDelay = TimeSpan.FromMilliseconds(50);
+
     public static readonly Error NotReceived = new(
         ErrorCode.InvalidArgument,
         "received is malformed: send the value from the poll response unchanged"
     );
 
     /// <summary>Leases messages. The caller disposes the result. Codes: InvalidArgument and those of the broker.</summary>
-    public async ValueTask<Result<PollResult>> PollAsync(HttpContext http, PollRequest request, CancellationToken callerGone)
+    /// <param name="sendsHeaders">Whether the response headers are sent while the poll waits.</param>
+    public async ValueTask<Result<PollResult>> PollAsync(
+        HttpContext http,
+        PollRequest request,
+        bool sendsHeaders,
+        CancellationToken callerGone
+    )
     {
         if (await GroupAccess.AuthorizeMemberAsync(http, request.Group, request.Member?.Member, MemberUse.Act) is { } foreign)
         {
@@ -48,7 +60,13 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
             ? access.SkippedTopics(http.Caller(), broker.Image, request.Group, member.Member)
             : access.SkippedTopics(http.Caller(), request.Topics ?? []);
         request = skipped is null ? request : request with { SkipsTopic = skipped };
-        Result<PollResult> polled = Validate(request) is { } invalid ? invalid : await broker.Api.Groups.PollAsync(request, callerGone);
+        if (Validate(request) is { } invalid)
+        {
+            return invalid;
+        }
+
+        ValueTask<Result<PollResult>> polling = broker.Api.Groups.PollAsync(request, callerGone);
+        Result<PollResult> polled = await (sendsHeaders && !polling.IsCompleted ? SendHeadersDuringAsync(http, polling.AsTask()) : polling);
         long bytes = polled.IsOk ? SizeOf(polled.Value) : 0;
         await quotas.ChargeReadAsync(http, bytes);
         if (!polled.TryGet(out PollResult? found, out _))
@@ -119,6 +137,24 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
     /// <summary>Releases the leases of a response that was written only in part, without counting a failure.</summary>
     public ValueTask ReleaseAsync(string group, PollResult polled) =>
         ReleaseAsync(new SettleRequest(group, Settlement.Extend, polled.ToReceipts(), TimeSpan.Zero));
+
+    private async ValueTask<Result<PollResult>> SendHeadersDuringAsync(HttpContext http, Task<Result<PollResult>> polling)
+    {
+        await ((Task)polling.WaitAsync(HeaderDelay)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            if (!polling.IsCompleted && !http.Response.HasStarted)
+            {
+                await http.Response.BodyWriter.FlushAsync(CancellationToken.None);
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // The call has reached its deadline. The caller must still get the result, to release its leases.
+        }
+
+        return await polling;
+    }
 
     private SettleRequest ToWithdraw(string group, IReadOnlyList<Receipt?> receipts) =>
         SettleRequest.ToWithdraw(group, receipts, broker.Image.Level);

@@ -14,7 +14,13 @@ namespace GoQueue.Server.Api.Groups;
 /// <c>POST /v1/groups/{group}/poll</c>: leases messages, with optional long polling. The leases are released if the response cannot be
 /// delivered.
 /// </summary>
-internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, LongPolls polls, ResponseMemory memory)
+internal sealed class PollEndpoint(
+    RestContext rest,
+    MessageLeasing leasing,
+    PollAcknowledgements pollAcks,
+    LongPolls polls,
+    ResponseMemory memory
+)
 {
     private const int DefaultMessages = 10;
     private const int DefaultBytes = 1 << 20;
@@ -29,10 +35,20 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
             return;
         }
 
-        if (
-            !ToRequest(context, body).TryGet(out PollRequest? request, out Error error)
-            || !(await PollAsync(context, request)).TryGet(out PollResult? polled, out error)
-        )
+        IReadOnlyList<string> ackTexts = body.AckReceipts ?? [];
+        Receipt?[] acks = SettleEndpoints.Parse(ackTexts);
+        if (!ToRequest(context, body, acks).TryGet(out PollRequest? request, out Error error))
+        {
+            await Problem.WriteAsync(context, error);
+            return;
+        }
+
+        Result<IReadOnlyList<SettleOutcome>> acked = await pollAcks.SettleAsync(context, request.Group, acks, context.RequestAborted);
+        Result<PollResult> result =
+            !acked.IsOk ? acked.Error
+            : PollAcknowledgements.AllSucceeded(acked.Value) ? await PollAsync(context, request)
+            : new PollResult([]) { Received = request.Received ?? ReceivedDeliveries.Nothing };
+        if (!result.TryGet(out PollResult? polled, out error))
         {
             await Problem.WriteAsync(context, error);
             return;
@@ -42,7 +58,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
         {
             try
             {
-                await WriteAsync(context, polled, isMember: request.Member is not null);
+                await WriteAsync(context, polled, isMember: request.Member is not null, ackTexts, acked.Value);
             }
             catch (Exception)
             {
@@ -52,7 +68,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
         }
     }
 
-    private static Result<PollRequest> ToRequest(HttpContext context, PollBody body)
+    private static Result<PollRequest> ToRequest(HttpContext context, PollBody body, Receipt?[] acks)
     {
         List<string> wrong = [];
         GroupStart? start = EnumText.Read<GroupStart>("start", body.Start, wrong);
@@ -99,6 +115,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
             Consumer = body.Consumer ?? GroupMapping.HostOf(context),
             IsResumed = body.Resume ?? false,
             Received = received,
+            Acknowledged = PollAcknowledgements.CountMessages(acks),
             Member = body.Member is { } member ? new MemberIdentity(member, body.Epoch!.Value) : null,
         };
     }
@@ -113,6 +130,7 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
             return await leasing.PollAsync(
                 context,
                 waits || request.MaxWait < TimeSpan.Zero ? request : request with { MaxWait = TimeSpan.Zero },
+                sendsHeaders: false,
                 gone.Token
             );
         }
@@ -130,7 +148,13 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
         }
     }
 
-    private async Task WriteAsync(HttpContext context, PollResult polled, bool isMember)
+    private async Task WriteAsync(
+        HttpContext context,
+        PollResult polled,
+        bool isMember,
+        IReadOnlyList<string> acks,
+        IReadOnlyList<SettleOutcome> acked
+    )
     {
         using IDisposable? held = memory.Hold(context, 2 * MessageLeasing.SizeOf(polled), static http => http.Abort());
         context.Response.ContentType = "application/json";
@@ -158,6 +182,11 @@ internal sealed class PollEndpoint(RestContext rest, MessageLeasing leasing, Lon
 
         json.WriteEndArray();
         WriteRanges(context, json, polled);
+        if (acks.Count > 0)
+        {
+            SettleEndpoints.WriteResults(json, "ackResults"u8, acks, acked);
+        }
+
         if (isMember)
         {
             json.WriteString("received"u8, polled.Received.ToString());

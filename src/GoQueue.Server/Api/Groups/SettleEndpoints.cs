@@ -89,8 +89,7 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
     /// <summary>Settles the receipts and writes the response.</summary>
     public async Task SettleAsync(HttpContext context, IReadOnlyList<string> texts, Func<IReadOnlyList<Receipt?>, SettleRequest> toRequest)
     {
-        Receipt?[] receipts = [.. texts.Select(static text => Receipt.TryParse(text, out Receipt receipt) ? receipt : (Receipt?)null)];
-        Result<IReadOnlyList<SettleOutcome>> settled = await leasing.SettleAsync(context, toRequest(receipts), context.RequestAborted);
+        Result<IReadOnlyList<SettleOutcome>> settled = await leasing.SettleAsync(context, toRequest(Parse(texts)), context.RequestAborted);
         if (!settled.TryGet(out IReadOnlyList<SettleOutcome>? outcomes, out Error error))
         {
             await Problem.WriteAsync(context, error);
@@ -112,10 +111,18 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
         );
     }
 
-    private static void Write(Utf8JsonWriter json, IReadOnlyList<string> receipts, IReadOnlyList<SettleOutcome> outcomes, int failed)
+    /// <summary>A malformed receipt becomes null, which the broker reports as an unknown receipt.</summary>
+    public static Receipt?[] Parse(IReadOnlyList<string> texts) =>
+        [.. texts.Select(static text => Receipt.TryParse(text, out Receipt receipt) ? receipt : (Receipt?)null)];
+
+    public static void WriteResults(
+        Utf8JsonWriter json,
+        ReadOnlySpan<byte> name,
+        IReadOnlyList<string> receipts,
+        IReadOnlyList<SettleOutcome> outcomes
+    )
     {
-        json.WriteStartObject();
-        json.WriteStartArray("results"u8);
+        json.WriteStartArray(name);
         for (int i = 0; i < receipts.Count; i++)
         {
             SettleOutcome outcome = outcomes[i];
@@ -134,6 +141,12 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
         }
 
         json.WriteEndArray();
+    }
+
+    private static void Write(Utf8JsonWriter json, IReadOnlyList<string> receipts, IReadOnlyList<SettleOutcome> outcomes, int failed)
+    {
+        json.WriteStartObject();
+        WriteResults(json, "results"u8, receipts, outcomes);
         json.WriteNumber("failed"u8, failed);
         json.WriteEndObject();
     }

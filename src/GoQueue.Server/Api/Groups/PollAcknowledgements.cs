@@ -1,0 +1,56 @@
+using System.Globalization;
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Security.Tenants;
+
+namespace GoQueue.Server.Api.Groups;
+
+/// <summary>The acknowledgements that a REST or gRPC poll carries (ADR 0086). They take the path of a separate request.</summary>
+internal sealed class PollAcknowledgements(MessageLeasing leasing, QuotaGate quotas)
+{
+    /// <summary>The response header with the number of acknowledged items. It is set only if all of them succeeded.</summary>
+    public const string Header = "goqueue-acked";
+
+    /// <summary>Returns whether the poll may go on. Otherwise it responds immediately, so that the client learns of the failure.</summary>
+    public static bool AllSucceeded(IReadOnlyList<SettleOutcome> outcomes) => outcomes.All(static one => one.Error.Code == ErrorCode.None);
+
+    /// <inheritdoc cref="PollRequest.Acknowledged"/>
+    public static long CountMessages(IReadOnlyList<Receipt?> receipts) => receipts.Sum(static receipt => (long)(receipt?.Count ?? 0));
+
+    /// <summary>Returns one outcome per receipt, or the error of an acknowledgement that is rejected as a whole.</summary>
+    public async ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(
+        HttpContext http,
+        string group,
+        IReadOnlyList<Receipt?> receipts,
+        CancellationToken cancellationToken
+    )
+    {
+        if (receipts.Count == 0)
+        {
+            return Array.Empty<SettleOutcome>();
+        }
+
+        if (await quotas.EnterAsync(http, QuotaResource.RequestRate, 1) is { } exceeded)
+        {
+            return exceeded;
+        }
+
+        SettleRequest request = new(group, Settlement.Acknowledge, receipts) { PrecedesPoll = true };
+        Result<IReadOnlyList<SettleOutcome>> settled = await leasing.SettleAsync(http, request, cancellationToken);
+        if (!settled.TryGet(out IReadOnlyList<SettleOutcome>? outcomes, out _))
+        {
+            return settled;
+        }
+
+        if (!AllSucceeded(outcomes))
+        {
+            return outcomes
+                .Select(one => one.Error.Code == ErrorCode.None ? one : one with { Error = http.ToExternal(one.Error) })
+                .ToArray();
+        }
+
+        http.Response.Headers[Header] = receipts.Count.ToString(CultureInfo.InvariantCulture);
+        return settled;
+    }
+}
