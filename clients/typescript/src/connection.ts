@@ -27,6 +27,10 @@ export interface CallOptions {
   /** For all tries together, in ms. */
   timeout?: number;
   signal?: AbortSignal | undefined;
+  /** Invoked with the response headers, which can arrive long before the response. */
+  onHeaders?: (headers: Record<string, unknown>) => void;
+  /** Invoked after each failed attempt. It can change the request for the next one. */
+  onFailure?: (error: unknown) => void;
 }
 
 /** Calls on any node of the cluster: each of them passes on what another one leads, so one that answers is enough. */
@@ -59,11 +63,12 @@ export class Connection {
       try {
         const connecting = node.connect();
         if (connecting) await this.#awaitConnection(connecting, end, options.signal);
-        const response = await this.#once<T>(node, service, method, request, Math.max(1, end - Date.now()), options.signal);
+        const response = await this.#once<T>(node, service, method, request, Math.max(1, end - Date.now()), options);
         if (this.#outage) this.warn('the broker accepts requests again');
         this.#outage = undefined;
         return response;
       } catch (error) {
+        options.onFailure?.(error);
         options.signal?.throwIfAborted();
         if (error instanceof GoQueueError && ['UNREACHABLE', 'SHUTTING_DOWN', 'TIMEOUT'].includes(error.code)) this.#leave(node);
         const mayRepeat = error instanceof GoQueueError && error.isRetriable && (options.isRepeatable || !error.isOutcomeUnknown);
@@ -102,7 +107,7 @@ export class Connection {
     await waiting;
   }
 
-  #once<T>(node: NodeChannel, service: Service, method: string, request: object, timeout: number, signal: AbortSignal | undefined): Promise<T> {
+  #once<T>(node: NodeChannel, service: Service, method: string, request: object, timeout: number, { signal, onHeaders }: CallOptions): Promise<T> {
     const { path, requestSerialize, responseDeserialize } = (definition[`goqueue.v1.${service}`] as Methods)[method]!;
     const metadata = new grpc.Metadata();
     const { apiKey } = this.#options;
@@ -110,9 +115,11 @@ export class Connection {
     return new Promise<T>((resolve, reject) => {
       const call = node.client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, { deadline: Date.now() + timeout }, (error, answer) => {
         signal?.removeEventListener('abort', cancel);
+        if (error?.metadata) onHeaders?.(error.metadata.getMap());
         if (!error) resolve(answer as T);
         else reject(signal?.aborted ? signal.reason : translate(error));
       });
+      if (onHeaders) call.on('metadata', (headers: grpc.Metadata) => onHeaders(headers.getMap()));
       const cancel = () => call.cancel();
       signal?.addEventListener('abort', cancel, { once: true });
     });

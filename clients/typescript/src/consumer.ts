@@ -6,7 +6,7 @@ import type { Connection } from './connection';
 import { GoQueueError } from './errors';
 import { findGroup } from './groups';
 import { InvalidPayloadError } from './json';
-import { keyOf, LeasedMessage, Leases, type WireLeased } from './leases';
+import { keyOf, LeasedMessage, Leases, type CarriedAcks, type SettleResult, type WireLeased } from './leases';
 import { checkNumbers, withDefaults } from './options';
 import { PrefetchQueue } from './prefetch';
 import { ReleaseWindow } from './release-window';
@@ -19,6 +19,17 @@ const cancellationGrace = 2000;
 /** The minimum time that a stopping consumer waits for the broker to confirm its last settlements, in ms. */
 const minFlushTime = 3000;
 const handlerCheckInterval = 50;
+/** How long a stopping consumer keeps its last poll open for the confirmation of the acknowledgements that the poll carries, in ms. */
+const lastAcksTimeout = 2000;
+/** The size limit of a poll response is the broker's default for each 1,000 messages, up to four times. */
+const maxBytesOf = (messages: number) => Math.min(Math.ceil(messages / 1000), 4) << 20;
+
+interface PollResponse {
+  messages: WireLeased[];
+  groupVisibilityMs: string;
+  ackResults: SettleResult[];
+  acceptsAcks: boolean;
+}
 
 export interface ConsumerOptions {
   /** The group name. Consumers with the same group name share the messages. */
@@ -65,6 +76,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   readonly #options: Required<ConsumerOptions>;
   readonly #leases: Leases;
   readonly #stopping = new AbortController();
+  readonly #lastPoll = new AbortController();
   readonly #ready: PrefetchQueue;
   readonly #unknownTypes: UnknownTypes;
   readonly #releaseWindow = new ReleaseWindow();
@@ -76,6 +88,8 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   #hasPolled = false;
   readonly #hasVisibility: boolean;
   #awaitsTopic = false;
+  #acceptsAcks = false;
+  #carried: CarriedAcks | undefined;
 
   /** @internal */
   constructor(connection: Connection, options: ConsumerOptions) {
@@ -89,7 +103,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     checkNumbers(this.#options, { handlerTimeout: [1, Infinity], unknownTypeTimeout: [0, Infinity] });
     if (!this.#options.group || this.#options.topics.length === 0) throw new TypeError('a consumer needs a group and topics');
     this.#isOrdered = this.#options.keepKeyOrder;
-    this.#ready = new PrefetchQueue((messages) => this.#leases.release(messages));
+    this.#ready = new PrefetchQueue(this.#options.maxInFlight, (messages) => this.#leases.release(messages));
     this.#unknownTypes = new UnknownTypes(this.#options.unknownTypeTimeout, (text) => connection.warn(text));
     this.#leases = new Leases(connection, this.#options.group, this.#options.visibility, this.#options.renewFor, () => this.#wake?.());
   }
@@ -118,7 +132,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
           });
           running.add(work);
         } else {
-          await (freeSlots > 0 ? this.#poll(freeSlots, true) : this.#sleep());
+          await (freeSlots > 0 ? this.#poll(running) : this.#sleep());
         }
       }
     } finally {
@@ -139,7 +153,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   async *[Symbol.asyncIterator](): AsyncGenerator<LeasedMessage, void, undefined> {
     while (!this.#stopping.signal.aborted) {
       const message = this.#ready.take()?.[0];
-      if (!message) await this.#poll(this.#options.concurrency, false);
+      if (!message) await this.#poll();
       else if (this.#leases.start(message)) yield message;
     }
   }
@@ -149,6 +163,8 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     if (this.#stopping.signal.aborted) return;
     this.#stoppedAt = performance.now();
     this.#stopping.abort();
+    if (this.#carried) void within(lastAcksTimeout, this.#carried.ended).then(() => this.#lastPoll.abort());
+    else this.#lastPoll.abort();
     this.#ready.releaseAll();
     this.#wake?.();
   }
@@ -184,8 +200,9 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       if (!this.#leases.start(message)) continue;
       current.add(message);
       try {
-        await this.#invoke(handler, message);
-        if (!message.isSettled) message.ack().catch((error: unknown) => this.#report(error, message, onError));
+        const result = handler(message);
+        await (typeof (result as PromiseLike<unknown> | undefined)?.then === 'function' ? this.#awaitHandler(Promise.resolve(result), message) : undefined);
+        if (!message.isSettled) this.#leases.ackWithPoll(message, (error) => this.#report(error, message, onError));
       } catch (error) {
         this.#fail(error, message, onError);
       } finally {
@@ -195,19 +212,15 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   }
 
   /** Waits for the handler. Once the message's signal is aborted, a handler that does not return is abandoned after a grace period. */
-  async #invoke(handler: Handler, message: LeasedMessage): Promise<void> {
-    const result = handler(message);
-    if (typeof (result as PromiseLike<unknown> | undefined)?.then !== 'function') return;
-
-    const { signal } = message;
+  async #awaitHandler(handling: Promise<unknown>, message: LeasedMessage): Promise<void> {
+    const { interruption } = message;
     const { handlerTimeout } = this.#options;
     const timeOut = () => this.#leases.interrupt(message, new Error(`the handler did not finish within handlerTimeout (${handlerTimeout} ms)`));
     const timer = handlerTimeout < 2 ** 31 ? setTimeout(timeOut, handlerTimeout) : undefined;
-    const handling = Promise.resolve(result);
     try {
       await new Promise((resolve, reject) => {
-        signal.addEventListener('abort', () => void within(cancellationGrace, handling).then(() => reject(signal.reason)), { once: true });
-        handling.then(resolve, (error: unknown) => reject(signal.aborted ? signal.reason : error));
+        interruption.onAbort = () => void within(cancellationGrace, handling).then(() => reject(interruption.reason));
+        handling.then(resolve, (error: unknown) => reject(interruption.reason ?? error));
       });
     } finally {
       clearTimeout(timer);
@@ -243,16 +256,20 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     if (!this.#hasVisibility) this.#leases.setVisibility(Number(group?.settings?.visibilityMs) || this.#options.visibility);
   }
 
-  /** @param chainsKeys Whether the messages of one key form one entry of the queue, so that one handler slot processes them in order. */
-  async #poll(freeSlots: number, chainsKeys: boolean): Promise<void> {
+  /** @param running The handlers of `run`. The messages of one key then form one entry of the queue, so that one slot processes them in order. */
+  async #poll(running?: ReadonlySet<unknown>): Promise<void> {
     const { group, topics, concurrency, maxInFlight, visibility, start, keepKeyOrder, name } = this.#options;
-    if (this.#leases.count >= maxInFlight) return this.#sleep();
+    if (this.#acceptsAcks && running && running.size > 0) await this.#leases.gatherAcks();
+    if (this.#stopping.signal.aborted) return;
+    const room = maxInFlight - this.#leases.count + (this.#acceptsAcks ? this.#leases.carriableCount : 0);
+    if (room <= 0) return this.#sleep();
     const { pollDelay } = this.#releaseWindow;
     if (pollDelay > 0) return sleep(pollDelay);
 
-    const demand = this.#ready.demand(freeSlots, concurrency);
+    const demand = this.#ready.demand(concurrency - (running?.size ?? 0), concurrency);
+    const maxMessages = Math.min(demand.messages, room);
     const request = {
-      group, topics: [topics].flat(), maxMessages: Math.min(demand.messages, maxInFlight - this.#leases.count), waitMs: demand.waits ? 20_000 : 0,
+      group, topics: [topics].flat(), maxMessages, maxBytes: maxBytesOf(maxMessages), waitMs: demand.waits ? 20_000 : 0,
       consumer: name || this.#defaultName,
       start: start === 'latest' ? 'GROUP_START_LATEST' : 'GROUP_START_EARLIEST',
       order: keepKeyOrder ? 'GROUP_ORDER_KEY' : 'GROUP_ORDER_UNSPECIFIED',
@@ -262,10 +279,12 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       if (!this.#hasPolled) await this.#learnGroup();
       await this.#leases.awaitReleases();
 
-      // Endless tries: a broker that is away comes back. What an answer that was lost had leased comes again when its lease is over.
-      const { messages, groupVisibilityMs } = await this.#connection.call<{ messages: WireLeased[]; groupVisibilityMs: string }>('Groups', 'Poll', { ...request, visibilityMs: this.#leases.visibility }, { isRepeatable: true, timeout: 30_000, signal });
+      const response = await this.#sendPoll({ ...request, visibilityMs: this.#leases.visibility });
+      if (!response) return;
+      const { messages, groupVisibilityMs } = response;
       this.#hasPolled = true;
-      this.#ready.fill(chainsOf(this.#leases.add(messages, this.#isOrdered), chainsKeys && this.#isOrdered), request.maxMessages, concurrency);
+      this.#ready.fill(chainsOf(this.#leases.add(messages, this.#isOrdered), running !== undefined && this.#isOrdered), maxMessages, concurrency);
+      if (signal.aborted) this.#ready.releaseAll();
       if (!this.#hasVisibility) this.#leases.setVisibility(Number(groupVisibilityMs) || visibility);
     } catch (error) {
       if (this.#options.waitForTopics && error instanceof GoQueueError && error.code === 'UNKNOWN_TOPIC') {
@@ -275,6 +294,35 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       }
 
       if (!signal.aborted && !(error as { isRetriable?: boolean }).isRetriable) throw error;
+    }
+  }
+
+  /**
+   * Sends a poll with the waiting acknowledgements. The messages of a lost response are redelivered when their leases expire.
+   * Returns undefined after an error that may concern only the acknowledgements; otherwise the next poll, which has none, reports it.
+   */
+  async #sendPoll(fields: object): Promise<PollResponse | undefined> {
+    const carried = (this.#carried = this.#acceptsAcks ? this.#leases.carryAcks() : undefined);
+    const request = { ...fields, ackReceipts: carried?.receipts ?? [] };
+    const hooks = carried && {
+      onHeaders: (headers: Record<string, unknown>) => headers['goqueue-acked'] !== undefined && carried.confirm(),
+      onFailure: (error: unknown) => {
+        request.ackReceipts = [];
+        carried.resend(!(error instanceof GoQueueError) || error.isOutcomeUnknown);
+      },
+    };
+    this.#acceptsAcks = false;
+    try {
+      const response = await this.#connection.call<PollResponse>('Groups', 'Poll', request, { isRepeatable: true, timeout: 30_000, signal: this.#lastPoll.signal, ...hooks });
+      carried?.complete(response.ackResults);
+      this.#acceptsAcks = response.acceptsAcks;
+      return response;
+    } catch (error) {
+      if (!carried) throw error;
+      carried.resend(false); // The poll was cancelled before its first attempt.
+      return undefined;
+    } finally {
+      this.#carried = undefined;
     }
   }
 }

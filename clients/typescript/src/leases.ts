@@ -1,6 +1,8 @@
 import { setMaxListeners } from 'node:events';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { errorOf, GoQueueError } from './errors';
+import { Interruption } from './interruption';
 import { Message } from './messages';
 import { within } from './time';
 
@@ -11,7 +13,7 @@ export interface WireLeased {
   attempt: number;
 }
 
-interface SettleResult {
+export interface SettleResult {
   error: string;
   detail: string;
 }
@@ -29,17 +31,21 @@ export class LeasedMessage extends Message {
   readonly receipt: string;
   /** The delivery attempt: 1 for the first delivery to the group. */
   readonly attempt: number;
-  /** Aborted when the lease is lost, when the handler times out, or when stopping times out. */
-  readonly signal: AbortSignal;
+  /** @internal */
+  readonly interruption = new Interruption();
   readonly #leases: Leases;
 
   /** @internal */
-  constructor(leases: Leases, leased: WireLeased, signal: AbortSignal) {
+  constructor(leases: Leases, leased: WireLeased) {
     super(leased.topic, leased.message);
     this.#leases = leases;
     this.receipt = leased.receipt;
     this.attempt = leased.attempt;
-    this.signal = signal;
+  }
+
+  /** Aborted when the lease is lost, when the handler times out, or when stopping times out. */
+  get signal(): AbortSignal {
+    return this.interruption.signal;
   }
 
   /** The consumer group that received the message. */
@@ -85,7 +91,6 @@ export class LeasedMessage extends Message {
 }
 
 interface Held {
-  lost: AbortController;
   /** These times are by `performance.now`. */
   renewUntil: number;
   expiresAt: number;
@@ -94,6 +99,28 @@ interface Held {
   isSettling: boolean;
   /** In an ordered group, the next message of the same key from the same poll. */
   next?: LeasedMessage;
+}
+
+interface Ack {
+  message: LeasedMessage;
+  end: (error: Error | undefined) => void;
+  /** Whether a poll may carry it. The confirmation can then be late, so this is not for an acknowledgement that the application awaits. */
+  mayBeCarried: boolean;
+  /** Whether a poll has carried it with an unknown outcome. An unknown receipt then means that it succeeded. */
+  mayBeSettled: boolean;
+}
+
+/** The acknowledgements that one poll carries. The first call of a method ends them; later calls have no effect. */
+export interface CarriedAcks {
+  readonly receipts: string[];
+  /** Resolves when the acknowledgements no longer depend on the poll. */
+  readonly ended: Promise<void>;
+  /** All have succeeded. */
+  confirm(): void;
+  /** An older broker returns no results, and the acknowledgements are then sent in their own request. */
+  complete(results: SettleResult[]): void;
+  /** The poll has failed. */
+  resend(mayBeSettled: boolean): void;
 }
 
 const maxReceipts = 10_000;
@@ -114,7 +141,8 @@ export class Leases {
   readonly #toExtend: LeasedMessage[] = [];
   readonly #closed = new AbortController();
   readonly #timer = setInterval(() => this.#check(), checkInterval).unref();
-  #acks: { message: LeasedMessage; resolve: () => void; reject: (error: Error) => void }[] = [];
+  #acks: Ack[] = [];
+  #gathering: Promise<void> | undefined;
   #delayTimer: NodeJS.Timeout | undefined;
   #isAcking = false;
   #isRenewing = false;
@@ -140,6 +168,11 @@ export class Leases {
     return this.#held.size;
   }
 
+  /** The number of acknowledgements that the next poll could carry. */
+  get carriableCount(): number {
+    return Math.min(this.#acks.filter((ack) => ack.mayBeCarried).length, maxReceipts);
+  }
+
   isOpen(message: LeasedMessage): boolean {
     return this.#held.get(message)?.isSettling === false;
   }
@@ -149,8 +182,8 @@ export class Leases {
     const now = performance.now();
     const lastOfKey = new Map<string, Held>();
     return leased.map((one) => {
-      const held: Held = { lost: new AbortController(), renewUntil: now + this.renewFor, expiresAt: now + this.visibility, isStarted: false, isSettling: false };
-      const message = new LeasedMessage(this, one, held.lost.signal);
+      const held: Held = { renewUntil: now + this.renewFor, expiresAt: now + this.visibility, isStarted: false, isSettling: false };
+      const message = new LeasedMessage(this, one);
       this.#held.set(message, held);
       const key = isOrdered ? keyOf(message) : undefined;
       if (key !== undefined) {
@@ -179,15 +212,54 @@ export class Leases {
 
   /** Aborts the message's signal. */
   interrupt(message: LeasedMessage, reason: Error): void {
-    this.#held.get(message)?.lost.abort(reason);
+    if (this.#held.has(message)) message.interruption.abort(reason);
   }
 
   ack(message: LeasedMessage): Promise<void> {
-    this.setSettling(message, true);
-    return new Promise((resolve, reject) => {
-      this.#acks.push({ message, resolve, reject });
-      if (!this.#isAcking) track(this.#pending, this.#sendAcks());
-    });
+    return new Promise((resolve, reject) => this.#queueAck({ message, end: (error) => (error ? reject(error) : resolve()), mayBeCarried: false, mayBeSettled: false }));
+  }
+
+  /** Acknowledges a message with the next poll if one follows immediately, and otherwise like `ack`. */
+  ackWithPoll(message: LeasedMessage, onError: (error: Error) => void): void {
+    this.#queueAck({ message, end: (error) => error && onError(error), mayBeCarried: true, mayBeSettled: false });
+  }
+
+  /** Holds the acknowledgements back for one turn of the event loop, in which quick handlers finish. */
+  async gatherAcks(): Promise<void> {
+    await (this.#gathering = nextTurn());
+    this.#gathering = undefined;
+  }
+
+  /** Takes the acknowledgements for a poll. The caller must end them. */
+  carryAcks(): CarriedAcks | undefined {
+    const all = this.#acks;
+    let acks: Ack[] = [];
+    this.#acks = [];
+    for (const ack of all) (ack.mayBeCarried && acks.length < maxReceipts ? acks : this.#acks).push(ack);
+    if (acks.length === 0) return undefined;
+
+    let resolve: () => void;
+    const ended = track(this.#pending, new Promise<void>((given) => (resolve = given)));
+    const end = (each: (ack: Ack, i: number) => void) => {
+      const open = acks;
+      acks = [];
+      open.forEach(each);
+      resolve();
+    };
+    const resend = (ack: Ack, mayBeSettled: boolean) => this.#queueAck({ ...ack, mayBeCarried: false, mayBeSettled });
+    const receipts = acks.map((ack) => ack.message.receipt);
+    return {
+      receipts,
+      ended,
+      confirm: () => end((ack) => this.#endAck(ack, undefined)),
+      complete: (results) => end((ack, i) => {
+        if (results.length !== receipts.length) return resend(ack, false);
+        const error = errorOf(results[i]!);
+        if (error?.isRetriable) track(this.#pending, this.#retryAck({ ...ack, mayBeSettled: error.isOutcomeUnknown }));
+        else this.#endAck(ack, error);
+      }),
+      resend: (mayBeSettled) => end((ack) => resend(ack, mayBeSettled)),
+    };
   }
 
   async settle(message: LeasedMessage, method: 'Nack' | 'Reject' | 'SetVisibility', fields: object): Promise<void> {
@@ -255,7 +327,7 @@ export class Leases {
 
   /** Extends the leases of one poll's delayed messages in one request. */
   async #extendDelayed(visibilityMs: number): Promise<void> {
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
     await this.#call('SetVisibility', this.#toExtend.splice(0), { visibilityMs });
   }
 
@@ -290,33 +362,38 @@ export class Leases {
     }
   }
 
+  #queueAck(ack: Ack): void {
+    this.setSettling(ack.message, true);
+    this.#acks.push(ack);
+    if (!this.#isAcking) track(this.#pending, this.#sendAcks());
+  }
+
   /** One request at a time; what comes meanwhile goes with the next. */
   async #sendAcks(): Promise<void> {
     this.#isAcking = true;
-    await new Promise((resolve) => setImmediate(resolve));
+    await nextTurn();
+    if (this.#gathering) await this.#gathering.then(() => nextTurn());
     while (this.#acks.length > 0) {
       const acks = this.#acks.splice(0, maxReceipts);
       const errors = await this.#call('Ack', acks.map((one) => one.message), {}).catch((error: GoQueueError) => acks.map(() => error));
-      acks.forEach(({ message, resolve, reject }, i) => {
+      acks.forEach((ack, i) => {
         const error = errors[i];
-        if (error?.isRetriable && acks.length > 1 && !this.#closed.signal.aborted) {
-          track(this.#pending, this.#retryAck(message).then(resolve, reject)); // Its partition must not hold up the others.
-          return;
-        }
-
-        this.forget(message, error !== undefined);
-        if (error) reject(error);
-        else resolve();
+        if (error?.isRetriable && acks.length > 1 && !this.#closed.signal.aborted) track(this.#pending, this.#retryAck(ack)); // Its partition must not hold up the others.
+        else this.#endAck(ack, error);
       });
     }
 
     this.#isAcking = false;
   }
 
-  async #retryAck(message: LeasedMessage): Promise<void> {
-    const [error] = await this.#call('Ack', [message], {}).catch((failure: GoQueueError) => [failure]);
+  async #retryAck(ack: Ack): Promise<void> {
+    const [error] = await this.#call('Ack', [ack.message], {}).catch((failure: GoQueueError) => [failure]);
+    this.#endAck(ack, error);
+  }
+
+  #endAck({ message, end, mayBeSettled }: Ack, error: GoQueueError | undefined): void {
     this.forget(message, error !== undefined);
-    if (error) throw error;
+    end(mayBeSettled && error?.code === 'UNKNOWN_RECEIPT' ? undefined : error);
   }
 
   /** A request that overtakes the release of a key's later messages makes the broker revoke them, and count them as delivered. */
@@ -372,7 +449,7 @@ export class Leases {
     if (!held || held.isSettling) return;
     if (held.isStarted) this.connection.warn(`the lease of ${message.topic}/${message.partition}/${message.offset} was lost: ${why.message}`);
     this.forget(message, true);
-    held.lost.abort(why);
+    message.interruption.abort(why);
   }
 }
 

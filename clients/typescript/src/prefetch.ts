@@ -1,6 +1,8 @@
 import type { LeasedMessage } from './leases';
 
-const maxAhead = 1000;
+/** The size of the largest poll. */
+const maxAhead = 10_000;
+const maxUnknownTypes = 1000;
 /** A consumer that needs longer than this for a response, in ms, is limited by its work, so more prefetching would not help. */
 const quickRead = 100;
 /** A queue that needs more than this number of check intervals to drain is released. */
@@ -17,6 +19,7 @@ export interface Demand {
 /** The messages that were polled and not yet started. If the consumer is too slow for them, the queue releases them to the group. */
 export class PrefetchQueue {
   readonly #release: (messages: LeasedMessage[]) => void;
+  readonly #maxAhead: number;
   #chains: LeasedMessage[][] = [];
   #timer: NodeJS.Timeout | undefined;
   #ahead = 0;
@@ -30,18 +33,19 @@ export class PrefetchQueue {
   /** How often the queue checks that the consumer keeps up, in ms. */
   checkInterval = 1000;
 
-  constructor(release: (messages: LeasedMessage[]) => void) {
+  constructor(maxInFlight: number, release: (messages: LeasedMessage[]) => void) {
+    this.#maxAhead = Math.min(maxInFlight, maxAhead);
     this.#release = release;
   }
 
   /** Call this when the queue is empty. */
   demand(freeSlots: number, concurrency: number): Demand {
     const readTime = performance.now() - this.#receivedAt;
-    if (this.#wasFull && readTime <= quickRead) this.#ahead = Math.min(Math.max(this.#ahead, freeSlots) * 2, maxAhead);
+    if (this.#wasFull && readTime <= quickRead) this.#ahead = Math.min(Math.max(this.#ahead, freeSlots) * 2, this.#maxAhead);
     else if (this.#hasBacklog && readTime > quickRead) this.#ahead = Math.floor((this.#ahead * quickRead) / readTime);
     this.#wasFull = false;
 
-    const wanted = Math.max(freeSlots, this.#ahead, Math.min(this.#leftSincePoll * pollGrowth, maxAhead));
+    const wanted = Math.max(freeSlots, this.#ahead, Math.min(this.#leftSincePoll * pollGrowth, maxUnknownTypes));
     this.#leftSincePoll = 0;
     const waits = wanted <= 2 * concurrency || !this.#hasBacklog;
     return { messages: waits ? Math.min(wanted, 2 * concurrency) : wanted, waits };

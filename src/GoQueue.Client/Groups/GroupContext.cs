@@ -39,6 +39,8 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
 
     public LeaseBook Leases { get; } = new();
 
+    public PollAcks PollAcks { get; } = new();
+
     public DelayedReleases DelayedReleases { get; } = new(client.Time);
 
     /// <summary>Names this consumer to the brokers and their operators.</summary>
@@ -74,8 +76,9 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     /// <summary>The consumer's own connection to that node.</summary>
     public GrpcChannel ChannelTo(Uri address) => channels.GetOrAdd(address, at => new GrpcChannel(client, at, caller.Nodes.HasAlternative));
 
-    public SettleBatcher BatcherOf(PartitionName partition) =>
-        batchers.GetOrAdd(LeaderOf(partition), leader => new SettleBatcher(this, leader));
+    public SettleBatcher BatcherOf(PartitionName partition) => BatcherAt(LeaderOf(partition));
+
+    public SettleBatcher BatcherAt(Uri address) => batchers.GetOrAdd(address, node => new SettleBatcher(this, node));
 
     /// <summary>Returns the leaders of the subscribed partitions. Any of them can serve a poll for all partitions.</summary>
     public IEnumerable<Uri> Leaders() =>
@@ -89,7 +92,11 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     public void Add(string topic) => Topics = [.. Topics, topic];
 
     /// <summary>Completes when all earlier settlements have been confirmed or have finally failed.</summary>
-    public Task FlushAsync() => Task.WhenAll(batchers.Values.Select(batcher => batcher.FlushAsync()));
+    public Task FlushAsync()
+    {
+        PollAcks.Release();
+        return Task.WhenAll(batchers.Values.Select(batcher => batcher.FlushAsync()));
+    }
 
     /// <summary>Ends the enumeration with an exception, such as one from an application callback.</summary>
     public void Fault(Exception problem) => Source?.Fail(problem);
@@ -107,6 +114,7 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
 
     public void Dispose()
     {
+        PollAcks.Dispose();
         foreach (GrpcChannel channel in channels.Values)
         {
             channel.Dispose();

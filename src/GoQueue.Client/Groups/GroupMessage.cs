@@ -150,6 +150,16 @@ public sealed class GroupMessage : ConsumedMessage
     /// </summary>
     public void ReleaseToOthers() => ReleaseAfter(lease?.Batcher.DelayedReleases.Window.Reserve() ?? TimeSpan.Zero);
 
+    /// <summary>Like <see cref="Ack"/>, but the next poll carries the acknowledgement if it can.</summary>
+    internal void AckWithPoll(PollAcks acks, TimeSpan handlerTime)
+    {
+        Outcome ??= MessageOutcome.Acknowledged;
+        if (!acks.TryAdd(Lease, Offset, handlerTime))
+        {
+            Ack();
+        }
+    }
+
     private void Return(in SettlementOperation operation)
     {
         if (lease?.IsOpen(Offset) == true)

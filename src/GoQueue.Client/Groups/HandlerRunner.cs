@@ -191,7 +191,8 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             Volatile.Write(ref attempts[worker], null);
             if (problem is null && attempt.Interruption != Interruption.LeaseLost)
             {
-                message.Ack(); // unless the handler has settled it otherwise
+                // This has no effect if the handler has settled the message.
+                message.AckWithPoll(context.PollAcks, TimeSpan.FromTicks(context.Clock.Ticks - attempt.StartedAt));
                 return true;
             }
 

@@ -45,6 +45,9 @@ internal sealed partial class MessageSource
         Uri address = polled ??= Choose();
         Volatile.Write(ref moving, poll);
         DateTimeOffset began = context.Client.Time.GetUtcNow();
+        CarriedAcks? acks = context.PollAcks.Take(context.BatcherAt(address));
+        carried = acks;
+        request.AckLeases.Add(acks?.Leases ?? []);
         try
         {
             using SharedBuffer response = await context
@@ -54,10 +57,12 @@ internal sealed partial class MessageSource
                     request,
                     static reply => reply.Retain(),
                     Wait + context.Client.RequestTimeout,
+                    acks is null ? null : acks.ReadHeaders,
                     poll.Token
                 )
                 .ConfigureAwait(false);
             context.Caller.Nodes.Responded(address);
+            acks?.ReadResponse(response.Span);
             string next = PolledBatches.ReceivedOf(response.Span);
             context.GroupVisibility = PolledBatches.GroupVisibilityOf(response.Span);
             if (await TakeAsync(response, request, number, began).ConfigureAwait(false))
@@ -69,8 +74,19 @@ internal sealed partial class MessageSource
         {
             // The node no longer leads any subscribed partition; poll another.
         }
+        catch (GoQueueException failure) when (acks is { Ended.IsCompleted: false })
+        {
+            acks.Resend(failure);
+
+            // A permanent error may concern only the acknowledgements. Otherwise the next poll, which has none, reports it.
+            if (failure.IsRetriable)
+            {
+                throw;
+            }
+        }
         finally
         {
+            acks?.Resend(null);
             Volatile.Write(ref moving, null);
         }
     }
@@ -95,6 +111,19 @@ internal sealed partial class MessageSource
         int count = partitions.Sum(partition => partition.Leases.Leases.Sum(lease => lease.Count));
         hasBacklog = count >= Math.Min(request.MaxMessages, 2 * context.Options.Concurrency);
         queue.Window.Received(count, request.MaxMessages);
+
+        // After a large response, the next poll overlaps with the handlers, and the acknowledgements go directly to their leaders.
+        if (
+            hasHandlers
+            && membership is null
+            && count > 0
+            && count <= 2 * context.Options.Concurrency
+            && PolledBatches.AcceptsAcks(response.Span)
+        )
+        {
+            context.PollAcks.Open(count);
+        }
+
         foreach (PolledBatches one in partitions)
         {
             await DiscoverTopicAsync(one.Topic).ConfigureAwait(false);

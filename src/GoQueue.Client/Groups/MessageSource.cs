@@ -19,6 +19,9 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
     /// </summary>
     private static readonly TimeSpan LastPoll = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>How long stopping waits for the confirmation of the acknowledgements that the last poll carries.</summary>
+    private static readonly TimeSpan LastAcks = TimeSpan.FromSeconds(2);
+
     /// <summary>How often a run checks that its handlers keep up with the prefetched messages.</summary>
     private static readonly TimeSpan HandlerCheckInterval = TimeSpan.FromMilliseconds(50);
 
@@ -38,13 +41,19 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
     private CancellationTokenSource? moving;
     private Task running = Task.CompletedTask;
     private Task releasing = Task.CompletedTask;
+    private volatile CarriedAcks? carried; // the acknowledgements of the poll in flight
+    private bool hasHandlers;
     private bool hasBacklog;
 
     /// <summary>Completes when <see cref="GroupContext.KeepsKeyOrder"/> is known, or polling has ended.</summary>
     public Task Prepared => prepared.Task;
 
     /// <param name="runsHandlers">Whether each reader processes one message at a time.</param>
-    public void Start(bool runsHandlers) => running = Task.Run(() => RunAsync(runsHandlers ? HandlerCheckInterval : ReaderCheckInterval));
+    public void Start(bool runsHandlers)
+    {
+        hasHandlers = runsHandlers;
+        running = Task.Run(() => RunAsync(runsHandlers ? HandlerCheckInterval : ReaderCheckInterval));
+    }
 
     /// <inheritdoc cref="PrefetchQueue.NextAsync"/>
     public ValueTask<GroupMessage?> NextAsync(CancellationToken cancellationToken) => queue.NextAsync(cancellationToken);
@@ -69,8 +78,14 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         isStopping = true;
         queue.Window.Stop();
         await Task.WhenAny(running, Task.Delay(LastPoll, context.Client.Time)).ConfigureAwait(false);
+        if (carried is { } acks)
+        {
+            await acks.Ended.WaitAsync(LastAcks, context.Client.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         await cutting.CancelAsync().ConfigureAwait(false);
         await running.ConfigureAwait(false);
+        context.PollAcks.Release();
         await releasing.ConfigureAwait(false);
         queue.Clear();
         context.Leases.GiveBack(alsoInHands: false);
@@ -95,6 +110,11 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
 
             for (int failures = 0; !isStopping; )
             {
+                if (!hasBacklog)
+                {
+                    await context.PollAcks.GatherAsync().ConfigureAwait(false);
+                }
+
                 (int messages, int bytes) = await queue.Window.WaitAsync().ConfigureAwait(false);
                 if (isStopping)
                 {

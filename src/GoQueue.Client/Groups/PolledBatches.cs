@@ -65,6 +65,43 @@ internal sealed record PolledBatches(string Topic, IReadOnlyList<Range> Batches,
         return null;
     }
 
+    /// <summary>Reads the results of the poll's acknowledgements (field 5).</summary>
+    public static List<SettleResult> AckResultsOf(ReadOnlySpan<byte> response)
+    {
+        List<SettleResult> results = [];
+        ProtoReader reader = new(response);
+        while (reader.MoveNext())
+        {
+            if (reader.Field == 5)
+            {
+                results.Add(SettleResult.Parser.ParseFrom(reader.Bytes()));
+            }
+            else
+            {
+                reader.Skip();
+            }
+        }
+
+        return results;
+    }
+
+    /// <summary>Reads whether the next poll may carry acknowledgements (field 6).</summary>
+    public static bool AcceptsAcks(ReadOnlySpan<byte> response)
+    {
+        ProtoReader reader = new(response);
+        while (reader.MoveNext())
+        {
+            if (reader.Field == 6)
+            {
+                return reader.Number() != 0;
+            }
+
+            reader.Skip();
+        }
+
+        return false;
+    }
+
     private static PolledBatches ParseOne(ReadOnlySpan<byte> message, int start)
     {
         string topic = "";

@@ -18,6 +18,9 @@ internal sealed class SettleBatch(SettlementOperation operation, List<LeasePart>
 
     public SettlementOperation Operation => operation;
 
+    /// <summary>Completes when the batch's request has ended. Some ranges may then be retried.</summary>
+    public Task AttemptEnded => completed.Task;
+
     /// <summary>Completes when every range is confirmed or has finally failed. Never throws.</summary>
     public async Task WaitForCompletionAsync()
     {

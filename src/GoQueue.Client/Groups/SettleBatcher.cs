@@ -31,6 +31,23 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
 
     public DelayedReleases DelayedReleases => context.DelayedReleases;
 
+    /// <summary>Whether no settlement is queued or unconfirmed.</summary>
+    public bool IsIdle
+    {
+        get
+        {
+            lock (gate)
+            {
+                return pending.Count == 0;
+            }
+        }
+    }
+
+    /// <summary>Returns whether a settlement may have taken effect although it failed.</summary>
+    public static bool IsOutcomeUnknown(GoQueueException failure) =>
+        failure.Code is ErrorCode.Timeout or ErrorCode.Unreachable or ErrorCode.OutcomeUnknown or ErrorCode.NotEnoughReplicasAfterAppend
+        && !GrpcChannel.NeverConnected(failure);
+
     public SettleBatch Add(in SettlementOperation operation, LeaseRun run, long first, int count)
     {
         lock (gate)
@@ -49,6 +66,39 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
             }
 
             return batch;
+        }
+    }
+
+    /// <summary>Makes <see cref="FlushAsync"/> wait for a batch that a poll carries, until <see cref="EndCarried"/>.</summary>
+    public void BeginCarried(SettleBatch batch)
+    {
+        lock (gate)
+        {
+            pending.Add(batch);
+        }
+    }
+
+    /// <summary>Handles the results of a carried batch like those of its own request. Ranges without a result are retried.</summary>
+    /// <param name="parts">The ranges that are not confirmed yet.</param>
+    /// <param name="mayBeSettled">Whether the ranges without a result have an unknown outcome.</param>
+    public void EndCarried(SettleBatch batch, LeasePart[] parts, IList<SettleResult> results, bool mayBeSettled)
+    {
+        List<LeasePart> again = [];
+        for (int i = 0; i < parts.Length; i++)
+        {
+            if (results.Count == parts.Length)
+            {
+                HandleResult(batch, parts[i], results[i].Error == 0 ? null : Failure(results[i]), context.Clock.Ticks, again);
+            }
+            else
+            {
+                again.Add(parts[i] with { MayBeSettled = mayBeSettled });
+            }
+        }
+
+        if (Finish(batch, again) is { } rest)
+        {
+            _ = RetryAsync(rest, backsOff: false);
         }
     }
 
@@ -71,7 +121,7 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
                 { } rest
             )
             {
-                _ = RetryAsync(rest);
+                _ = RetryAsync(rest, backsOff: true);
             }
         }
     }
@@ -105,13 +155,14 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
     }
 
     /// <summary>Retries through any node, which forwards to the leader. Never throws.</summary>
-    private async Task RetryAsync(SettleBatch? rest)
+    /// <param name="backsOff">Whether the first attempt also waits for a backoff.</param>
+    private async Task RetryAsync(SettleBatch? rest, bool backsOff)
     {
         long until = context.Clock.Ticks + RetryTimeout.Ticks;
         for (int failures = 1; rest is not null; failures++)
         {
-            await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time, context.Closing)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            TimeSpan backoff = backsOff || failures > 1 ? Backoff.After(failures, context.Client) : TimeSpan.Zero;
+            await Task.Delay(backoff, context.Client.Time, context.Closing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             rest = await TryAsync(rest, context.Caller.Nodes.Any, isLast: context.Clock.Ticks > until).ConfigureAwait(false);
         }
     }
@@ -150,6 +201,12 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
             }
         }
 
+        return Finish(batch, again);
+    }
+
+    /// <summary>Ends one attempt. Returns the ranges to retry, or null.</summary>
+    private SettleBatch? Finish(SettleBatch batch, List<LeasePart> again)
+    {
         SettleBatch? rest = again.Count == 0 ? null : new SettleBatch(batch.Operation, again);
         lock (gate)
         {
@@ -197,14 +254,7 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
 
         if (failure.IsRetriable && again is not null && !context.Closing.IsCancellationRequested)
         {
-            bool mayHold =
-                failure.Code
-                    is ErrorCode.Timeout
-                        or ErrorCode.Unreachable
-                        or ErrorCode.OutcomeUnknown
-                        or ErrorCode.NotEnoughReplicasAfterAppend
-                && !GrpcChannel.NeverConnected(failure);
-            again.Add(part with { MayBeSettled = part.MayBeSettled || mayHold });
+            again.Add(part with { MayBeSettled = part.MayBeSettled || IsOutcomeUnknown(failure) });
             return;
         }
 

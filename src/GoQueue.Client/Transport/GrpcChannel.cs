@@ -78,22 +78,33 @@ internal sealed class GrpcChannel : IDisposable
     /// Makes a unary call and parses the response in place. <paramref name="read"/> must take its own reference to keep the buffer.
     /// </summary>
     /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
+    public Task<T> CallAsync<T>(
+        string method,
+        IMessage request,
+        Func<SharedBuffer, T> read,
+        TimeSpan longest,
+        CancellationToken cancellationToken
+    ) => CallAsync(method, request, read, longest, onHeaders: null, cancellationToken);
+
+    /// <summary>Like the overload without <paramref name="onHeaders"/>, which is invoked when the response headers arrive.</summary>
+    /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
     public async Task<T> CallAsync<T>(
         string method,
         IMessage request,
         Func<SharedBuffer, T> read,
         TimeSpan longest,
+        Action<HttpHeaders>? onHeaders,
         CancellationToken cancellationToken
     )
     {
         string? credential = CurrentCredential();
         try
         {
-            return await CallOnceAsync(method, request, read, longest, cancellationToken).ConfigureAwait(false);
+            return await CallOnceAsync(method, request, read, longest, onHeaders, cancellationToken).ConfigureAwait(false);
         }
         catch (GoQueueException failure) when (IsCredentialReplaced(failure.Code, credential))
         {
-            return await CallOnceAsync(method, request, read, longest, cancellationToken).ConfigureAwait(false);
+            return await CallOnceAsync(method, request, read, longest, onHeaders, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -119,6 +130,7 @@ internal sealed class GrpcChannel : IDisposable
         IMessage request,
         Func<SharedBuffer, T> read,
         TimeSpan longest,
+        Action<HttpHeaders>? onHeaders,
         CancellationToken cancellationToken
     )
     {
@@ -128,7 +140,7 @@ internal sealed class GrpcChannel : IDisposable
         {
             using HttpRequestMessage message = NewRequest(method, FramedContent(request));
             message.Headers.TryAddWithoutValidation("grpc-timeout", TimeoutText(longest));
-            using HttpResponseMessage response = await SendAsync(message, both.Token).ConfigureAwait(false);
+            using HttpResponseMessage response = await SendAsync(message, onHeaders, both.Token).ConfigureAwait(false);
             Stream body = await response.Content.ReadAsStreamAsync(both.Token).ConfigureAwait(false);
             await using (body.ConfigureAwait(false))
             {
@@ -218,7 +230,7 @@ internal sealed class GrpcChannel : IDisposable
         HttpRequestMessage message = NewRequest(method, content);
         try
         {
-            return await SendAsync(message, cancellationToken).ConfigureAwait(false);
+            return await SendAsync(message, onHeaders: null, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not GoQueueException)
         {
@@ -370,11 +382,16 @@ internal sealed class GrpcChannel : IDisposable
         return message;
     }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpRequestMessage message, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage message,
+        Action<HttpHeaders>? onHeaders,
+        CancellationToken cancellationToken
+    )
     {
         HttpResponseMessage response = await invoker.SendAsync(message, cancellationToken).ConfigureAwait(false);
         try
         {
+            onHeaders?.Invoke(response.Headers);
             return Check(address, response);
         }
         catch (Exception)

@@ -10,7 +10,7 @@ from ._errors import GoQueueError, Reject, Retry
 from ._messages import LeasedMessage
 from ._router import UnknownMessageType, UnknownTypes
 from ._session import log
-from ._settler import Settler
+from ._settler import Settler, report_unsettled
 from ._time import millis
 
 AsyncHandler = Callable[[LeasedMessage], Awaitable[object]]
@@ -40,11 +40,17 @@ class Delivery:
         self._renewing.cancel()
 
     async def process(
-        self, handler: AsyncHandler, timeout: float, abandon: asyncio.Future[None], release_rest: Callable[[], Awaitable[None]]
+        self,
+        handler: AsyncHandler,
+        timeout: float,
+        abandon: asyncio.Future[None],
+        release_rest: Callable[[], Awaitable[None]],
+        is_last: bool,
     ) -> bool:
         """Returns whether the message is finished, so that the next message of its key may start.
 
         `release_rest` releases the later messages of the key. It precedes a nack, which would count them as deliveries.
+        `is_last` means that no message of the key waits for the acknowledgement, so that the next poll can carry it.
         """
 
         async def handle() -> None:
@@ -60,6 +66,9 @@ class Delivery:
 
         if handling in finished:
             error = asyncio.CancelledError("the handler was cancelled") if handling.cancelled() else handling.exception()
+            needs_ack = error is None and not self.message.settled and not self.message.in_transaction
+            if is_last and needs_ack and self._settler.try_ack_with_poll(self.message):
+                return True
             return await self._complete(error, release_rest)
         if self._renewing in finished:
             log.warning("The lease of %s was lost; the broker redelivers the message: %s", self.message, self._renewing.result())
@@ -119,7 +128,7 @@ class Delivery:
                 receipt = self.message.receipt
                 await (self._settler.ack(receipt) if action == "ack" else self._settler.send(action, [receipt], **values))
         except Exception as error:  # includes the errors of an api_key function
-            log.warning("Cannot settle %s; the broker may redeliver the message: %s", self.message, error)
+            report_unsettled(self.message, error)
             return False
         return True
 

@@ -91,6 +91,7 @@ class Session:
         wait: float = 0,
         retry: bool = True,
         attempt_seconds: float = FIRST_ATTEMPT_SECONDS,
+        on_headers: Callable[[httpx.Headers], None] | None = None,
     ) -> Operation[Any]:
         """Returns the parsed response. `wait` is the time for which the broker may hold a long poll."""
         content = None if body is None else json.dumps(body, ensure_ascii=False).encode()
@@ -102,6 +103,8 @@ class Session:
             remaining = max(0.1, deadline - time.monotonic())
             limit = min(remaining, attempt_seconds + wait) if idempotent else remaining
             response = yield self._request(method, self._urls[node] + route, query, content, limit)
+            if on_headers is not None and isinstance(response, httpx.Response):
+                on_headers(response.headers)
             try:
                 result = _parse_response(self._urls[node], response)
             except GoQueueError as error:

@@ -6,6 +6,7 @@ from contextlib import suppress
 from typing import Any
 
 from ._errors import GoQueueError, parse_error
+from ._messages import LeasedMessage
 from ._release_window import ReleaseWindow
 from ._session import Session, fields, log, path
 from ._transport import AsyncTransport
@@ -13,6 +14,10 @@ from ._transport import AsyncTransport
 # The lease of a held message outlasts the wait for the release window.
 _HOLD_MILLIS = 30_000
 _MAX_RECEIPTS = 1000
+
+
+def report_unsettled(message: LeasedMessage, error: Exception) -> None:
+    log.warning("Cannot settle %s; the broker may redeliver the message: %s", message, error)
 
 
 class Settler:
@@ -24,6 +29,8 @@ class Settler:
         self._group = group
         self._acks: dict[str, asyncio.Future[None]] = {}
         self._knows_unstarted = True
+        self._polls_take_acks = True
+        self._for_poll: list[LeasedMessage] | None = None
         self._to_extend: list[str] = []
         self._to_release: list[str] = []
         self._released_count = 0
@@ -81,6 +88,50 @@ class Settler:
                 await self.release_unstarted(receipts[first : first + _MAX_RECEIPTS])
         except Exception as error:
             log.warning("Cannot release messages of an unknown type; the broker redelivers them when their leases expire: %s", error)
+
+    def hold_acks(self) -> None:
+        """Collects acknowledgements for a poll that follows as soon as a handler has finished. take_acks or release_acks must follow."""
+        if self._polls_take_acks and self._for_poll is None:
+            self._for_poll = []
+
+    def try_ack_with_poll(self, message: LeasedMessage) -> bool:
+        if self._for_poll is None:
+            return False
+        self._for_poll.append(message)
+        return True
+
+    def take_acks(self) -> list[LeasedMessage]:
+        """Returns the acknowledgements for a poll. The caller passes them to complete_acks or resend_acks."""
+        messages, self._for_poll = self._for_poll or [], None
+        return messages
+
+    def release_acks(self) -> None:
+        for message in self.take_acks():
+            self.spawn(self._resend_ack(message, may_be_settled=False))
+
+    def complete_acks(self, messages: list[LeasedMessage], results: list[Any]) -> None:
+        outcomes = {one["receipt"]: one.get("error") for one in results}
+        for message in messages:
+            error = parse_error(wire) if (wire := outcomes.get(message.receipt)) else None
+            if message.receipt not in outcomes or (error is not None and error.retriable):
+                self.spawn(self._resend_ack(message, may_be_settled=error is not None and error.outcome_unknown))
+            elif error is not None:
+                report_unsettled(message, error)
+
+    def resend_acks(self, messages: list[LeasedMessage], error: BaseException) -> None:
+        """Sends the acknowledgements of a failed poll in their own request."""
+        if messages and isinstance(error, GoQueueError) and error.code in ("INVALID_ARGUMENT", "MALFORMED_REQUEST"):
+            self._polls_take_acks = False  # An older broker rejects the field.
+        may_be_settled = not isinstance(error, GoQueueError) or error.outcome_unknown
+        for message in messages:
+            self.spawn(self._resend_ack(message, may_be_settled))
+
+    async def _resend_ack(self, message: LeasedMessage, may_be_settled: bool) -> None:
+        try:
+            await self.ack(message.receipt)
+        except Exception as error:  # includes the errors of an api_key function
+            if not (may_be_settled and isinstance(error, GoQueueError) and error.code == "UNKNOWN_RECEIPT"):
+                report_unsettled(message, error)
 
     async def ack(self, receipt: str) -> None:
         if not self._acks:

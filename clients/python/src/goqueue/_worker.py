@@ -6,7 +6,7 @@ import socket
 import time
 import uuid
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Concatenate, Literal
 
@@ -33,6 +33,8 @@ _POLL_GROWTH = 8
 _MAX_POLL_MESSAGES = 1000
 # An unavailable partition must not stop the work on the others.
 _MAX_RELEASE_WAIT_SECONDS = 1
+# A poll waits this long for handlers that were recently as quick, so that it can carry their acknowledgements.
+_QUICK_HANDLER_SECONDS = 0.005
 
 
 class WorkerOptions:
@@ -148,23 +150,33 @@ class _Run:
         self._has_polled = False
         self._awaits_topic = False
         self._extra_demand = 0
+        self._was_quick = True
         self._attempt_seconds = FIRST_ATTEMPT_SECONDS
 
     async def poll_until_stopped(self) -> None:
-        while not self._is_stopping():
-            if len(self._running) >= self._options.concurrency:
-                await asyncio.wait(self._running, timeout=_STOP_CHECK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
-                continue
-            if delay := self._settler.release_window.poll_delay():
-                await asyncio.sleep(delay)
-                continue
-            chains: dict[object, deque[Delivery]] = {}
-            for delivery in await self._keep_startable(await self._poll()):
-                chains.setdefault(self._chain_of(delivery.message), deque()).append(delivery)
-            for chain in chains.values():
-                task = asyncio.create_task(self._process_in_order(chain))
-                self._running.add(task)
-                task.add_done_callback(self._running.discard)
+        try:
+            while not self._is_stopping():
+                if len(self._running) >= self._options.concurrency:
+                    await asyncio.wait(self._running, timeout=_STOP_CHECK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
+                elif delay := self._settler.release_window.poll_delay():
+                    self._settler.release_acks()
+                    await asyncio.sleep(delay)
+                else:
+                    await self._start(await self._keep_startable(await self._poll()))
+        finally:
+            self._settler.release_acks()
+
+    async def _start(self, deliveries: list[Delivery]) -> None:
+        chains: dict[object, deque[Delivery]] = {}
+        for delivery in deliveries:
+            chains.setdefault(self._chain_of(delivery.message), deque()).append(delivery)
+        started = [asyncio.create_task(self._process_in_order(chain)) for chain in chains.values()]
+        for task in started:
+            self._running.add(task)
+            task.add_done_callback(self._running.discard)
+        self._settler.hold_acks()
+        if started and self._was_quick:
+            await asyncio.wait(started, timeout=_QUICK_HANDLER_SECONDS)
 
     async def drain(self, polling: asyncio.Task[None]) -> None:
         """The handlers and the last settlements share one stop timeout, so that a broker outage does not extend it."""
@@ -172,6 +184,7 @@ class _Run:
         asyncio.get_running_loop().call_later(self._options.stop_timeout, self._abandon.set_result, None)
         await asyncio.wait([polling], timeout=_MIN_FLUSH_SECONDS)
         polling.cancel()
+        await asyncio.wait([polling], timeout=_STOP_CHECK_SECONDS)  # A cancelled poll resends its acknowledgements.
         deadline = max(deadline, time.monotonic()) + _MIN_FLUSH_SECONDS
         while (pending := self._running | self._settler.tasks) and time.monotonic() < deadline:
             await asyncio.wait(pending, timeout=deadline - time.monotonic())
@@ -225,12 +238,18 @@ class _Run:
 
         try:
             while chain and not self._is_stopping() and not chain[0].is_lost:
-                if not await chain.popleft().process(self._handler, self._options.handler_timeout, self._abandon, release_rest):
+                delivery = chain.popleft()
+                if not await delivery.process(self._run_handler, self._options.handler_timeout, self._abandon, release_rest, not chain):
                     break
         finally:
             for delivery in chain:
                 delivery.stop_renewing()
         await release_rest()
+
+    async def _run_handler(self, message: LeasedMessage) -> None:
+        started_at = time.monotonic()
+        await self._handler(message)
+        self._was_quick = time.monotonic() - started_at <= _QUICK_HANDLER_SECONDS
 
     async def _poll(self) -> list[Delivery]:
         group = self._options.group
@@ -240,7 +259,7 @@ class _Run:
         try:
             if not self._has_polled and not self._is_ordered:
                 self._is_ordered = await self._group_is_ordered()
-            response = await self._call("POST", path("groups", group, "poll"), body, _POLL_SECONDS)
+            response = await self._send_poll(body)
         except GoQueueError as error:
             if error.code == "UNKNOWN_TOPIC":
                 if not self._awaits_topic:
@@ -266,6 +285,25 @@ class _Run:
             for one in response["messages"]
         ]
 
+    async def _send_poll(self, body: dict[str, Any]) -> Any:
+        """Sends a poll with the acknowledgements of the handlers that have finished since the last one."""
+        acks = self._settler.take_acks()
+        carried = {"ackReceipts": [message.receipt for message in acks]} if acks else {}
+
+        def confirm(headers: Mapping[str, str]) -> None:
+            if "goqueue-acked" in headers:
+                acks.clear()
+
+        try:
+            response = await self._call("POST", path("groups", self._options.group, "poll"), body | carried, _POLL_SECONDS, confirm)
+        except BaseException as error:
+            self._settler.resend_acks(acks, error)
+            if acks and isinstance(error, GoQueueError) and not error.retriable:
+                return {"messages": []}  # The error may concern only the acknowledgements. Otherwise the next poll reports it.
+            raise
+        self._settler.complete_acks(acks, response.get("ackResults") or [])
+        return response
+
     async def _group_is_ordered(self) -> bool:
         """A worker must keep the key order of an ordered group even if its own options do not request it."""
         try:
@@ -275,9 +313,11 @@ class _Run:
                 raise
             return False  # The poll creates the group, or reports the same error.
 
-    async def _call(self, method: str, route: str, body: object = None, wait: float = 0) -> Any:
+    async def _call(
+        self, method: str, route: str, body: object = None, wait: float = 0, on_headers: Callable[[Mapping[str, str]], None] | None = None
+    ) -> Any:
         return await self._transport.run(
-            self._session.call(method, route, body, wait=wait, retry=False, attempt_seconds=self._attempt_seconds)
+            self._session.call(method, route, body, wait=wait, retry=False, attempt_seconds=self._attempt_seconds, on_headers=on_headers)
         )
 
 

@@ -45,6 +45,12 @@ internal sealed class ScriptedGroup
     /// <summary>Overrides the size of each poll, which otherwise depends on the consumer's speed.</summary>
     public int? PollSize { get; set; }
 
+    /// <summary>Whether poll responses invite acknowledgements.</summary>
+    public bool AcceptsAcks { get; set; }
+
+    /// <summary>Whether polls ignore their acknowledgements, like an older broker.</summary>
+    public bool IgnoresAcks { get; set; }
+
     public int Joins { get; private set; }
 
     /// <summary>Offsets that are leased now.</summary>
@@ -75,11 +81,16 @@ internal sealed class ScriptedGroup
     )
     {
         Requests.Enqueue(request);
+        if (request.AckLeases.Count > 0)
+        {
+            return new GroupsPollResponse { AckResults = { Settle("Ack", IgnoresAcks ? [] : request.AckLeases, null, null).Results } };
+        }
+
         using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         over.CancelAfter(request.WaitMs);
         while (true)
         {
-            GroupsPollResponse answer = new();
+            GroupsPollResponse answer = new() { AcceptsAcks = AcceptsAcks };
             Task news;
             List<Task> published = [];
             lock (gate)
