@@ -23,6 +23,7 @@ internal sealed class PartitionRouter(
 ) : IPartitionRoutes
 {
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan NewLeaderBackoff = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(400);
 
     private readonly InFlightLimiter inFlight = new(options.MaxRequests, options.MaxBytes);
@@ -245,7 +246,14 @@ internal sealed class PartitionRouter(
 
                 (result as IDisposable)?.Dispose();
                 metrics.Retried();
-                pause = pause * 2 < MaxBackoff ? pause * 2 : MaxBackoff;
+
+                // A new leader rejects requests only until it has applied its election, however long that election took.
+                bool hasNewLeader =
+                    metadata.Image.TryGetPartition(id, out PartitionImage? now) && now.LeaderEpoch != partition!.LeaderEpoch;
+                pause =
+                    hasNewLeader ? NewLeaderBackoff
+                    : pause * 2 < MaxBackoff ? pause * 2
+                    : MaxBackoff;
             }
         }
         finally

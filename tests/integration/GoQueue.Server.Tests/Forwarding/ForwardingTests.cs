@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Operations;
@@ -161,6 +162,33 @@ public sealed class ForwardingTests
         PublishReceipt receipt = await publish;
         Assert.True(receipt.IsOk, receipt.Error.ToString());
         Assert.Equal(new Offset(1), world[N3].Here.Stored.HighWatermark);
+    }
+
+    [Fact]
+    public async Task The_backoff_starts_again_in_a_new_leader_epoch()
+    {
+        await using ForwardingWorld world = await ForwardingWorld.StartAsync();
+        ConcurrentQueue<double> backoffs = new();
+        TestClock clock = new() { BeforeTimer = due => backoffs.Enqueue(due.TotalMilliseconds) };
+        world.Elect(null);
+        world[N1].Metadata.Show(world.Image);
+        Task<PublishReceipt> publish = world[N2].RoutesWith(clock).PublishAsync(Publish("a")).AsTask();
+        await Eventually.TrueAsync(
+            () =>
+            {
+                clock.Advance(TimeSpan.FromMilliseconds(backoffs.Count < 3 ? 1 : 0));
+                return backoffs.Count >= 3;
+            },
+            "the former leader rejects three attempts"
+        );
+
+        world.ShowAll();
+        await Eventually.TrueAsync(() => backoffs.Count == 4, "the router waits in the new epoch");
+        world.Elect(N2);
+        world.ShowAll();
+
+        Assert.True((await publish).IsOk);
+        Assert.Equal([25, 50, 100, 5], backoffs);
     }
 
     [Fact]

@@ -149,15 +149,16 @@ internal sealed class ForwardingNode
         Peers.OnLinkChange(change => Interlocked.Add(ref linksUp, change.State == PeerLinkState.Up ? 1 : 0));
         Here = new LedPartition(this);
         ForwardedRequests.Serve(Peers, Here, Metadata, options, TimeProvider.System, metrics);
-        Routes = new PartitionRouter(
+        RoutesWith = time => new PartitionRouter(
             id,
             Here,
             Metadata,
             new LeaderCalls(Peers, options, TimeProvider.System, metrics),
             options,
-            TimeProvider.System,
+            time,
             metrics
         );
+        Routes = RoutesWith(TimeProvider.System);
     }
 
     public NodeId Id { get; }
@@ -169,6 +170,9 @@ internal sealed class ForwardingNode
     public LedPartition Here { get; }
 
     public PartitionRouter Routes { get; }
+
+    /// <summary>Creates a router whose backoffs use the given clock.</summary>
+    public Func<TimeProvider, PartitionRouter> RoutesWith { get; }
 
     public int LinksUp => Volatile.Read(ref linksUp);
 }
