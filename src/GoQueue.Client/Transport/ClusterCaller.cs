@@ -5,8 +5,8 @@ using GoQueue.Core;
 namespace GoQueue.Client.Transport;
 
 /// <summary>
-/// Sends unary calls to any node, which forwards them to the leader if needed. Fails over from an unreachable or stopping node, unless that
-/// could duplicate the operation.
+/// Sends unary calls to any node, which forwards them to the leader if needed. Fails over from an unreachable, stopping or isolated node,
+/// unless that could duplicate the operation.
 /// </summary>
 internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes nodes) : IDisposable
 {
@@ -50,6 +50,10 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
                 {
                     throw;
                 }
+            }
+            catch (GoQueueException failure) when (failure.Code == ErrorCode.MetadataUnavailable && tries < nodes.Count)
+            {
+                nodes.Demote(address); // the call had no effect, and another node may reach the quorum
             }
         }
     }

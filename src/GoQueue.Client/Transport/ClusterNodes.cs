@@ -165,6 +165,20 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
                 .. circuits.Where(one => one.Address != address),
                 new Circuit(address, failures, After(Backoff.After(failures, options))),
             ];
+            Demote(address);
+        }
+
+        if (failures == 1)
+        {
+            Log.ConnectionLost(address.Authority);
+        }
+    }
+
+    /// <summary>Moves an address to the end of the preference order.</summary>
+    public void Demote(Uri address)
+    {
+        lock (gate)
+        {
             Uri[] line = entry.InLine;
             if (line.Length > 1 && line.Contains(address))
             {
@@ -175,11 +189,6 @@ internal sealed class ClusterNodes(GoQueueClientOptions options, IReadOnlyList<U
             {
                 forwarding = [.. addresses.Where(other => other != address), address];
             }
-        }
-
-        if (failures == 1)
-        {
-            Log.ConnectionLost(address.Authority);
         }
     }
 

@@ -218,7 +218,7 @@ public static class ErrorCodes
             ),
             ErrorCode.ShuttingDown => (
                 "SHUTTING_DOWN",
-                "The node is starting or stopping and the request had no effect; retry later or on another node.",
+                "The node is starting, stopping or isolated, and the request had no effect; retry later or on another node.",
                 true
             ),
             ErrorCode.DiskFull => ("DISK_FULL", "The disk is full and nothing was written; free disk space and retry.", true),

@@ -26,7 +26,7 @@ internal sealed class AccessMiddleware(
     BrokerPorts broker
 )
 {
-    /// <summary>Returns null if the request may proceed. Codes: Unauthenticated, MetadataUnavailable, Overloaded, PermissionDenied.</summary>
+    /// <summary>Returns null if the request may proceed. Codes: Unauthenticated, ShuttingDown, Overloaded, PermissionDenied.</summary>
     public ValueTask<Error?> CheckAsync(HttpContext http)
     {
         if (http.GetEndpoint() is { } endpoint && endpoint.Metadata.GetMetadata<IAllowAnonymous>() is null)

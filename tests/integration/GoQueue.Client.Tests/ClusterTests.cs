@@ -65,6 +65,20 @@ public sealed class ClusterTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(ErrorCode.MetadataUnavailable)]
+    [InlineData(ErrorCode.ShuttingDown)]
+    public async Task A_new_client_passes_over_a_first_node_that_is_isolated(ErrorCode rejection)
+    {
+        Topic("t", "n3");
+        servers[0].OnCall = _ => rejection;
+        GoQueueClient client = Connect($"{servers[0].Address},{servers[1].Address}");
+
+        Assert.Single(await client.Admin.ListTopicsAsync());
+        Assert.Equal(0, (await Own(client.CreateProducer()).SendAsync("t", Text("a", 0))).Offset);
+        Assert.Single(servers[0].Calls);
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_refusal_by_a_node_that_leads_no_more_is_followed_named_leader_or_not(bool named)

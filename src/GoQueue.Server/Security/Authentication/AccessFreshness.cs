@@ -15,14 +15,15 @@ internal sealed class AccessFreshness(AccessOptions options, TimeProvider time)
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Clients of all releases move to another node after this code.</summary>
     private static readonly Error Stale = new(
-        ErrorCode.MetadataUnavailable,
+        ErrorCode.ShuttingDown,
         "this node cannot confirm with the metadata quorum that its keys and ACLs are current (auth.max-staleness); use another node"
     );
 
     private volatile Confirmation? watched;
 
-    /// <summary>Null while the node may authorize requests. Code: MetadataUnavailable.</summary>
+    /// <summary>Null while the node may authorize requests. Code: ShuttingDown.</summary>
     public Error? Check() =>
         watched is not { } last
         || (last.At is var at and not Never && time.GetElapsedTime(at) < options.MaxStaleness)

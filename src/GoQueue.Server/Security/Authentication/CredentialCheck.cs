@@ -23,10 +23,10 @@ internal sealed class CredentialCheck(
 {
     private readonly TimeSpan clockSkew = options.Tokens?.ClockSkew ?? TimeSpan.Zero;
 
-    /// <summary>Null while the credential is known to be valid. Codes: Unauthenticated, MetadataUnavailable.</summary>
+    /// <summary>Null while the credential is known to be valid. Codes: Unauthenticated, ShuttingDown.</summary>
     public Error? Check(Caller caller) => CheckLocally(caller) ?? CheckFreshness(caller);
 
-    /// <summary>The node's own admin key is exempt, because the cluster cannot revoke it. Code: MetadataUnavailable.</summary>
+    /// <summary>The node's own admin key is exempt, because the cluster cannot revoke it. Code: ShuttingDown.</summary>
     public Error? CheckFreshness(Caller caller) =>
         caller is { Credential: CredentialKind.None } or { Credential: CredentialKind.Key, KeyId: null } ? null : freshness.Check();
 

@@ -28,7 +28,7 @@ public sealed class FreshnessTests
         time.Advance(TimeSpan.FromSeconds(29));
         Assert.Null(freshness.Check());
         time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Equal(ErrorCode.MetadataUnavailable, freshness.Check()?.Code);
+        Assert.Equal(ErrorCode.ShuttingDown, freshness.Check()?.Code);
 
         Volatile.Write(ref isReachable[0], true);
         await Testing.Eventually.TrueAsync(
@@ -54,9 +54,9 @@ public sealed class FreshnessTests
 
         Assert.NotNull(node.Node.Host.Services.GetRequiredService<AccessFreshness>().Watch(Quorum(static () => false)));
 
-        Assert.Equal("METADATA_UNAVAILABLE", (await node.SendAsync(key, "GET", "/v1/topics/orders/partitions/0/messages")).Code);
-        Assert.Equal("METADATA_UNAVAILABLE", (await node.SendAsync(key, "POST", "/v1/topics/orders/publish", """{"value":"x"}""")).Code);
-        Assert.Equal("METADATA_UNAVAILABLE", (await node.SendAsync(key, "GET", "/v1/admin/keys")).Code);
+        Assert.Equal("SHUTTING_DOWN", (await node.SendAsync(key, "GET", "/v1/topics/orders/partitions/0/messages")).Code);
+        Assert.Equal("SHUTTING_DOWN", (await node.SendAsync(key, "POST", "/v1/topics/orders/publish", """{"value":"x"}""")).Code);
+        Assert.Equal("SHUTTING_DOWN", (await node.SendAsync(key, "GET", "/v1/admin/keys")).Code);
         Assert.False(await kafka.IsServedAsync());
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await node.SendAsync(null, "GET", "/ready")).Status);
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(key, "GET", "/v1/admin/cluster")).Status);
