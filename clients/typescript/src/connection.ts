@@ -70,7 +70,7 @@ export class Connection {
       } catch (error) {
         options.onFailure?.(error);
         options.signal?.throwIfAborted();
-        if (error instanceof GoQueueError && ['UNREACHABLE', 'SHUTTING_DOWN', 'TIMEOUT'].includes(error.code)) this.#leave(node);
+        if (error instanceof GoQueueError && ['UNREACHABLE', 'SHUTTING_DOWN', 'METADATA_UNAVAILABLE', 'TIMEOUT'].includes(error.code)) this.#leave(node);
         const mayRepeat = error instanceof GoQueueError && error.isRetriable && (options.isRepeatable || !error.isOutcomeUnknown);
         if (!mayRepeat || Date.now() + wait >= end) throw error;
         if (this.#outage !== error.code) this.warn(`retrying ${method} after a transient error: ${error.message}`);

@@ -22,7 +22,9 @@ internal static class ListLimits
     );
 
     public static int Of(string field) =>
-        field is "receipts" or "leases" or "messages" or "ackReceipts" or "ack_receipts" or "ack_leases" ? MaxMessages : MaxEntries;
+        field is "topics" or "receipts" or "leases" or "messages" or "ackReceipts" or "ack_receipts" or "ack_leases"
+            ? MaxMessages
+            : MaxEntries;
 
     public static Error TooLong(string list, int limit) =>
         new(ErrorCode.InvalidArgument, $"{list} exceeds the limit of {limit} entries; split the request");

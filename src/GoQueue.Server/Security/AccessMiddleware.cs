@@ -73,7 +73,8 @@ internal sealed class AccessMiddleware(
         {
             if (trail.Request.Length == 0 && http.Request.QueryString.Value is { } query)
             {
-                trail.SetRequest(query); // such as ?now=true, which makes a deletion permanent
+                // Such as ?now=true, which makes a deletion permanent. Escapes would hide a credential from the masking.
+                trail.SetRequest(Uri.UnescapeDataString(query));
             }
 
             return audit.RecordAsync(http.Caller(), OperationOf(http), trail, result);
@@ -87,7 +88,7 @@ internal sealed class AccessMiddleware(
         await AuthenticateAsync(http)
         ?? CheckConnectionShare(http)
         ?? (NeedsAttribute.OnlyDescribesCluster(endpoint) ? null : credentials.CheckFreshness(http.Caller()))
-        ?? (IsAudited(http.Request.Method, endpoint) && !IsFrequent(endpoint) ? await ConfirmAsync(http, http.RequestAborted) : null)
+        ?? (IsAudited(http.Request.Method, endpoint) ? await ConfirmAsync(http, http.RequestAborted) : null)
         ?? Authorize(http, endpoint);
 
     /// <summary>

@@ -113,7 +113,7 @@ internal static partial class PlannedCall
             .ToUpperInvariant();
         return bare switch
         {
-            "VALIDATEONLY" or "PREVIEW" or "SIMULATE" or "WHATIF" => DryRun,
+            "VALIDATEONLY" or "DRY" or "CHECK" or "NOOP" or "PREVIEW" or "SIMULATE" or "WHATIF" => DryRun,
             "IFVERSION" or "IFMATCH" => ExpectedVersion,
             _ when NearestName.Distance(bare, "DRYRUN") <= MaxTypos => DryRun,
             _ when key.Equals(ExpectedVersion, StringComparison.OrdinalIgnoreCase) => null,

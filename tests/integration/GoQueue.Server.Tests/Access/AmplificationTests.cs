@@ -156,6 +156,7 @@ public sealed class AmplificationTests
     [InlineData(null, 400, "?dryRnu=true")]
     [InlineData(null, 400, "?dryRun%3Dtrue")]
     [InlineData(null, 400, "?preview=true")]
+    [InlineData(null, 400, "?dry=true")]
     [InlineData(null, 400, "?now=true&check=true")]
     [InlineData(null, 400, "?now=true&amp;dryRun=true")]
     [InlineData(null, 400, "?expectedVersoin=1")]

@@ -6,6 +6,17 @@ namespace GoQueue.Server.Tests.Access;
 public sealed class DryRunAuditTests
 {
     [Fact]
+    public async Task A_password_in_a_query_string_is_masked()
+    {
+        await using SecureNode node = await SecureNode.StartAsync();
+
+        await node.SendAsync(node.AdminKey, "DELETE", "/v1/topics/orders?u=https%3A%2F%2Fme%3Ahunter2@127.0.0.1%2F");
+
+        await Eventually.TrueAsync(() => node.AuditLines() is [var line] && line.EndsWith('}'), "the log is written");
+        Assert.Contains("https://***@127.0.0.1", node.AuditLines()[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_dry_run_in_a_body_or_a_gRPC_message_is_marked()
     {
         await using SecureNode node = await SecureNode.StartAsync();

@@ -1,5 +1,7 @@
 using System.Net;
+using GoQueue.Broker.Positions;
 using GoQueue.Core;
+using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Security.Authentication;
@@ -63,6 +65,17 @@ public sealed class FreshnessTests
         Assert.Equal(HttpStatusCode.OK, (await node.SendAsync(node.AdminKey, "GET", "/v1/admin/keys")).Status);
     }
 
+    [Theory]
+    [InlineData("POST", "/v1/admin/keys", """{"user":"eve","roles":["admin"]}""")]
+    [InlineData("PUT", "/v1/schedules/orders/daily", """{"cron":"0 0 * * *","value":"x"}""")]
+    [InlineData("DELETE", "/v1/topics/orders/delayed/0/0", null)]
+    public async Task An_administrative_change_needs_a_confirmation_of_its_own(string method, string path, string? body)
+    {
+        await using SecureNode node = await SecureNode.StartAsync(static broker => broker with { Offsets = new Unconfirmed() });
+
+        Assert.Equal("METADATA_UNAVAILABLE", (await node.SendAsync(node.AdminKey, method, path, body)).Code);
+    }
+
     internal static IMetadataQuorum Quorum(Func<bool> isReachable) =>
         new FoundingMembers(Member("n1"), Member("n2"), Member("n3"))
         {
@@ -70,4 +83,24 @@ public sealed class FreshnessTests
         };
 
     private static QuorumMember Member(string node) => new(new NodeId(node), Guid.NewGuid(), "127.0.0.1", 1);
+
+    private sealed class Unconfirmed : IOffsetRequests
+    {
+        public ValueTask<Error?> CatchUpAsync(CancellationToken cancellationToken) =>
+            new(new Error(ErrorCode.MetadataUnavailable, "no quorum"));
+
+        public ValueTask<Error> CommitAsync(OffsetCommit commit, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public ValueTask<Result<IReadOnlyList<FetchedOffset>>> FetchAsync(
+            string group,
+            IReadOnlyList<TopicPartition>? partitions,
+            CancellationToken cancellationToken
+        ) => throw new NotSupportedException();
+
+        public ValueTask<Result<IReadOnlySet<TopicId>>> DeleteAsync(
+            string group,
+            IReadOnlyList<TopicPartition> partitions,
+            CancellationToken cancellationToken
+        ) => throw new NotSupportedException();
+    }
 }
