@@ -12,6 +12,7 @@ internal readonly record struct LeaderMarks(Offset HighWatermark, Offset FirstKe
     public static readonly LeaderMarks None = new(Offset.None, Offset.None, Offset.None, Offset.None);
 
     /// <summary>Returns whether these offsets have advanced beyond <paramref name="told"/>.</summary>
-    public bool IsAheadOf(in LeaderMarks told) =>
-        HighWatermark > told.HighWatermark || PromisedStart > told.PromisedStart || LogStart > told.LogStart;
+    public bool IsAheadOf(in LeaderMarks told) => HighWatermark > told.HighWatermark || StartIsAheadOf(told);
+
+    public bool StartIsAheadOf(in LeaderMarks told) => PromisedStart > told.PromisedStart || LogStart > told.LogStart;
 }

@@ -57,7 +57,7 @@ internal sealed class BrokerReplication
         partitions = table;
         if (environment.Peers is { } peers)
         {
-            server = new FetchServer(options.Replication, environment, table, peers, Throttle);
+            server = new FetchServer(options.Replication, environment, table, peers, Throttle, Metadata);
             _ = new StateServer(table, new SegmentServer(table, Throttle), new PendingServer(table, Throttle, environment.Readers), peers);
             snapshotTransfers = new SnapshotTransfers(
                 options.Replication,

@@ -24,8 +24,8 @@ public sealed record ReplicationOptions
     public int FetchMaxPartitionBytes { get; init; } = 4 << 20;
 
     /// <summary>
-    /// How long a high watermark update waits to be piggybacked on data. Default 20 ms, which keeps follower reads fresh with few extra
-    /// messages. At 5 ms, nearly half of all fetches carried only the watermark.
+    /// How long a new log start, or a new high watermark for a follower with a rack, waits to be piggybacked on data. Default 20 ms, which
+    /// keeps follower reads fresh with few extra messages. Other followers get the high watermark within <see cref="FetchMaxWait"/>.
     /// </summary>
     public TimeSpan HighWatermarkDelay { get; init; } = TimeSpan.FromMilliseconds(20);
 

@@ -1,6 +1,8 @@
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Brokers;
 using GoQueue.Replication.Wire;
 
 namespace GoQueue.Broker.Replication.Serving;
@@ -12,6 +14,7 @@ internal sealed class FetchServer : IDisposable
     private readonly BrokerEnvironment environment;
     private readonly PartitionTable table;
     private readonly ReassignmentThrottle throttle;
+    private readonly IMetadataLog metadata;
     private readonly Lock gate = new();
     private readonly SortedDictionary<NodeId, FollowerSession> sessions = [];
     private long opened;
@@ -22,9 +25,11 @@ internal sealed class FetchServer : IDisposable
         BrokerEnvironment environment,
         PartitionTable table,
         IPeerTransport peers,
-        ReassignmentThrottle throttle
+        ReassignmentThrottle throttle,
+        IMetadataLog metadata
     )
     {
+        this.metadata = metadata;
         this.throttle = throttle;
         this.options = options;
         this.environment = environment;
@@ -98,7 +103,10 @@ internal sealed class FetchServer : IDisposable
             // The broker epoch makes session ids unique across restarts.
             long id = (environment.Registration.Value.Value << 24) + (++opened & 0xFFFFFF);
             ended = session;
-            session = new FollowerSession(Math.Max(id, 1), message.From, message.Incarnation, options, environment, table, throttle);
+            session = new FollowerSession(Math.Max(id, 1), message.From, message.Incarnation, options, environment, table, throttle)
+            {
+                MayServeReads = !metadata.Image.TryGetBroker(message.From, out BrokerImage? follower) || follower.Rack is not null,
+            };
             sessions[message.From] = session;
         }
 

@@ -156,6 +156,7 @@ internal sealed partial class FollowerSession
             }
 
             markUpdates.Clear();
+            isTimed = false; // the next update gets the whole delay, so that steady data needs no extra responses
         }
     }
 

@@ -71,6 +71,9 @@ internal sealed partial class FollowerSession : IDisposable
 
     public Guid Incarnation { get; }
 
+    /// <summary>Whether consumers may read from the follower, which then needs each high watermark soon.</summary>
+    public required bool MayServeReads { get; init; }
+
     /// <summary>Applies a request to the session. Returns false on a sequence gap. Calls must be sequential.</summary>
     public bool Take(ReplicaFetchRequest request)
     {
@@ -133,7 +136,7 @@ internal sealed partial class FollowerSession : IDisposable
                 markUpdates.Add(partition);
             }
 
-            if (waiting is not null && !isTimed)
+            if (waiting is not null && !isTimed && IsUrgent(partition))
             {
                 isTimed = true;
                 markUpdateTimer.Change(options.HighWatermarkDelay, Timeout.InfiniteTimeSpan);
@@ -355,6 +358,25 @@ internal sealed partial class FollowerSession : IDisposable
         woken?.SetResult();
     }
 
+    /// <summary>
+    /// Whether an update is worth its own response. Otherwise it goes with the next data, or when the fetch's wait time ends. The caller
+    /// holds <c>gate</c>.
+    /// </summary>
+    private bool IsUrgent(SessionPartition partition) => MayServeReads || partition.Loop.Marks.StartIsAheadOf(partition.Sent);
+
+    private bool HasUrgentUpdate()
+    {
+        foreach (SessionPartition partition in markUpdates)
+        {
+            if (IsUrgent(partition))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     private TaskCompletionSource? TakeWaiting()
     {
         TaskCompletionSource? woken = waiting;
@@ -387,7 +409,7 @@ internal sealed partial class FollowerSession : IDisposable
             {
                 waiting = parked = new TaskCompletionSource(); // continues inline; see the class remarks
                 waitTimer.Change(TimeSpan.FromMilliseconds(maxWaitMillis), Timeout.InfiniteTimeSpan);
-                if (markUpdates.Count > 0 && !isTimed)
+                if (!isTimed && HasUrgentUpdate())
                 {
                     isTimed = true;
                     markUpdateTimer.Change(options.HighWatermarkDelay, Timeout.InfiniteTimeSpan);

@@ -1,0 +1,124 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Topics;
+using GoQueue.Testing;
+
+namespace GoQueue.Broker.Tests.Delivery;
+
+/// <summary>Counts the steps of one job on three nodes.</summary>
+public sealed class JobCostTests
+{
+    private static readonly string[] Nodes = ["n1", "n2", "n3"];
+
+    /// <summary>
+    /// Node n1 leads the partition, and the worker polls n2. Background work can only add to a count, so the test takes the lowest of
+    /// several jobs. Without a delay for high watermarks, a response that carries only a high watermark would always be counted.
+    /// </summary>
+    [Fact]
+    public async Task A_job_costs_two_replicated_writes_and_no_readiness_query()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: static options =>
+            TestBroker.WithoutJournal(options) with
+            {
+                Replication = options.Replication with { HighWatermarkDelay = TimeSpan.Zero, TickInterval = TimeSpan.FromSeconds(1) },
+            }
+        );
+        await cluster.CreateAsync();
+        await CreateOtherTopicAsync(cluster);
+        IGroupRequests groups = cluster["n2"].Broker.Api.Groups;
+        Worker worker = new(groups, "billing", "orders");
+        using CancellationTokenSource stop = new();
+        Task<IReadOnlyList<Delivered>> poll = await BeginPollAsync(acknowledged: 0);
+        List<long[]> costs = [];
+        for (int job = 0; job < 20; job++)
+        {
+            long[] before = Count(cluster);
+            await cluster["n1"].PublishAsync(Batches.Of("a"));
+            Assert.Equal([ErrorCode.None], await worker.AckAsync(await poll));
+            poll = await BeginPollAsync(acknowledged: 1);
+            costs.Add([.. Count(cluster).Zip(before, static (now, then) => now - then)]);
+        }
+
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => poll);
+        Assert.Equal(
+            "fsyncs 6, replica fetches 4, forwarded requests 2, readiness queries 0",
+            $"fsyncs {Lowest(0)}, replica fetches {Lowest(1)}, forwarded requests {Lowest(2)}, readiness queries {Lowest(3)}"
+        );
+
+        // The first job includes the start of the group.
+        long Lowest(int kind) => costs.Skip(1).Min(cost => cost[kind]);
+
+        async Task<Task<IReadOnlyList<Delivered>>> BeginPollAsync(int acknowledged)
+        {
+            Task<IReadOnlyList<Delivered>> started = PollAsync(acknowledged);
+            await Eventually.TrueAsync(() => cluster["n2"].Broker.Services.Leader.Dispatch.Waiting == 1, "the worker waits");
+            return started;
+        }
+
+        async Task<IReadOnlyList<Delivered>> PollAsync(int acknowledged)
+        {
+            PollRequest request = new("billing", ["orders"], 1, 1 << 20, TimeSpan.FromMinutes(5), null)
+            {
+                Consumer = "a",
+                Acknowledged = acknowledged,
+            };
+            using PollResult result = (await groups.PollAsync(request, stop.Token)).Require();
+            return Worker.Read(result);
+        }
+    }
+
+    [Fact]
+    public async Task The_default_in_flight_limit_grows_only_while_a_consumer_settles_quickly()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        for (int i = 0; i < 20; i++)
+        {
+            await broker.PublishAsync(partition, Batches.Of([.. Enumerable.Repeat("a", 1000)]));
+        }
+
+        Worker idle = new(broker.Groups, "billing", "orders", "idle");
+        Assert.Equal(1000, (await idle.PollAsync(max: 10_000)).Count);
+        Assert.Empty(await idle.PollAsync(max: 10_000));
+
+        Worker fast = new(broker.Groups, "billing", "orders", "fast");
+        List<int> sizes = [];
+        for (int i = 0; i < 9; i++)
+        {
+            broker.Time.Advance(TimeSpan.FromSeconds(i == 8 ? 1 : 0));
+            IReadOnlyList<Delivered> messages = await fast.PollAsync(max: 10_000);
+            sizes.Add(messages.Count);
+            await fast.AckAsync(messages);
+        }
+
+        Assert.Equal([1000, 1000, 1000, 1000, 1000, 1000, 1200, 1440, 1000], sizes);
+    }
+
+    private static long[] Count(TestCluster cluster) =>
+        [
+            Nodes.Sum(node => cluster[node].Disk.Flushes),
+            Nodes.Sum(node => cluster[node].Peers.CallsOf(PeerMessageKind.ReplicaFetch)),
+            Nodes.Sum(node => cluster[node].Peers.CallsOf(PeerMessageKind.ForwardedFetch)),
+            Nodes.Sum(node => cluster[node].Peers.CallsOf(PeerMessageKind.ReadinessQuery)),
+        ];
+
+    /// <summary>With a second leader, the polled node enforces the in-flight limit, as in any real cluster.</summary>
+    private static async Task CreateOtherTopicAsync(TestCluster cluster) =>
+        await cluster.DecideAsync(
+            new CreateTopicCommand(
+                new TopicId(Guid.NewGuid()),
+                "other",
+                TopicSettings.Default with
+                {
+                    ReplicationFactor = 1,
+                    MinInSyncReplicas = 1,
+                },
+                [PartitionImage.New(new PartitionIndex(0), HashRange.Equal(0, 1), NodeList.From([new NodeId("n3")]))],
+                Batches.Time
+            )
+        );
+}
