@@ -1,17 +1,32 @@
-# Compares GoQueue with brokers from Debian's packages: the same message size, on loopback, with the data on the same disk.
+# Compares GoQueue with other brokers: the same message size, on loopback, with the data on the same disk.
 # shellcheck shell=bash disable=SC2154
 
 peer=
+
+conda_install() { # folder in .bench/tools, packages
+  local folder=$scratch/tools/$1
+  [ -d "$folder/bin" ] && return 0
+  command -v micromamba >/dev/null || { note "  needs micromamba to install ${*:2}"; return 1; }
+  micromamba create -y -q -p "$folder" --override-channels -c conda-forge "${@:2}" >&2 || { rm -rf "$folder"; return 1; }
+}
+
+install_peers() { # Debian's RabbitMQ and Redis are several major versions older than those of conda-forge.
+  local program programs=$scratch/tools/peers/bin
+  conda_install peers rabbitmq-server redis-server || return 1
+  mkdir -p "$scratch/tools/bin"
+  for program in redis-server redis-cli redis-benchmark rabbitmq-server epmd erl; do ln -sf "$programs/$program" "$scratch/tools/bin"; done
+  PATH=$scratch/tools/bin:$PATH
+  fact version.redis "$(redis-server --version | grep -oE 'v=[0-9.]+' | cut -c3-)"
+  fact version.rabbitmq "$(jq -r .version "$programs"/../conda-meta/rabbitmq-server-*.json)"
+}
 
 peer_rounds() { # Brokers take turns, because the machine's speed drifts from minute to minute. Each round starts with the next broker.
   local kind=$1 order=("${@:2}") round name status=0 folder=$data/peer port=$((20000 + RANDOM % 10000))
   local peer_load=$root/tests/benchmarks/GoQueue.PeerLoad/bin/Release/net10.0/GoQueue.PeerLoad.dll
   export RUNLEVEL=1 # installing a package does not start its service
-  need nats-server && need redis-server && need redis-benchmark redis-tools || return 1
-  [[ " $* " != *' rabbitmq '* ]] || need rabbitmq-server || return 1
+  need nats-server && install_peers || return 1
   dotnet build "$root/tests/benchmarks/GoQueue.PeerLoad" -c Release -p:RunAnalyzers=false --nologo -v q >"$scratch/peers.build" 2>&1 || { tail "$scratch/peers.build"; return 1; }
   fact version.nats "$(nats-server --version | grep -o '[0-9.]*$')"
-  fact version.redis "$(redis-server --version | grep -oE 'v=[0-9.]+' | cut -c3-)"
   for ((round = 0; round < repeats; round++)); do
     raw_disk || status=1
     for name in "${order[@]}"; do
@@ -80,11 +95,10 @@ publish_rabbitmq() { with_rabbitmq load_peer rabbitmq "$seconds" && peer_sample 
 with_rabbitmq() {
   local status=1
   chmod 700 "$folder"
-  fact version.rabbitmq "$(dpkg-query -W -f '${source:Upstream-Version}' rabbitmq-server)"
   (
     export HOME=$folder RABBITMQ_NODENAME=bench@localhost RABBITMQ_NODE_IP_ADDRESS=127.0.0.1 RABBITMQ_NODE_PORT=$port RABBITMQ_DIST_PORT=$((port + 1)) RABBITMQ_MNESIA_BASE=$folder \
       RABBITMQ_LOG_BASE=$folder RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins RABBITMQ_PID_FILE=$folder/pid ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$((port + 2)) RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-kernel inet_dist_use_interface {127,0,0,1}'
-    exec /usr/lib/rabbitmq/bin/rabbitmq-server
+    exec rabbitmq-server
   ) >"$scratch/rabbitmq.log" 2>&1 &
   peer=$!
   await_peer && sleep 2 && "$@" && status=0

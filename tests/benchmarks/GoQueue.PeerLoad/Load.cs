@@ -5,7 +5,7 @@ namespace GoQueue.PeerLoad;
 /// <summary>Keeps so many messages unconfirmed that the broker always has work, and counts what it confirms after a warm-up.</summary>
 internal static class Load
 {
-    /// <summary>The unacknowledged messages per queue worker; the default of <c>groups.max-in-flight</c>.</summary>
+    /// <summary>The unacknowledged messages per queue worker; the lower bound of the default <c>groups.max-in-flight</c>.</summary>
     public const int MaxInFlight = 1000;
 
     private const int MessageBytes = 1024;

@@ -1,0 +1,20 @@
+# The section `jobs` of tests/benchmarks/run: one job at a time, next to RabbitMQ and BullMQ. BASELINE_BIN adds another build of the broker.
+# shellcheck shell=bash disable=SC2154
+
+job_queues() {
+  local seconds=${BENCH_SECONDS:-3} tools=$scratch/tools
+  install_peers && prepare_job_clients || { tail "$scratch/errors" >&2; return 1; }
+  fact seconds "$seconds" && fact version.bullmq "$(jq -r .dependencies.bullmq "$here/job-queues/package.json")"
+  raw_disk || return 1
+  fact load "$(cut -d' ' -f1 /proc/loadavg)"
+  python3 -B "$here/job-queues/run.py" "$tools" "$data" "$seconds" "$repeats" "$bin" ${BASELINE_BIN:+"$BASELINE_BIN"} >>"$samples" || return 1
+  [[ ${BENCH_JOB_PARTS:-failover} != *failover* ]] || repeated each_build kill_node controller
+}
+
+prepare_job_clients() {
+  mkdir -p "$tools/node" && cp "$here"/job-queues/{package.json,workloads.mjs} "$tools/node" &&
+    (cd "$tools/node" && npm install --no-audit --no-fund --ignore-scripts) &&
+    (cd "$root/clients/typescript" && { [ node_modules -nt package-lock.json ] || npm ci --no-audit --no-fund; } && npm run build) &&
+    conda_install python python httpx &&
+    dotnet build "$here/job-queues/enqueue.cs" -c Release -p:RunAnalyzers=false -o "$tools/enqueue"
+} >>"$scratch/errors" 2>&1
