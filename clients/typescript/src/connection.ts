@@ -1,16 +1,17 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { createSecureContext } from 'node:tls';
-import * as grpc from '@grpc/grpc-js';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import * as loader from '@grpc/proto-loader';
+import type { CallHooks, Channel } from './channel';
 import { expandConnectionString } from './connection-string';
 import { GoQueueError } from './errors';
-import { NodeChannel } from './node-channel';
-import type { ClientOptions } from './options';
+import { GrpcJsChannel } from './grpc-js-channel';
+import { Http2Channel } from './http2-channel';
+import type { ClientOptions, TlsOptions } from './options';
 import { abortable, within } from './time';
 
 type Service = 'GoQueue' | 'Groups' | 'Delayed' | 'Transactions' | 'Schedules' | 'Redrives';
-type Methods = grpc.ServiceDefinition;
 
 const definition = loader.loadSync(
   ['goqueue', 'groups', 'delayed', 'transactions', 'schedules', 'redrives'].map((name) => `goqueue/v1/${name}.proto`),
@@ -21,21 +22,18 @@ const firstPause = 50;
 const longestPause = 2000;
 const avoidFor = 30_000;
 
-export interface CallOptions {
+export interface CallOptions extends CallHooks {
   /** Whether doing it twice is the same as doing it once. Then it is tried again until the time is over, whatever happened to the answer. */
   isRepeatable: boolean;
   /** For all tries together, in ms. */
   timeout?: number;
-  signal?: AbortSignal | undefined;
-  /** Invoked with the response headers, which can arrive long before the response. */
-  onHeaders?: (headers: Record<string, unknown>) => void;
   /** Invoked after each failed attempt. It can change the request for the next one. */
   onFailure?: (error: unknown) => void;
 }
 
 /** Calls on any node of the cluster: each of them passes on what another one leads, so one that answers is enough. */
 export class Connection {
-  readonly #nodes: NodeChannel[];
+  readonly #nodes: Channel[];
   readonly #options: ClientOptions;
   readonly #requestTimeout: number;
   #current = 0;
@@ -50,8 +48,8 @@ export class Connection {
     this.#options = options;
     this.#requestTimeout = options.requestTimeout ?? 30_000;
     if (!(this.#requestTimeout > 0)) throw new RangeError(`requestTimeout is ${this.#requestTimeout}; it must be greater than 0`);
-    const credentials = credentialsOf(options);
-    this.#nodes = addresses.map((one) => new NodeChannel(/:\d+$/.test(one) ? one : `${one}:9000`, credentials));
+    if (typeof options.apiKey === 'string') checked(options.apiKey);
+    this.#nodes = channelsTo(addresses.map((one) => (/:\d+$/.test(one) ? one : `${one}:9000`)), options);
   }
 
   /** The answer of a method of the protocol; fails with a {@link GoQueueError}, or with the reason of the signal. */
@@ -93,7 +91,7 @@ export class Connection {
   }
 
   /** Concurrent calls that failed on one node must not rotate back to it. */
-  #leave(node: NodeChannel): void {
+  #leave(node: Channel): void {
     const now = performance.now();
     node.avoidUntil = now + avoidFor;
     if (this.#nodes[this.#current] !== node) return;
@@ -107,51 +105,40 @@ export class Connection {
     await waiting;
   }
 
-  #once<T>(node: NodeChannel, service: Service, method: string, request: object, timeout: number, { signal, onHeaders }: CallOptions): Promise<T> {
-    const { path, requestSerialize, responseDeserialize } = (definition[`goqueue.v1.${service}`] as Methods)[method]!;
-    const metadata = new grpc.Metadata();
+  async #once<T>(node: Channel, service: Service, method: string, request: object, timeout: number, hooks: CallHooks): Promise<T> {
+    const { path, requestSerialize, responseDeserialize } = (definition[`goqueue.v1.${service}`] as loader.ServiceDefinition)[method]!;
     const { apiKey } = this.#options;
-    if (apiKey) metadata.set('authorization', `Bearer ${typeof apiKey === 'function' ? checked(apiKey()) : apiKey}`);
-    return new Promise<T>((resolve, reject) => {
-      const call = node.client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, metadata, { deadline: Date.now() + timeout }, (error, answer) => {
-        signal?.removeEventListener('abort', cancel);
-        if (error?.metadata) onHeaders?.(error.metadata.getMap());
-        if (!error) resolve(answer as T);
-        else reject(signal?.aborted ? signal.reason : translate(error));
-      });
-      if (onHeaders) call.on('metadata', (headers: grpc.Metadata) => onHeaders(headers.getMap()));
-      const cancel = () => call.cancel();
-      signal?.addEventListener('abort', cancel, { once: true });
-    });
+    const authorization = apiKey ? `Bearer ${typeof apiKey === 'function' ? checked(apiKey()) : apiKey}` : undefined;
+    const response = await node.call(path, coded(requestSerialize, request), authorization, timeout, hooks);
+    return coded(responseDeserialize, response) as T;
   }
 }
 
-/** The error of gRPC for an invalid header would quote the key. */
+function coded<In, Out>(code: (value: In) => Out, value: In): Out {
+  try {
+    return code(value);
+  } catch (error) {
+    throw new GoQueueError('INTERNAL', `a message cannot be encoded or decoded: ${(error as Error).message}`, false, { cause: error });
+  }
+}
+
+/** The error for an invalid header would quote the key. */
 function checked(apiKey: string): string {
   if (!/^[\x21-\x7e]+$/.test(apiKey)) throw new TypeError('apiKey contains invalid characters; check for a trailing newline');
   return apiKey;
 }
 
-function credentialsOf({ tls, apiKey }: ClientOptions): grpc.ChannelCredentials {
-  if (typeof apiKey === 'string') checked(apiKey);
-  if (!tls) return grpc.credentials.createInsecure();
-  const { ca, cert, key, pfx, passphrase } = tls === true ? {} : tls;
-  if (pfx || passphrase) return grpc.credentials.createFromSecureContext(createSecureContext({ ca, cert, key, pfx, passphrase }));
-  const bytes = (pem: string | Buffer | undefined) => (pem === undefined ? null : Buffer.from(pem as string));
-  return grpc.credentials.createSsl(bytes(ca), bytes(key), bytes(cert));
+/** Without a PFX file or a passphrase, the TLS variables of gRPC apply, as in grpc-js. */
+function contextOf({ ca, cert, key, pfx, passphrase }: TlsOptions): SecureContext {
+  if (pfx || passphrase) return createSecureContext({ ca, cert, key, pfx, passphrase });
+  if (!cert !== !key) throw new TypeError('tls needs both cert and key, or neither');
+  const { GRPC_DEFAULT_SSL_ROOTS_FILE_PATH: roots, GRPC_SSL_CIPHER_SUITES: ciphers } = process.env;
+  return createSecureContext({ ca: ca ?? (roots ? readFileSync(roots) : undefined), cert, key, ciphers });
 }
 
-function translate(error: grpc.ServiceError): GoQueueError {
-  const told = error.metadata?.get('goqueue-error')[0];
-  if (told) return new GoQueueError(String(told), error.details);
-  switch (error.code) {
-    case grpc.status.DEADLINE_EXCEEDED:
-      return new GoQueueError('TIMEOUT', error.details);
-    case grpc.status.UNAVAILABLE: {
-      const wasNeverSent = /No connection established|Name resolution failed/i.test(error.details);
-      return new GoQueueError('UNREACHABLE', error.details, !wasNeverSent);
-    }
-    default:
-      return new GoQueueError('INTERNAL', `${grpc.status[error.code]}: ${error.details}`);
-  }
+function channelsTo(addresses: string[], { tls }: ClientOptions): Channel[] {
+  const files = tls === true ? {} : tls || undefined;
+  if (GrpcJsChannel.isNeeded) return addresses.map((address) => new GrpcJsChannel(address, files));
+  const context = files && contextOf(files);
+  return addresses.map((address) => new Http2Channel(address, context));
 }
