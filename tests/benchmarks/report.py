@@ -59,6 +59,7 @@ JOB_COSTS = [
     ("enqueue.rate", "Awaited enqueue: jobs/s"),
     ("enqueue.cpu", "Awaited enqueue: broker CPU ms per job"),
     ("paced.cpu", "100 jobs/s: broker CPU ms per job"),
+    ("paced.compiler", "100 jobs/s: the part of it for .NET JIT compilation"),
     ("paced.wakeUps", "100 jobs/s: thread wake-ups per job"),
     ("paced.p50", "100 jobs/s: p50 until the handler starts, in ms"),
     ("idle.cpu", "Idle: broker CPU ms per second"),
@@ -226,7 +227,8 @@ class Report:
             ["---"] * 4,
             *([label, *(self.median(f"{name}.{one}") if self.has(f"{name}.{one}") else "" for one in systems)] for name, label in figures),
         ]
-        return "".join(f"| {' | '.join(row)} |\n" for row in rows) + "\n"
+        conditions = f"The machine has {self.facts['machine']}. Its load average before the run was {self.facts.get('load', 'unknown')}."
+        return "".join(f"| {' | '.join(row)} |\n" for row in rows) + f"\n{conditions}\n\n"
 
     def summary(self) -> str:
         """The headline figures for the README."""

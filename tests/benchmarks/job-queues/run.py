@@ -22,8 +22,7 @@ SECONDS, ROUNDS = int(sys.argv[3]), int(sys.argv[4])
 BUILDS = dict(zip(("goqueue", "baseline"), map(Path, sys.argv[5:])))
 KILLS = 5
 
-# The first workloads of a process pay for JIT compilation.
-WARM_UP = ["enqueue:2", "paced:6:300:1"]
+MAX_WARM_UPS = 6
 WORKLOADS = {"enqueue": f"enqueue:{SECONDS}", "paced": f"paced:{SECONDS + 1}:100:1", "idle": "idle:2"}
 ONE_NODE_WORKLOADS = {"drain": f"drain:{SECONDS * 10_000}", "mixed": "mixed"}
 
@@ -43,6 +42,15 @@ def run_node_client(brokers: Brokers, workloads: list[str]) -> list[dict[str, fl
     client = CLIENTS / "typescript/dist/index.js"
     lines = output("node", TOOLS / "node/workloads.mjs", brokers.client, *lists, *workloads, GOQUEUE_CLIENT=client)
     return [json.loads(line) for line in lines.splitlines()]
+
+
+def warm_up(brokers: Brokers) -> None:
+    """Runs until JIT compilation takes less than a twentieth of the CPU time. In a new .NET process, it takes about half."""
+    run_node_client(brokers, ["enqueue:1", "drain:10000"])
+    for _ in range(MAX_WARM_UPS):
+        (cost,) = run_node_client(brokers, ["paced:5:200:1"])
+        if cost["compiler"] < cost["cpu"] / 20:
+            return
 
 
 def measure(nodes: int, name: str, brokers: Brokers) -> None:
@@ -66,7 +74,7 @@ def compare(nodes: int) -> None:
         def start(name: str, kind: type, *arguments: object) -> None:
             systems[name] = brokers = stack.enter_context(contextlib.closing(kind(DATA / f"{name}-{nodes}")))
             brokers.start(*arguments)
-            run_node_client(brokers, WARM_UP + (["drain:10000"] if nodes == 1 else []))
+            warm_up(brokers)
 
         for name, programs in BUILDS.items():
             start(name, GoQueue, programs, nodes)

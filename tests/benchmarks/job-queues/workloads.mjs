@@ -93,12 +93,13 @@ async function until(condition) {
   }
 }
 
-/** How often each thread of the brokers has been scheduled. */
-function wakeUps() {
+/** For each thread of the brokers: how often it has been scheduled, and its CPU time in ms if it is a JIT compiler of .NET. */
+function readThreads() {
   const counts = new Map();
-  for (const file of pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}/schedstat`))) {
+  for (const folder of pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}`))) {
     try {
-      counts.set(file, Number(readFileSync(file, 'utf8').split(' ')[2]));
+      const [nanos, , wakeUps] = readFileSync(`${folder}/schedstat`, 'utf8').split(' ').map(Number);
+      counts.set(folder, { wakeUps, compiler: readFileSync(`${folder}/comm`, 'utf8').includes('Tiered') ? nanos / 1e6 : 0 });
     } catch {
       // The thread has ended.
     }
@@ -107,11 +108,15 @@ function wakeUps() {
   return counts;
 }
 
-/** Returns a function that gives the brokers' CPU time in ms and their thread wake-ups since this call, per unit of work. */
+/** Returns a function that gives the brokers' CPU time in ms, the compiler's part of it, and their wake-ups since this call, per unit of work. */
 function meter() {
   const cpu = () => 10 * sum(pids.flatMap((pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ').slice(11, 13).map(Number)));
-  const [cpuBefore, before] = [cpu(), wakeUps()];
-  return (units) => ({ cpu: (cpu() - cpuBefore) / units, wakeUps: sum([...wakeUps()].map(([file, count]) => count - (before.get(file) ?? 0))) / units });
+  const [cpuBefore, before] = [cpu(), readThreads()];
+  return (units) => {
+    const threads = [...readThreads()];
+    const growth = (figure) => sum(threads.map(([folder, counts]) => counts[figure] - (before.get(folder)?.[figure] ?? 0))) / units;
+    return { cpu: (cpu() - cpuBefore) / units, compiler: growth('compiler'), wakeUps: growth('wakeUps') };
+  };
 }
 
 async function fill(send, jobs) {
