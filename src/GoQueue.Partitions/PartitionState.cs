@@ -369,7 +369,7 @@ public sealed class PartitionState
     /// <param name="record">A record of that batch, or of the transaction that it commits.</param>
     private void ApplyRecord(in RecordBatchHeader header, in StateRecord record)
     {
-        if (record.Type == StateRecordTypes.DelayedPurged)
+        if (record.Type is StateRecordTypes.DelayedPurged or StateRecordTypes.DelayedSkipped)
         {
             Schedule.InvalidateDelivery(); // its batches may mix purged messages with others
         }
@@ -387,6 +387,16 @@ public sealed class PartitionState
         else if (header.BaseOffset >= foldedTo[index] && !parts[index].TryApply(record))
         {
             MalformedRecordCount++;
+        }
+
+        if (
+            record.Type == StateRecordTypes.MessageCancelled
+            && !Cursors.Purging.IsEmpty
+            && ScheduleRecords.CancelledId(record.Value) is var id
+            && Schedule.WasCancelled(id)
+        )
+        {
+            Cursors.ForgetDelayed(id);
         }
     }
 }

@@ -163,11 +163,7 @@ public static class ErrorCodes
                 "The request would exceed a quota; delete unused resources, or ask an admin to raise the quota.",
                 false
             ),
-            ErrorCode.UnknownJob => (
-                "UNKNOWN_JOB",
-                "The job does not exist; the cluster retains only a limited number of finished jobs.",
-                false
-            ),
+            ErrorCode.UnknownJob => ("UNKNOWN_JOB", "The job does not exist, or the cluster no longer has a record of it.", false),
             ErrorCode.UnknownSubject => (
                 "UNKNOWN_SUBJECT",
                 "The subject does not exist in the schema registry; subject names are case-sensitive.",

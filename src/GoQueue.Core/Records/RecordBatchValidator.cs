@@ -301,6 +301,11 @@ public static class RecordBatchValidator
                 return badTtl;
             }
 
+            if (AttemptLimit.Validate(record.Headers) is { } badLimit)
+            {
+                return badLimit;
+            }
+
             maxTimestamp = Math.Max(maxTimestamp, record.Timestamp.Value);
             index++;
         }

@@ -24,6 +24,7 @@ public static class CommandLevel
 
         if (
             command is RecordLossCommand or ClearLossCommand or AddDeadLetterSourceCommand
+            || command is DeclareGroupCommand { Settings: { Rate.Burst: > 0 } or { KeyRate.Burst: > 0 } }
             || UsesKafkaLevelThree(command)
             || (
                 command is AlterPartitionsCommand altering

@@ -80,6 +80,16 @@ internal static class GroupSettingsFields
             static (to, group) => to.WriteInt32(group.KeyConcurrency!.Value),
             static (ref from, group) => group with { KeyConcurrency = from.ReadInt32() }
         ),
+        new(
+            static group => group.Rate is { Burst: not 0 },
+            static (to, group) => to.WriteInt32(group.Rate!.Value.Burst),
+            static (ref from, group) => group with { Rate = ReadBurst(ref from, group.Rate) }
+        ),
+        new(
+            static group => group.KeyRate is { Burst: not 0 },
+            static (to, group) => to.WriteInt32(group.KeyRate!.Value.Burst),
+            static (ref from, group) => group with { KeyRate = ReadBurst(ref from, group.KeyRate) }
+        ),
     ];
 
     public static ReadOnlySpan<byte> Encode(GroupSettings settings)
@@ -137,6 +147,9 @@ internal static class GroupSettingsFields
         to.WriteInt32(rate.Messages);
         to.WriteInt32(rate.PeriodMillis);
     }
+
+    private static DeliveryRate? ReadBurst(ref FieldReader from, DeliveryRate? rate) =>
+        rate is { } known ? known with { Burst = from.ReadInt32() } : null;
 
     private static void WriteRetrySchedule(IBufferWriter<byte> to, GroupSettings settings)
     {

@@ -13,7 +13,16 @@ public readonly record struct DeliveryRate(int Messages, int PeriodMillis)
 
     private static readonly (int Millis, string Name)[] Units = [(DayMillis, "d"), (3_600_000, "h"), (60_000, "m"), (1000, "s"), (1, "ms")];
 
+    /// <summary>
+    /// How many deliveries can be saved up while consumers are idle or late. 0 saves up the rate of 100 ms. Requires format level 3.
+    /// </summary>
+    public int Burst { get; init; }
+
     public bool IsValid => Messages > 0 && PeriodMillis is > 0 and <= DayMillis;
+
+    /// <summary>Whether the rate saves up the burst within one day.</summary>
+    public bool IsBurstValid =>
+        Burst is >= 0 and <= GroupSettings.MaxConcurrency && (Burst - 1L) * PeriodMillis <= (long)DayMillis * Messages;
 
     /// <summary>Errors: InvalidConfiguration. A fraction becomes a longer period: 0.5/s is 1/2s.</summary>
     /// <param name="setting">The name of the setting, for the error.</param>

@@ -176,9 +176,18 @@ public sealed record GroupSettings
             yield return invalid.Error.Detail;
         }
 
-        if (Rate is { IsValid: false } || KeyRate is { IsValid: false })
+        if (Rate is { Messages: 0, Burst: > 0 } || KeyRate is { Messages: 0, Burst: > 0 })
+        {
+            yield return "burst requires rate, and keyBurst requires keyRate";
+        }
+        else if (Rate is { IsValid: false } || KeyRate is { IsValid: false })
         {
             yield return "a rate must allow at least 1 message in a period of 1 ms to 1 day";
+        }
+
+        if (Rate is { IsValid: true, IsBurstValid: false } || KeyRate is { IsValid: true, IsBurstValid: false })
+        {
+            yield return $"a burst must be 1 to {MaxConcurrency} messages, and at most what its rate allows in one day";
         }
 
         if (Concurrency is < 1 or > MaxConcurrency || KeyConcurrency is < 1 or > MaxConcurrency)

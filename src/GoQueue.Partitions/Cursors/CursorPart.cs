@@ -110,11 +110,24 @@ public sealed class CursorPart : IStatePart
         }
     }
 
+    /// <summary>Forgets a delayed message that groups have skipped, after the record that cancels it for the whole topic.</summary>
+    internal void ForgetDelayed(Offset id)
+    {
+        foreach ((GroupId group, GroupCursor cursor) in purging)
+        {
+            if (cursor.Purge!.Skipped.Contains(id.Value))
+            {
+                cursors[group] = Unskip(cursors[group], id);
+                purging = purging.SetItem(group, cursors[group]);
+            }
+        }
+    }
+
     /// <summary>Returns whether a transactional record refers to the group.</summary>
     internal static bool Concerns(in EnlistedRecord record, GroupId group)
     {
         FieldReader from = new(record.Value.Span);
-        return record.Type is >= StateRecordTypes.CursorOpened and <= StateRecordTypes.CursorClosed
+        return record.Type is (>= StateRecordTypes.CursorOpened and <= StateRecordTypes.CursorClosed) or StateRecordTypes.MessagesDeferred
             && new GroupId(from.ReadGuid()) == group;
     }
 
@@ -123,7 +136,9 @@ public sealed class CursorPart : IStatePart
             is (>= StateRecordTypes.CursorOpened and <= StateRecordTypes.MessagesLost)
                 or StateRecordTypes.CursorRestored
                 or StateRecordTypes.RatesSpent
-                or StateRecordTypes.FilterChanged;
+                or StateRecordTypes.FilterChanged
+                or StateRecordTypes.MessagesDeferred
+                or StateRecordTypes.DelayedSkipped;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
@@ -149,7 +164,9 @@ public sealed class CursorPart : IStatePart
             StateRecordTypes.CursorRestored => SavedCursor.Read(ref from, hidden),
             StateRecordTypes.CursorCommitted => Commit(ref from, known),
             StateRecordTypes.MessagesSettled => Settle(ref from, known),
-            StateRecordTypes.MessagesFailed => Fail(ref from, known, record.Time),
+            StateRecordTypes.MessagesFailed => Fail(ref from, known, record.Time, hasDetails: false),
+            StateRecordTypes.MessagesDeferred => Fail(ref from, known, record.Time, hasDetails: true),
+            StateRecordTypes.DelayedSkipped => Skip(DelayedPurge.ReadIds(ref from), known),
             StateRecordTypes.MessagesLeased => Lease(DurableLease.Read(ref from), known),
             StateRecordTypes.DelayedPurged => Purge(DelayedPurge.Read(ref from), known),
             StateRecordTypes.MessagesLost => Lose(from.ReadNumber(), known),
@@ -200,7 +217,7 @@ public sealed class CursorPart : IStatePart
         {
             if (cursor.Purge!.Covers(id))
             {
-                cursors[group] = cursors[group].Settle(batch.First, batch.End, hidden);
+                cursors[group] = Unskip(cursors[group].Settle(batch.First, batch.End, hidden), id);
                 purging = purging.SetItem(group, cursors[group]);
             }
         }
@@ -216,7 +233,26 @@ public sealed class CursorPart : IStatePart
             };
 
     private static GroupCursor? Purge(DelayedPurge purge, GroupCursor? cursor) =>
-        cursor is null || cursor.Purge?.Before >= purge.Before ? cursor : cursor with { Purge = purge };
+        cursor is null || cursor.Purge?.Before >= purge.Before
+            ? cursor
+            : cursor with
+            {
+                Purge = purge with { Skipped = cursor.Purge?.Skipped ?? [] },
+            };
+
+    private static GroupCursor? Skip(long[] ids, GroupCursor? cursor)
+    {
+        DelayedPurge purge = cursor?.Purge ?? DelayedPurge.Nothing;
+        return cursor is null ? null : cursor with { Purge = purge with { Skipped = purge.Skipped.Union(ids) } };
+    }
+
+    private static GroupCursor Unskip(GroupCursor cursor, Offset id) =>
+        cursor.Purge is { } purge && purge.Skipped.Contains(id.Value)
+            ? cursor with
+            {
+                Purge = purge with { Skipped = purge.Skipped.Remove(id.Value) },
+            }
+            : cursor;
 
     private static GroupCursor? Lose(long messages, GroupCursor? cursor) =>
         cursor is null ? null : cursor with { Lost = Math.Min(cursor.Lost + messages, long.MaxValue / 4) };
@@ -265,22 +301,29 @@ public sealed class CursorPart : IStatePart
         return cursor;
     }
 
-    private static GroupCursor? Fail(ref FieldReader from, GroupCursor? cursor, UnixMillis now)
+    private static GroupCursor? Fail(ref FieldReader from, GroupCursor? cursor, UnixMillis now, bool hasDetails)
     {
+        (FailureKind Kind, string? Error) details = default;
         UnixMillis retryAt = new(from.ReadInt64());
         int rest = (int)Math.Clamp(retryAt.Value - now.Value, 0, int.MaxValue);
         List<DurableLease>? ended = cursor is { Leases.IsEmpty: false } ? [] : null;
         for (int left = from.ReadCount((2 * sizeof(long)) + sizeof(int), int.MaxValue); left > 0; left--)
         {
             FailedMessages run = new(new Offset(from.ReadNumber()), new Offset(from.ReadNumber()), from.ReadInt32(), retryAt, rest);
-            if (run.End <= run.First || run.Failures < 1)
+            details = hasDetails && from.ReadBoolean() ? FailedMessages.ReadDetails(ref from) : details;
+            run = run with { Kind = details.Kind, Error = details.Error };
+            if (!run.IsValid)
             {
                 from.Break();
                 return null;
             }
 
-            ended?.AddRange(cursor!.Leases.Within(run.First, run.End));
-            cursor = cursor?.Fail(run);
+            if (run.Kind != FailureKind.Cancelled) // a cancelled message keeps its lease, and with the lease its key
+            {
+                ended?.AddRange(cursor!.Leases.Within(run.First, run.End));
+            }
+
+            cursor = hasDetails ? cursor?.Defer(run) : cursor?.Fail(run);
         }
 
         return ended is null ? cursor : cursor! with { Leases = cursor.Leases.Revoke(ended) };

@@ -49,19 +49,41 @@ public static class CursorRecords
     }
 
     /// <summary>Builds the record for failed messages, which all share one redelivery time.</summary>
+    /// <remarks>Ranges that have <see cref="FailedMessages.HasDetails"/> require format level 3.</remarks>
     public static SharedBuffer Failed(GroupId group, IReadOnlyList<FailedMessages> runs, UnixMillis retryAt, UnixMillis now)
     {
+        bool hasDetails = runs.Any(static run => run.HasDetails);
         ArrayBufferWriter<byte> value = Begin(group);
         value.WriteInt64(retryAt.Value);
         value.WriteInt32(runs.Count);
-        foreach (FailedMessages run in runs)
+        for (int i = 0; i < runs.Count; i++)
         {
+            FailedMessages run = runs[i];
             value.WriteInt64(run.First.Value);
             value.WriteInt64(run.End.Value);
             value.WriteInt32(run.Failures);
+            if (!hasDetails)
+            {
+                continue;
+            }
+
+            bool isNew = i == 0 || (run.Kind, run.Error) != (runs[i - 1].Kind, runs[i - 1].Error);
+            value.WriteBoolean(isNew);
+            if (isNew)
+            {
+                FailedMessages.WriteDetails(value, run.Kind, run.Error);
+            }
         }
 
-        return StateRecord.Write(StateRecordTypes.MessagesFailed, now, value.WrittenSpan);
+        return StateRecord.Write(hasDetails ? StateRecordTypes.MessagesDeferred : StateRecordTypes.MessagesFailed, now, value.WrittenSpan);
+    }
+
+    /// <summary>Builds the record that cancels pending delayed messages for one group. Requires format level 3.</summary>
+    public static SharedBuffer DelayedSkipped(GroupId group, IEnumerable<Offset> ids, UnixMillis now)
+    {
+        ArrayBufferWriter<byte> value = Begin(group);
+        DelayedPurge.WriteIds(value, [.. ids.Select(static id => id.Value).Distinct().Order()]);
+        return StateRecord.Write(StateRecordTypes.DelayedSkipped, now, value.WrittenSpan);
     }
 
     /// <summary>Builds the record that grants, extends or releases durable leases.</summary>

@@ -11,7 +11,7 @@ namespace GoQueue.Partitions.Cursors;
 /// </summary>
 internal static class CursorSection
 {
-    public const short Version = 3;
+    public const short Version = 4;
 
     private const int StretchSize = 8 + 8 + 8;
     private const int CursorSize = 16 + 8 + 4 + 4 + 4;
@@ -54,6 +54,10 @@ internal static class CursorSection
                 to.WriteInt32(run.Failures);
                 to.WriteInt64(run.RetryAt.Value);
                 to.WriteInt32(run.BackoffMillis);
+                if (version > 3)
+                {
+                    FailedMessages.WriteDetails(to, run.Kind, run.Error);
+                }
             }
 
             if (version > 1)
@@ -69,6 +73,11 @@ internal static class CursorSection
                 SpentRates.Write(to, cursor.Rates.Count, cursor.Rates.All);
                 to.WriteInt64(cursor.Filter.Id);
                 to.WriteInt64(cursor.Filter.Since.Value);
+            }
+
+            if (version > 3 && cursor.Purge is { } purge)
+            {
+                DelayedPurge.WriteIds(to, purge.Skipped);
             }
         }
     }
@@ -89,7 +98,7 @@ internal static class CursorSection
         for (int left = from.ReadCount(CursorSize, int.MaxValue); left > 0; left--)
         {
             GroupId group = new(from.ReadGuid());
-            GroupCursor? cursor = ReadCursor(ref from, hidden);
+            GroupCursor? cursor = ReadCursor(ref from, hidden, version);
             if (cursor is null || previous?.CompareTo(group) >= 0)
             {
                 return false;
@@ -100,7 +109,17 @@ internal static class CursorSection
                 cursor = ReadExtension(ref from, cursor);
             }
 
-            cursors.Add(group, version > 2 ? ReadRatesAndFilter(ref from, cursor) : cursor);
+            if (version > 2)
+            {
+                cursor = ReadRatesAndFilter(ref from, cursor);
+            }
+
+            if (version > 3 && cursor.Purge is { } purge)
+            {
+                cursor = cursor with { Purge = purge with { Skipped = [.. DelayedPurge.ReadIds(ref from)] } };
+            }
+
+            cursors.Add(group, cursor);
             previous = group;
         }
 
@@ -108,7 +127,8 @@ internal static class CursorSection
     }
 
     private static short VersionOf(GroupCursor cursor) =>
-        cursor.Rates.Count > 0 || cursor.Filter != default ? Version
+        cursor.Purge is { Skipped.Count: > 0 } || cursor.Failed.Any(static run => run.HasDetails) ? Version
+        : cursor.Rates.Count > 0 || cursor.Filter != default ? (short)3
         : !cursor.Leases.IsEmpty || cursor.Purge is not null || cursor.Lost > 0 ? (short)2
         : (short)1;
 
@@ -127,7 +147,7 @@ internal static class CursorSection
             Purge = from.ReadBoolean() ? DelayedPurge.Read(ref from) : null,
         };
 
-    private static GroupCursor? ReadCursor(ref FieldReader from, HiddenOffsets hidden)
+    private static GroupCursor? ReadCursor(ref FieldReader from, HiddenOffsets hidden, short version)
     {
         GroupCursor cursor = new(new Offset(from.ReadNumber()), from.ReadInt32());
         Offset end = cursor.Start;
@@ -154,7 +174,13 @@ internal static class CursorSection
                 new UnixMillis(from.ReadInt64()),
                 from.ReadInt32()
             );
-            if (failed[i].First < end || failed[i].End <= failed[i].First || failed[i].Failures < 1 || failed[i].BackoffMillis < 0)
+            if (version > 3)
+            {
+                (FailureKind kind, string? error) = FailedMessages.ReadDetails(ref from);
+                failed[i] = failed[i] with { Kind = kind, Error = i > 0 && failed[i - 1].Error == error ? failed[i - 1].Error : error };
+            }
+
+            if (failed[i].First < end || !failed[i].IsValid)
             {
                 return null;
             }
@@ -169,6 +195,7 @@ internal static class CursorSection
                 Ahead = cursor.Ahead.Union(settled),
                 MessagesAhead = settled.Sum(hidden.CountMessages),
                 Failed = cursor.Failed.Union(failed),
+                FailureCounts = failed.Aggregate(default(FailureCounts), static (counts, run) => counts.Add(run.Kind, run.End - run.First)),
             };
     }
 }

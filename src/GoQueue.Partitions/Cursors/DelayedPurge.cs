@@ -10,31 +10,50 @@ namespace GoQueue.Partitions.Cursors;
 /// <param name="Schedules">The sorted ids of the recurring schedules, whose runs are not purged.</param>
 public sealed record DelayedPurge(Offset Before, ImmutableArray<long> Schedules)
 {
-    public bool Covers(Offset id) => id < Before && Schedules.BinarySearch(id.Value) < 0;
+    /// <summary>The most delayed messages that a group can have cancelled one by one in a partition.</summary>
+    public const int MaxSkipped = 100_000;
 
-    internal void Write(IBufferWriter<byte> to)
+    internal static readonly DelayedPurge Nothing = new(Offset.Zero, []);
+
+    /// <summary>The ids of the pending messages that the group has cancelled one by one. Requires format level 3.</summary>
+    public ImmutableSortedSet<long> Skipped { get; init; } = [];
+
+    public bool Covers(Offset id) => (id < Before && Schedules.BinarySearch(id.Value) < 0) || Skipped.Contains(id.Value);
+
+    internal static void WriteIds(IBufferWriter<byte> to, IReadOnlyCollection<long> ids)
     {
-        to.WriteInt64(Before.Value);
-        to.WriteInt32(Schedules.Length);
-        foreach (long id in Schedules)
+        to.WriteInt32(ids.Count);
+        foreach (long id in ids)
         {
             to.WriteInt64(id);
         }
     }
 
-    internal static DelayedPurge Read(ref FieldReader from)
+    /// <summary>Reads ids in ascending order.</summary>
+    internal static long[] ReadIds(ref FieldReader from)
     {
-        Offset before = new(from.ReadNumber());
-        long[] schedules = new long[from.ReadCount(sizeof(long), int.MaxValue)];
-        for (int i = 0; i < schedules.Length; i++)
+        long[] ids = new long[from.ReadCount(sizeof(long), int.MaxValue)];
+        for (int i = 0; i < ids.Length; i++)
         {
-            schedules[i] = from.ReadNumber();
-            if (i > 0 && schedules[i] <= schedules[i - 1])
+            ids[i] = from.ReadNumber();
+            if (i > 0 && ids[i] <= ids[i - 1])
             {
                 from.Break();
             }
         }
 
-        return new DelayedPurge(before, [.. schedules]);
+        return ids;
+    }
+
+    internal void Write(IBufferWriter<byte> to)
+    {
+        to.WriteInt64(Before.Value);
+        WriteIds(to, Schedules);
+    }
+
+    internal static DelayedPurge Read(ref FieldReader from)
+    {
+        Offset before = new(from.ReadNumber());
+        return new DelayedPurge(before, [.. ReadIds(ref from)]);
     }
 }

@@ -1,15 +1,57 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Unicode;
 using GoQueue.Core;
+using GoQueue.Core.Fields;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Partitions.Cursors;
 
 /// <summary>A group's failed, unsettled messages at offsets <c>[First, End)</c>.</summary>
-/// <param name="Failures">1 or more.</param>
+/// <param name="Failures">1 or more, unless the messages are snoozed or cancelled.</param>
 /// <param name="RetryAt">The earliest redelivery time, by the clock of the leader that wrote it.</param>
 /// <param name="BackoffMillis">The original backoff, which caps the wait under another leader's clock.</param>
 public readonly record struct FailedMessages(Offset First, Offset End, int Failures, UnixMillis RetryAt, int BackoffMillis = 0)
 {
+    public const int MaxErrorLength = 1000;
+
+    /// <summary>The limit for a cursor with many failed ranges, because every replica keeps the errors in memory.</summary>
+    public const int ShortErrorLength = 200;
+
+    /// <summary>The number of failed ranges from which <see cref="ShortErrorLength"/> applies.</summary>
+    public const int ManyRanges = 1000;
+
     /// <summary>Ranges never overlap, so the first offset orders them.</summary>
     internal static readonly Comparer<FailedMessages> ByFirst = Comparer<FailedMessages>.Create(
         static (one, other) => one.First.CompareTo(other.First)
     );
+
+    public FailureKind Kind { get; init; }
+
+    /// <summary>The cause of the last failure, or null.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>Whether the range needs format level 3.</summary>
+    public bool HasDetails => Kind != FailureKind.Failed || Error is not null;
+
+    internal bool IsValid => End > First && Failures >= (Kind == FailureKind.Failed ? 1 : 0) && BackoffMillis >= 0;
+
+    internal static void WriteDetails(IBufferWriter<byte> to, FailureKind kind, string? error)
+    {
+        to.WriteByte((byte)kind);
+        to.WriteBlob(Encoding.UTF8.GetBytes(BoundedText.Cut(error ?? string.Empty, MaxErrorLength)));
+    }
+
+    internal static (FailureKind Kind, string? Error) ReadDetails(ref FieldReader from)
+    {
+        FailureKind kind = (FailureKind)from.ReadByte();
+        ReadOnlySpan<byte> text = from.ReadBlob(3 * MaxErrorLength);
+        string error = Encoding.UTF8.GetString(text);
+        if (!Enum.IsDefined(kind) || !Utf8.IsValid(text) || error.Length > MaxErrorLength)
+        {
+            from.Break();
+        }
+
+        return (kind, error.Length > 0 ? error : null);
+    }
 }

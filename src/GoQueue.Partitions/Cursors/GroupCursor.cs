@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using GoQueue.Core;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Partitions.Cursors;
 
@@ -27,6 +28,9 @@ public sealed record GroupCursor
 
     /// <summary>The failed, unsettled ranges, sorted.</summary>
     public IReadOnlyList<FailedMessages> Failures => Failed;
+
+    /// <summary>The number of messages in <see cref="Failures"/>.</summary>
+    public FailureCounts FailureCounts { get; internal init; }
 
     /// <summary>The durable leases of unsettled messages, sorted.</summary>
     public ImmutableSortedSet<DurableLease> Leases { get; internal init; } = DurableLeaseSet.Empty;
@@ -83,6 +87,22 @@ public sealed record GroupCursor
         return at >= 0 && message < Failed[at].End ? Failed[at] : null;
     }
 
+    /// <summary>Returns the failed ranges that end after an offset, in order. The first one takes logarithmic time.</summary>
+    public IEnumerable<FailedMessages> FailuresFrom(Offset from)
+    {
+        int at = Failed.IndexOf(new FailedMessages(from, from, 0, UnixMillis.None));
+        for (at = Math.Max(0, at >= 0 ? at : ~at - 1); at < Failed.Count; at++)
+        {
+            if (Failed[at] is var run && run.End > from)
+            {
+                yield return run;
+            }
+        }
+    }
+
+    /// <summary>Returns a cursor that knows only which messages are settled, so that a holder keeps no other state alive.</summary>
+    public GroupCursor OnlySettlements() => new(Start, Epoch) { Ahead = Ahead, MessagesAhead = MessagesAhead };
+
     internal ImmutableSortedSet<OffsetRange> Ahead { get; init; } = ImmutableSortedSet<OffsetRange>.Empty.WithComparer(ByFirst);
 
     /// <summary>
@@ -110,12 +130,14 @@ public sealed record GroupCursor
             ahead.Remove(ahead.Min);
         }
 
+        FailureCounts counts = FailureCounts;
         return this with
         {
             Start = next,
             Ahead = ahead.ToImmutable(),
             MessagesAhead = ahead.Count == 0 ? 0 : messages,
-            Failed = Without(Failed, Start, next),
+            Failed = Without(Failed, Start, next, ref counts),
+            FailureCounts = counts,
             Leases = Leases.Without(Start, next),
         };
     }
@@ -153,25 +175,59 @@ public sealed record GroupCursor
         }
 
         OffsetRange whole = new(from, to);
+        FailureCounts counts = FailureCounts;
         return this with
         {
             Ahead = ahead.Add(whole),
             MessagesAhead = messages + hidden.CountMessages(whole),
-            Failed = Without(Failed, first, end),
+            Failed = Without(Failed, first, end, ref counts),
+            FailureCounts = counts,
             Leases = Leases.Without(first, end),
         };
     }
 
     /// <summary>Records another failure for a run of messages.</summary>
-    internal GroupCursor Fail(in FailedMessages run) =>
-        run.End <= Start
-            ? this
-            : this with
-            {
-                Failed = Without(Failed, run.First, run.End).Add(run with { First = Offset.Max(run.First, Start) }),
-            };
+    internal GroupCursor Fail(in FailedMessages run)
+    {
+        if (run.End <= Start)
+        {
+            return this;
+        }
 
-    private static ImmutableSortedSet<FailedMessages> Without(ImmutableSortedSet<FailedMessages> failed, Offset first, Offset end)
+        FailedMessages stored = run with { First = Offset.Max(run.First, Start) };
+        FailureCounts counts = FailureCounts.Add(run.Kind, stored.End - stored.First);
+        return this with { Failed = Without(Failed, run.First, run.End, ref counts).Add(stored), FailureCounts = counts };
+    }
+
+    /// <summary>Like <see cref="Fail"/>, for a range with details. A snooze or a cancellation without an error keeps the last one.</summary>
+    internal GroupCursor Defer(in FailedMessages run)
+    {
+        if (SkipSettled(run.First) >= run.End)
+        {
+            return this; // a concurrent request has settled the messages
+        }
+
+        string? error = run.Error;
+        if (error is null && run.Kind != FailureKind.Failed && FailureOf(run.First) is { } last && last.End >= run.End)
+        {
+            error = last.Error;
+        }
+
+        if (error is not null && Failed.Count >= FailedMessages.ManyRanges)
+        {
+            error = BoundedText.Cut(error, FailedMessages.ShortErrorLength);
+            error = Failed.Max.Error == error ? Failed.Max.Error : error; // an outage fails many messages with one text
+        }
+
+        return Fail(run with { Error = error });
+    }
+
+    private static ImmutableSortedSet<FailedMessages> Without(
+        ImmutableSortedSet<FailedMessages> failed,
+        Offset first,
+        Offset end,
+        ref FailureCounts counts
+    )
     {
         if (failed.IsEmpty || failed.Max.End <= first)
         {
@@ -190,6 +246,7 @@ public sealed record GroupCursor
             }
 
             failed = failed.Remove(known);
+            counts = counts.Add(known.Kind, Offset.Max(known.First, first) - Offset.Min(known.End, end));
             if (known.First < first)
             {
                 failed = failed.Add(known with { End = first });

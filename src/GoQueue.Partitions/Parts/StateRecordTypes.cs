@@ -32,4 +32,7 @@ internal static class StateRecordTypes
     public const short RangeUploaded = 150;
     public const short RatesSpent = 160;
     public const short FilterChanged = 161;
+    public const short MessagesDeferred = 162;
+    public const short DelayedSkipped = 163;
+    public const short ScheduleChanged = 164;
 }

@@ -23,4 +23,17 @@ public sealed record RecurringSchedule(
     UnixMillis DueAt,
     PendingKey Run,
     PendingKey RunBefore
-);
+)
+{
+    /// <summary>A paused schedule has no pending run. This and the following properties require format level 3.</summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>When the schedule last published its message; None if that is not known.</summary>
+    public UnixMillis LastRun { get; init; } = UnixMillis.None;
+
+    /// <summary>Identifies the latest manual run, so that a retry of its request publishes nothing; 0 for none.</summary>
+    public long ManualRunId { get; init; }
+
+    /// <summary>Whether the schedule needs format level 3.</summary>
+    public bool HasStatus => IsPaused || !LastRun.IsNone || ManualRunId != 0;
+}

@@ -44,9 +44,18 @@ public sealed partial class SchedulePart
         UnixMillis known = new(from.ReadNumber());
         UnixMillis dueAt = new(from.ReadNumber());
         UnixMillis waitsUntil = new(from.ReadNumber());
-        if (!from.IsBroken && Recurring.TryGetValue(id, out RecurringSchedule? schedule) && schedule.DueAt == known)
+        UnixMillis ranAt = from.IsAtEnd ? UnixMillis.None : new UnixMillis(from.ReadNumber());
+        if (!from.IsBroken && Recurring.TryGetValue(id, out RecurringSchedule? schedule) && schedule.DueAt == known && !schedule.IsPaused)
         {
-            Set(schedule with { DueAt = dueAt, Run = Wait(waitsUntil, schedule.Id, schedule.Batch), RunBefore = schedule.Run });
+            Set(
+                schedule with
+                {
+                    DueAt = dueAt,
+                    Run = Wait(waitsUntil, schedule.Id, schedule.Batch),
+                    RunBefore = schedule.Run,
+                    LastRun = ranAt.IsNone ? schedule.LastRun : ranAt,
+                }
+            );
         }
 
         return !from.IsBroken;
@@ -58,7 +67,7 @@ public sealed partial class SchedulePart
         long id = from.ReadNumber();
         UnixMillis known = new(from.ReadNumber());
         UnixMillis dueAt = new(from.ReadNumber());
-        if (!from.IsBroken && Recurring.TryGetValue(id, out RecurringSchedule? schedule) && schedule.DueAt == known)
+        if (!from.IsBroken && Recurring.TryGetValue(id, out RecurringSchedule? schedule) && schedule.DueAt == known && !schedule.IsPaused)
         {
             FollowClock();
             Remove(schedule.Run);
@@ -75,14 +84,60 @@ public sealed partial class SchedulePart
         if (!from.IsBroken && Recurring.TryGetValue(id, out RecurringSchedule? schedule))
         {
             Recurring = Recurring.Remove(id);
-            foreach (PendingKey run in new[] { schedule.RunBefore, schedule.Run }.Where(run => run > Delivered))
-            {
-                Remove(run);
-                scheduledCount--;
-            }
+            RemoveRuns(schedule);
         }
 
         return !from.IsBroken;
+    }
+
+    /// <summary>Sets the status of a schedule. Pausing removes its pending runs, and resuming adds the next one.</summary>
+    private bool TryChange(ref FieldReader from)
+    {
+        string name = from.ReadName(MaxNameLength);
+        UnixMillis dueAt = new(from.ReadNumber());
+        RecurringSchedule? known = Recurring.Values.LastOrDefault(schedule => schedule.Name == name);
+        RecurringSchedule? changed = ReadStatus(ref from, known);
+        if (from.IsBroken || known is null || changed is null)
+        {
+            return !from.IsBroken;
+        }
+
+        if (changed.IsPaused && !known.IsPaused)
+        {
+            RemoveRuns(known);
+            changed = changed with { Run = ScheduleKeys.BeforeFirst, RunBefore = ScheduleKeys.BeforeFirst };
+        }
+        else if (known.IsPaused && !changed.IsPaused)
+        {
+            FollowClock();
+            changed = changed with { DueAt = dueAt, Run = Wait(dueAt, known.Id, known.Batch) };
+        }
+
+        Set(changed);
+        return true;
+    }
+
+    private void RemoveRuns(RecurringSchedule schedule)
+    {
+        foreach (PendingKey run in new[] { schedule.RunBefore, schedule.Run }.Where(run => run > Delivered))
+        {
+            Remove(run);
+            scheduledCount--;
+        }
+    }
+
+    private static bool HasStatus(ImmutableSortedDictionary<long, RecurringSchedule> recurring) =>
+        recurring.Values.Any(static schedule => schedule.HasStatus);
+
+    private static RecurringSchedule? ReadStatus(ref FieldReader from, RecurringSchedule? schedule)
+    {
+        (bool isPaused, UnixMillis lastRun, long runId) = (from.ReadBoolean(), new UnixMillis(from.ReadInt64()), from.ReadInt64());
+        if (lastRun < UnixMillis.None)
+        {
+            from.Break();
+        }
+
+        return schedule is null ? null : schedule with { IsPaused = isPaused, LastRun = lastRun, ManualRunId = runId };
     }
 
     private PendingKey Wait(UnixMillis dueAt, Offset id, ReadOnlyMemory<byte> batch)
@@ -95,6 +150,7 @@ public sealed partial class SchedulePart
 
     private static void WriteRecurring(IBufferWriter<byte> to, ImmutableSortedDictionary<long, RecurringSchedule> recurring)
     {
+        bool hasStatus = HasStatus(recurring);
         to.WriteInt32(recurring.Count);
         foreach (RecurringSchedule schedule in recurring.Values)
         {
@@ -108,10 +164,15 @@ public sealed partial class SchedulePart
                 to.WriteInt64(run.First);
                 to.WriteInt64(run.Second);
             }
+
+            if (hasStatus)
+            {
+                ScheduleRecords.WriteStatus(to, schedule);
+            }
         }
     }
 
-    private void ReadRecurring(ref FieldReader from)
+    private void ReadRecurring(ref FieldReader from, short version)
     {
         long last = -1;
         for (int left = from.ReadCount(RecurringHead, int.MaxValue); left > 0; left--)
@@ -121,15 +182,18 @@ public sealed partial class SchedulePart
             byte[] rule = from.ReadBlob(int.MaxValue).ToArray();
             byte[] batch = from.ReadBlob(int.MaxValue).ToArray();
             UnixMillis dueAt = new(from.ReadNumber());
-            PendingKey run = new(from.ReadNumber(), from.ReadNumber());
+            long runAt = from.ReadInt64();
+            PendingKey run = new(runAt, runAt < 0 ? from.ReadInt64() : from.ReadNumber());
             PendingKey before = new(from.ReadInt64(), from.ReadInt64());
-            if (from.IsBroken || id.Value <= last)
+            RecurringSchedule schedule = new(id, name, rule, batch, dueAt, run, before);
+            schedule = version > 1 ? ReadStatus(ref from, schedule)! : schedule;
+            if (from.IsBroken || id.Value <= last || (schedule.IsPaused ? run != ScheduleKeys.BeforeFirst : run.First < 0))
             {
                 from.Break();
                 return;
             }
 
-            Set(new RecurringSchedule(id, name, rule, batch, dueAt, run, before));
+            Set(schedule);
             last = id.Value;
         }
     }

@@ -49,7 +49,9 @@ public sealed partial class SchedulePart : IStatePart
 
     short IStatePart.Section => SectionNumber;
 
-    short IStatePart.SectionVersion => 1;
+    short IStatePart.SectionVersion => 2;
+
+    short IStatePart.WrittenVersion => HasStatus(Recurring) ? (short)2 : (short)1;
 
     bool IStatePart.IsUnused => Entries.IsUnused && cancelled.Count == 0 && (scheduledCount, deliveredCount) == (0, 0);
 
@@ -85,7 +87,10 @@ public sealed partial class SchedulePart : IStatePart
     }
 
     bool IStatePart.Takes(short recordType) =>
-        recordType is (>= StateRecordTypes.MessageScheduled and <= StateRecordTypes.ScheduleDeleted) or StateRecordTypes.ScheduleCameBack;
+        recordType
+            is (>= StateRecordTypes.MessageScheduled and <= StateRecordTypes.ScheduleDeleted)
+                or StateRecordTypes.ScheduleCameBack
+                or StateRecordTypes.ScheduleChanged;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
@@ -106,6 +111,7 @@ public sealed partial class SchedulePart : IStatePart
             StateRecordTypes.MessageCancelled => TryCancel(ref from, record.Offset),
             StateRecordTypes.ScheduleCreated => TryCreate(ref from, record.Offset),
             StateRecordTypes.ScheduleWentOn => TryAdvanceRun(ref from),
+            StateRecordTypes.ScheduleChanged => TryChange(ref from),
             StateRecordTypes.ScheduleCameBack => TryRewindRun(ref from),
             _ => TryDelete(ref from),
         };
@@ -162,9 +168,9 @@ public sealed partial class SchedulePart : IStatePart
             late[id] = new LateMessage(new PendingKey(from.ReadInt64(), id), new UnixMillis(from.ReadNumber()), from.ReadInt64());
         }
 
-        ReadRecurring(ref from);
+        ReadRecurring(ref from, version);
         Entries.Read(ref from);
-        return from.IsAtEnd && Entries.Limit.First <= DeliveredMessages.LatestDue;
+        return from.IsAtEnd && (version < 2 || HasStatus(Recurring)) && Entries.Limit.First <= DeliveredMessages.LatestDue;
     }
 
     private bool TrySchedule(ref FieldReader from, Offset id)

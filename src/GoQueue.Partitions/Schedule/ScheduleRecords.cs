@@ -72,14 +72,14 @@ public static class ScheduleRecords
         StateRecord.Write(StateRecordTypes.MessageCancelled, now, Cancellation(message).WrittenSpan);
 
     /// <summary>A recurring schedule and its first run; the offset of the record is its id.</summary>
-    /// <param name="replaced">A schedule to delete in the same batch, and therefore atomically.</param>
+    /// <param name="replaced">A schedule to delete in the same batch, and therefore atomically. The new schedule keeps its status.</param>
     public static SharedBuffer Created(
         string name,
         ReadOnlySpan<byte> rule,
         UnixMillis dueAt,
         ReadOnlySpan<byte> batch,
         UnixMillis now,
-        Offset? replaced = null
+        RecurringSchedule? replaced = null
     )
     {
         using RecordBatchBuilder builder = new();
@@ -90,18 +90,24 @@ public static class ScheduleRecords
         value.WriteInt64(dueAt.Value);
         value.WriteBlob(batch);
         builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.ScheduleCreated), value.WrittenSpan, int.MaxValue);
-        if (replaced is { } id)
+        if (replaced is not null)
         {
             value.ResetWrittenCount();
-            value.WriteInt64(id.Value);
+            value.WriteInt64(replaced.Id.Value);
             builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.ScheduleDeleted), value.WrittenSpan, int.MaxValue);
+        }
+
+        if (replaced is { HasStatus: true })
+        {
+            AppendStatus(builder, replaced with { DueAt = dueAt }, now);
         }
 
         return builder.Build();
     }
 
     /// <summary>Builds the next-run records of the schedules whose runs are being delivered.</summary>
-    public static SharedBuffer RunAdvanced(IReadOnlyList<NextRun> runs, UnixMillis now)
+    /// <param name="recordsLastRun">Requires format level 3.</param>
+    public static SharedBuffer RunAdvanced(IReadOnlyList<NextRun> runs, UnixMillis now, bool recordsLastRun = false)
     {
         using RecordBatchBuilder builder = new();
         builder.Reset(isControl: true);
@@ -112,6 +118,11 @@ public static class ScheduleRecords
             value.WriteInt64(next.Schedule.DueAt.Value);
             value.WriteInt64(next.DueAt.Value);
             value.WriteInt64(next.WaitsUntil.Value);
+            if (recordsLastRun)
+            {
+                value.WriteInt64(now.Value);
+            }
+
             builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.ScheduleWentOn), value.WrittenSpan, int.MaxValue);
         }
 
@@ -134,6 +145,57 @@ public static class ScheduleRecords
         ArrayBufferWriter<byte> value = new(8);
         value.WriteInt64(id.Value);
         return StateRecord.Write(StateRecordTypes.ScheduleDeleted, now, value.WrittenSpan);
+    }
+
+    /// <summary>Builds the record that pauses or resumes a schedule. Requires format level 3.</summary>
+    /// <param name="changed">The schedule with its new status and, if it is resumed, its next run.</param>
+    public static SharedBuffer Changed(RecurringSchedule changed, UnixMillis now)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Reset(isControl: true);
+        AppendStatus(builder, changed, now);
+        return builder.Build();
+    }
+
+    /// <summary>Builds the records of a manual run: a delayed message that is due now, and the last run. Requires format level 3.</summary>
+    public static SharedBuffer RunNow(RecurringSchedule changed, UnixMillis now)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Reset(isControl: true);
+        ArrayBufferWriter<byte> value = new(changed.Batch.Length + 64);
+        value.WriteInt64(now.Value);
+        value.WriteBlob(changed.Batch.Span);
+        value.WriteInt64(ScheduleKeys.NoHash);
+        value.WriteUInt32(0);
+        value.WriteInt64(0);
+        builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.MessageScheduled), value.WrittenSpan, int.MaxValue);
+        AppendStatus(builder, changed, now);
+        return builder.Build();
+    }
+
+    /// <summary>Returns the id of the message that a cancellation record names.</summary>
+    internal static Offset CancelledId(ReadOnlySpan<byte> cancellation)
+    {
+        FieldReader from = new(cancellation);
+        from.ReadInt64();
+        return new Offset(from.ReadInt64());
+    }
+
+    internal static void WriteStatus(IBufferWriter<byte> to, RecurringSchedule schedule)
+    {
+        to.WriteBoolean(schedule.IsPaused);
+        to.WriteInt64(schedule.LastRun.Value);
+        to.WriteInt64(schedule.ManualRunId);
+    }
+
+    /// <summary>The record names the schedule, because a replacement does not know its id before the append.</summary>
+    private static void AppendStatus(RecordBatchBuilder builder, RecurringSchedule schedule, UnixMillis now)
+    {
+        ArrayBufferWriter<byte> value = new(32 + schedule.Name.Length);
+        value.WriteName(schedule.Name);
+        value.WriteInt64(schedule.DueAt.Value);
+        WriteStatus(value, schedule);
+        builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.ScheduleChanged), value.WrittenSpan, int.MaxValue);
     }
 
     private static ArrayBufferWriter<byte> Cancellation(in ScheduledMessage message)

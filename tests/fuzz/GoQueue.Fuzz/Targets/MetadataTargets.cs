@@ -219,7 +219,7 @@ internal static class SeedCommands
                 DeadLetterTopic = "own.dlq",
                 DurableLeases = true,
                 Filter = "key == 'ä'",
-                Rate = new DeliveryRate(100, 1000),
+                Rate = new DeliveryRate(100, 1000) { Burst = 20 },
                 KeyConcurrency = 3,
                 Properties = GroupSettings.Empty.Properties.Add("a", "1"),
             }
