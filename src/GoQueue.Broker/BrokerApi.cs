@@ -47,6 +47,8 @@ public record BrokerApi
 
     public required IPurgeRequests Purges { get; init; }
 
+    public required IJobRequests Jobs { get; init; }
+
     public required IRedriveRequests Redrives { get; init; }
 
     public required IDelayedRequests Delayed { get; init; }

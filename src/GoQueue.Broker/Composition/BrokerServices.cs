@@ -9,6 +9,7 @@ using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Jobs;
 using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
@@ -77,6 +78,7 @@ internal sealed class BrokerServices
             Groups = groups,
             Purges = new PurgeRequests(environment, metadata, Leader.Routes, Leader.Positions),
             GroupAdmin = new GroupDeclarations(environment, metadata, Leader.Routes, SessionTime),
+            Jobs = new JobRequests(metadata, Membership, groups, Leader.Routes, Leader.DeliveryServices),
             Redrives = redrives,
             Delayed = new DelayedRequests(metadata, Leader.Routes, Leader.Clock),
             Schedules = new ScheduleRequests(Leader.Routes, new FormatGate(metadata, environment.Peers), Leader.Clock),

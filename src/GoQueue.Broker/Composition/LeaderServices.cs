@@ -7,6 +7,7 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Polling;
 using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Jobs;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Positions;
@@ -50,13 +51,14 @@ internal sealed class LeaderServices
 
         Clock = new CorrectedTime(environment.Time, environment.Agreed);
         BrokerEnvironment corrected = environment with { Time = Clock };
-        Due = new DelayedDeliveryLoop(corrected, Clock, partitions, replica, OverQuota);
+        Due = new DelayedDeliveryLoop(corrected, Clock, partitions, replica, OverQuota, metadata);
         SchemaGate schemas = new(environment, metadata, Documents);
         MovedMessageIds movedIds = new(metadata, partitions, () => Routes!, environment.Time);
         movedIds.AddOperations(Operations);
         ScheduleTable schedules = new(corrected, Due, schemas, OverQuota, movedIds);
         schedules.AddOperations(Operations);
         new PurgeTable(Deliveries, new DelayedPurges(schedules, corrected, replica), metadata, environment.Time).AddOperations(Operations);
+        new JobTable(Deliveries, DeliveryServices, new DelayedJobs(Due, corrected)).AddOperations(Operations);
         new BacklogTable(metadata, Deliveries, environment.Time).AddOperations(Operations);
 
         TransactionStorageQuota quota = new(OverQuota, Coordinator, environment);

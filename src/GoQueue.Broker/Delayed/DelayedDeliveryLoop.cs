@@ -3,6 +3,7 @@ using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Quotas;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata;
 using GoQueue.Replication;
 using GoQueue.Threading;
 
@@ -21,7 +22,8 @@ internal sealed class DelayedDeliveryLoop(
     CorrectedTime clock,
     PartitionTable partitions,
     ReplicaOptions replica,
-    OverQuotaTopics quotas
+    OverQuotaTopics quotas,
+    IMetadataLog metadata
 )
 {
     /// <summary>The maximum time to notice that this node became a leader.</summary>
@@ -179,7 +181,8 @@ internal sealed class DelayedDeliveryLoop(
                         environment,
                         signal,
                         replica,
-                        new RunQuota(partition.Partition, quotas, environment.Logger)
+                        new RunQuota(partition.Partition, quotas, environment.Logger),
+                        metadata
                     )
                 );
             }

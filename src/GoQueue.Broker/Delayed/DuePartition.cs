@@ -4,8 +4,11 @@ using GoQueue.Broker.Delayed.Recurring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
+using GoQueue.Metadata;
 using GoQueue.Partitions;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Schedule;
 using GoQueue.Replication;
 using GoQueue.Threading;
@@ -21,7 +24,8 @@ internal sealed class DuePartition(
     BrokerEnvironment environment,
     AsyncSignal signal,
     ReplicaOptions replica,
-    RunQuota quota
+    RunQuota quota,
+    IMetadataLog metadata
 )
 {
     private const int MaxMessages = 1000;
@@ -217,7 +221,7 @@ internal sealed class DuePartition(
         foreach (RecurringSchedule schedule in recurring.IsOk ? recurring.Value.Values : [])
         {
             Recurrence recurrence = Recurrence.Of(ScheduleRules.Read(schedule.Rule.Span), out bool isZoneKnown);
-            if (isZoneKnown && recurrence.Next(soon) is { } next && next < schedule.DueAt)
+            if (isZoneKnown && !schedule.IsPaused && recurrence.Next(soon) is { } next && next < schedule.DueAt)
             {
                 PublishReceipt receipt = await partition.AppendStateAsync(
                     ScheduleRecords.RunRewound(schedule, next, UnixMillis.From(environment.Time)),
@@ -254,8 +258,8 @@ internal sealed class DuePartition(
         IReadOnlyList<ScheduledMessage> messages = chunk.Messages;
         UnixMillis began = UnixMillis.From(environment.Time);
         UnixMillis written = began > messages[^1].DueAt ? began : messages[^1].DueAt;
-        Offset purgedBefore = partition.PurgingCursors.Values.Select(static cursor => cursor.Purge!.Before).DefaultIfEmpty().Max();
-        IReadOnlyList<SharedBuffer> visible = VisibleBatches.Of(messages, written, purgedBefore: purgedBefore);
+        DelayedPurge[] purges = [.. partition.PurgingCursors.Values.Select(static cursor => cursor.Purge!)];
+        IReadOnlyList<SharedBuffer> visible = VisibleBatches.Of(messages, written, purges: purges);
         if (replica.Has(DeliberateBugs.DeliverTwice))
         {
             visible = [.. VisibleBatches.Of(messages, written, isMarked: false), .. visible];
@@ -263,7 +267,9 @@ internal sealed class DuePartition(
 
         Result<Offset> end = await ExclusivelyAsync(() =>
             partition.DeliverAsync(
-                chunk.Runs.Count == 0 ? visible : [ScheduleRecords.RunAdvanced(chunk.Runs, written), .. visible],
+                chunk.Runs.Count == 0
+                    ? visible
+                    : [ScheduleRecords.RunAdvanced(chunk.Runs, written, metadata.Image.Level >= FormatLevel.Three), .. visible],
                 ScheduleKeys.ByTime(messages[^1].DueAt, messages[^1].Id),
                 epoch
             )

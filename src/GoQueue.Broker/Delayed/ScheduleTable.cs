@@ -59,6 +59,9 @@ internal sealed class ScheduleTable(
         operations.Add(OperationKind.DeleteSchedule, call =>
             RecurringQuery.Read(call.Body) is { } question ? recurring.DeleteAsync(call.Partition, question.Name) : call.RejectAsync()
         );
+        operations.Add(OperationKind.ControlSchedule, call =>
+            ScheduleControl.Read(call.Body) is { } control ? recurring.ControlAsync(call.Partition, control) : call.RejectAsync()
+        );
         operations.Add(OperationKind.DescribeDelays, call => call.Body.IsEmpty ? DescribeAsync(call.Partition) : call.RejectAsync());
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed;
@@ -18,30 +19,32 @@ internal static class VisibleBatches
 
     /// <param name="now">The record timestamp. Retention and TTL start when a message becomes visible.</param>
     /// <param name="isMarked">Whether the batches remove their messages from the schedule. False only for an injected test bug.</param>
-    /// <param name="purgedBefore">A message scheduled below this offset gets its own batch, which the groups that purged it skip.</param>
+    /// <param name="purges">A message that one of them covers gets its own batch, which that group skips.</param>
     public static IReadOnlyList<SharedBuffer> Of(
         IReadOnlyList<ScheduledMessage> messages,
         UnixMillis now,
         bool isMarked = true,
-        Offset purgedBefore = default
+        DelayedPurge[]? purges = null
     )
     {
         List<SharedBuffer> batches = [];
         using RecordBatchBuilder builder = new();
         PriorityLane lane = PriorityLane.Normal;
         PendingKey last = default;
+        bool wasAlone = false;
         Span<byte> digits = stackalloc byte[20];
         foreach (ScheduledMessage message in messages)
         {
             using RecordBatchReader reader = RecordBatchReader.Open(message.Batch.Span, RecordReadLimits.Default, out Error? error);
             Invariant.Check(error is null, "a scheduled message was checked when it was taken in");
             PriorityLane its = reader.Header.Lane;
+            bool isAlone = IsPurged(purges, message.Id);
             (message.RunAt ?? message.DueAt).Value.TryFormat(digits, out int length, default, CultureInfo.InvariantCulture);
             ReadOnlySpan<byte> dueAt = digits[..length];
             foreach (Record waiting in reader)
             {
                 Record record = waiting.WithoutLastHeader(DelayHeaders.Producer, out _);
-                bool mayShare = its == lane && message.Id >= purgedBefore && last.Second >= purgedBefore.Value;
+                bool mayShare = its == lane && !isAlone && !wasAlone;
                 if (builder.Count > 0 && mayShare && builder.TryAppendCopy(now, record, DeliverAt, dueAt, MaxBatchBytes))
                 {
                     continue;
@@ -58,6 +61,7 @@ internal static class VisibleBatches
             }
 
             last = ScheduleKeys.ByTime(message.DueAt, message.Id);
+            wasAlone = isAlone;
         }
 
         End();
@@ -73,5 +77,18 @@ internal static class VisibleBatches
 
             batches.Add(batch);
         }
+    }
+
+    private static bool IsPurged(DelayedPurge[]? purges, Offset id)
+    {
+        foreach (DelayedPurge purge in purges ?? [])
+        {
+            if (purge.Covers(id))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 }

@@ -27,6 +27,8 @@ internal sealed class DeliveryMetrics : IDisposable
     private readonly Counter<long> lost;
     private readonly Counter<long> filtered;
     private readonly Counter<long> throttled;
+    private readonly Counter<long> snoozed;
+    private readonly Counter<long> actions;
 
     public DeliveryMetrics(IMeterFactory meters)
     {
@@ -71,7 +73,33 @@ internal sealed class DeliveryMetrics : IDisposable
         );
         filtered = meter.CreateCounter<long>("goqueue.groups.filtered.messages", null, "Messages that a group with a filter has skipped.");
         throttled = meter.CreateCounter<long>("goqueue.groups.throttled.polls", null, "Polls of a partition that a limit held back.");
-        BrokerMetrics.InitializeToZero(delivered, redelivered, acknowledged, failed, expired, deadLetters, deadLettersRejected, redriven);
+        snoozed = meter.CreateCounter<long>(
+            "goqueue.groups.snoozed.messages",
+            null,
+            "Messages that a consumer has postponed without using an attempt."
+        );
+        actions = meter.CreateCounter<long>(
+            "goqueue.groups.job.actions",
+            null,
+            "Jobs that were retried, dead-lettered or cancelled on request, by action."
+        );
+        meter.CreateObservableGauge(
+            "goqueue.groups.retrying.messages",
+            () => Retrying,
+            null,
+            "Messages of a group in a topic that have failed and are not settled. Sum it over all nodes."
+        );
+        BrokerMetrics.InitializeToZero(
+            snoozed,
+            delivered,
+            redelivered,
+            acknowledged,
+            failed,
+            expired,
+            deadLetters,
+            deadLettersRejected,
+            redriven
+        );
         meter.CreateObservableGauge(
             "goqueue.groups.lag.messages",
             () => Lag,
@@ -91,6 +119,9 @@ internal sealed class DeliveryMetrics : IDisposable
 
     /// <summary>The most recently measured consumer lag.</summary>
     public IReadOnlyList<Measurement<long>> Lag { get; set; } = [];
+
+    /// <summary>The failed messages, measured together with the lag.</summary>
+    public IReadOnlyList<Measurement<long>> Retrying { get; set; } = [];
 
     /// <param name="byLane">The messages by lane number.</param>
     public void Delivered(int messages, int again, ReadOnlySpan<int> byLane)
@@ -113,6 +144,22 @@ internal sealed class DeliveryMetrics : IDisposable
     public void Acknowledged(int messages) => acknowledged.Add(messages);
 
     public void Failed(int messages) => failed.Add(messages);
+
+    public void Snoozed(int messages) => snoozed.Add(messages);
+
+    public void JobsChanged(JobAction action, int jobs) =>
+        actions.Add(
+            jobs,
+            new KeyValuePair<string, object?>(
+                "action",
+                action switch
+                {
+                    JobAction.Retry => "retry",
+                    JobAction.DeadLetter => "dead-letter",
+                    _ => "cancel",
+                }
+            )
+        );
 
     public void Expired(int messages)
     {

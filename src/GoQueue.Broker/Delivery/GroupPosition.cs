@@ -55,7 +55,8 @@ internal sealed record GroupPosition(Offset Start, long Lag)
         TimeSpan now,
         UnixMillis wall,
         bool isOrdered,
-        int isolatedFrom = int.MaxValue
+        int isolatedFrom = int.MaxValue,
+        IReadOnlyDictionary<Offset, int>? limits = null
     )
     {
         FailedMessages[] failures = [.. DurableLeases.Unleased(cursor.Failures, leased)];
@@ -72,7 +73,7 @@ internal sealed record GroupPosition(Offset Start, long Lag)
                 .OrderBy(range => range.First),
         ];
         GroupLeases leases = new(cursor.Start, cursor.Epoch, ahead) { IsOrdered = isOrdered };
-        DurableLeases.Restore(leases, cursor, leased, now, wall);
+        DurableLeases.Restore(leases, cursor, leased, now, wall, limits);
         foreach ((long key, UnixMillis until) in cursor.Rates.All.Where(rate => rate.Key != SpentRates.GroupKey && rate.Until > wall))
         {
             leases.RestoreRate(key, now + RateBucket.Remaining(until, wall));
@@ -83,7 +84,8 @@ internal sealed record GroupPosition(Offset Start, long Lag)
             TimeSpan rest = TimeSpan.FromMilliseconds(Math.Clamp(run.RetryAt.Value - wall.Value, 0, run.BackoffMillis));
 
             // An expiry is stored without a backoff. Whether other leases expired with it is not stored, so it is assumed.
-            bool isSuspect = run.BackoffMillis == 0 && run.Failures >= isolatedFrom && !HistoryOf(run).IsRejected;
+            bool isSuspect =
+                run is { BackoffMillis: 0, Kind: FailureKind.Failed } && run.Failures >= isolatedFrom && !HistoryOf(run).IsRejected;
             MessageRun again = new(run.First, (int)(run.End - run.First), HistoryOf(run) with { IsSuspect = isSuspect });
             if (isOrdered && !again.History.IsRejected)
             {
@@ -98,5 +100,6 @@ internal sealed record GroupPosition(Offset Start, long Lag)
         return leases;
     }
 
-    private static DeliveryAttempts HistoryOf(in FailedMessages run) => new(run.Failures, run.Failures);
+    private static DeliveryAttempts HistoryOf(in FailedMessages run) =>
+        new(run.Failures, run.Failures) { WasSnoozed = run.Kind == FailureKind.Snoozed };
 }

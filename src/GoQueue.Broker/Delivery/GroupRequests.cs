@@ -5,9 +5,11 @@ using GoQueue.Broker.Delivery.Polling;
 using GoQueue.Broker.Delivery.Settling;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Positions;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
@@ -30,6 +32,7 @@ internal sealed class GroupRequests : IGroupRequests
     private readonly OffsetCommits commits;
     private readonly OffsetResets resets;
     private readonly LaneQueries lanes;
+    private readonly FormatGate formats;
 
     public GroupRequests(
         GroupMembership membership,
@@ -51,6 +54,7 @@ internal sealed class GroupRequests : IGroupRequests
         commits = new OffsetCommits(membership, routes, positions, metadata);
         resets = new OffsetResets(membership, routes, positions, descriptions, metadata, services.Traces);
         lanes = new LaneQueries(routes, metadata);
+        formats = services.Formats;
     }
 
     public ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken cancellationToken) =>
@@ -61,7 +65,10 @@ internal sealed class GroupRequests : IGroupRequests
             : poller.PollAsync(request, cancellationToken);
 
     public ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(SettleRequest request, CancellationToken cancellationToken) =>
-        CheckRedriveGroup(request) is { } reserved ? new(reserved) : settlements.SettleAsync(request, cancellationToken);
+        (CheckRedriveGroup(request) ?? (request.Settlement == Settlement.Snooze ? formats.Require(FormatLevel.Three) : null))
+            is { } rejected
+            ? new(rejected)
+            : settlements.SettleAsync(WithinLevel(request), cancellationToken);
 
     public ValueTask<Error> CommitAsync(CommitRequest request, CancellationToken cancellationToken) =>
         CheckRedriveGroup(request) is { } reserved ? new(reserved) : commits.CommitAsync(request, cancellationToken);
@@ -190,6 +197,10 @@ internal sealed class GroupRequests : IGroupRequests
             await positions.ResetAsync(deleted.Id, 0, read.Partition, Offset.None, cancellationToken);
         }
     }
+
+    /// <summary>Below format level 3 no call shows the progress, and an older leader would reject the whole extension.</summary>
+    private SettleRequest WithinLevel(SettleRequest request) =>
+        request.Progress is not null && metadata.Image.Level < FormatLevel.Three ? request with { Progress = null } : request;
 
     /// <summary>A redrive acknowledges a dead letter in the transaction that republishes it. No other request may end one.</summary>
     private Error? CheckRedriveGroup(SettleRequest request) =>

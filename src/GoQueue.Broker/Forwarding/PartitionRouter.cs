@@ -137,7 +137,7 @@ internal sealed class PartitionRouter(
         PartitionOperation operation,
         CancellationToken cancellationToken
     ) =>
-        IsAlone
+        IsAlone && !operation.WaitsForOpening
             ? here.OperateAsync(partition, operation, cancellationToken)
             : RouteAsync(
                 partition,

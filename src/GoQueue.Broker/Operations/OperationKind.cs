@@ -57,6 +57,15 @@ public enum OperationKind
     /// <summary>Settles for one group the messages that another group has settled. Needs format level 3.</summary>
     CopySettlements = 19,
 
+    /// <summary>Counts a group's jobs by state. This and the next two operations need format level 3.</summary>
+    CountJobs = 40,
+
+    /// <summary>Lists a group's jobs in one state.</summary>
+    ListJobs = 41,
+
+    /// <summary>Describes, retries, dead-letters or cancels single jobs of a group.</summary>
+    ChangeJobs = 42,
+
     /// <summary>Returns a group's delivery state for individual messages.</summary>
     DescribeMessages = 85,
 
@@ -98,6 +107,9 @@ public enum OperationKind
 
     /// <summary>Creates a recurring schedule, or replaces the one with the same name.</summary>
     UpsertSchedule = 27,
+
+    /// <summary>Pauses, resumes or runs a recurring schedule. Needs format level 3.</summary>
+    ControlSchedule = 28,
 
     /// <summary>Writes the marker that commits or aborts a transaction in the partition.</summary>
     EndTransaction = 30,

@@ -17,4 +17,7 @@ public readonly record struct PartitionOperation(OperationKind Kind, ReadOnlyMem
 
     /// <summary>Whether the operation is safe to retry after an unknown outcome.</summary>
     public bool IsIdempotent { get; init; }
+
+    /// <summary>Whether a single node also waits for a partition that is still opening, as a cluster waits for a leader.</summary>
+    public bool WaitsForOpening { get; init; }
 }

@@ -14,15 +14,23 @@ internal sealed class FormatGate(IMetadataLog metadata, IPeerTransport? peers)
 {
     /// <summary>Returns null if every replica can read the batch, otherwise InvalidArgument.</summary>
     public Error? Check(ReadOnlySpan<byte> batch) =>
-        metadata.Image.Level == FormatLevel.First && batch.Length >= RecordBatchLayout.HeaderSize && IsNew(new RecordBatchHeader(batch))
+        (metadata.Image.Level == FormatLevel.First && batch.Length >= RecordBatchLayout.HeaderSize && IsNew(new RecordBatchHeader(batch)))
+        || (metadata.Image.Level < FormatLevel.Three && AttemptLimit.IsIn(batch))
             ? UnsupportedFormat()
             : null;
 
     /// <summary>Returns null if every replica can read the records that the operation writes.</summary>
-    public Error? Check(OperationKind operation) =>
-        operation is OperationKind.ScheduleMessages or OperationKind.CreateSchedule && metadata.Image.Level == FormatLevel.First
-            ? UnsupportedFormat()
-            : null;
+    public Error? Check(in PartitionOperation operation) =>
+        operation.Kind switch
+        {
+            OperationKind.ScheduleMessages
+            or OperationKind.CreateSchedule
+            or OperationKind.UpsertSchedule
+            or OperationKind.Enlist when metadata.Image.Level < FormatLevel.Three && AttemptLimit.MayBeIn(operation.Body.Span) =>
+                UnsupportedFormat(),
+            OperationKind.ScheduleMessages or OperationKind.CreateSchedule => Require(FormatLevel.Two),
+            _ => null,
+        };
 
     /// <summary>Returns an error (InvalidArgument) if the cluster has not reached the format level.</summary>
     public Error? Require(byte level) => metadata.Image.Level < level ? UnsupportedFormat() : null;

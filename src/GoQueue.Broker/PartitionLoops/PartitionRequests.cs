@@ -129,7 +129,7 @@ internal sealed class PartitionRequests(
         CancellationToken cancellationToken
     ) =>
         !partitions.TryGet(partition, out PartitionLoop? loop, out Error error) ? new(OperationReply.Refused(error))
-        : formats.Check(operation.Kind) is { } tooNew ? new(OperationReply.Refused(tooNew))
+        : formats.Check(operation) is { } tooNew ? new(OperationReply.Refused(tooNew))
         : operations.HandleAsync(new OperationCall(loop, operation, cancellationToken));
 
     /// <summary>Adds the operations on the log itself.</summary>

@@ -46,6 +46,12 @@ public readonly record struct DeadLetterHeaders(string Reason, string Group, str
         };
     }
 
+    /// <summary>Returns the number of failed attempts, or 0 if the message does not state it.</summary>
+    public static int AttemptsOf(in Record deadLetter) =>
+        int.TryParse(TextOf(deadLetter, "goqueue-dlq-attempts"u8), NumberStyles.None, CultureInfo.InvariantCulture, out int attempts)
+            ? attempts
+            : 0;
+
     /// <summary>Returns the headers for the redriven message: removes the dead-letter headers and increments the redrive count.</summary>
     /// <param name="place">The dead-lettered message as topic/partition/offset, which links both messages into one trace.</param>
     /// <param name="targetGroup">The only group that receives the message; null for all groups.</param>

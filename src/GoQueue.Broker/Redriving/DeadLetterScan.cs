@@ -2,6 +2,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Core.Text;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Redriving;
@@ -20,10 +21,7 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
     /// <summary>The number of offsets per group state query.</summary>
     private const int OffsetsPerQuery = 10_000;
 
-    public static string Shorten(string reason) =>
-        reason.Length <= LongestReason
-            ? reason
-            : reason[..(char.IsLowSurrogate(reason[LongestReason]) ? LongestReason - 1 : LongestReason)];
+    public static string Shorten(string reason) => BoundedText.Cut(reason, LongestReason);
 
     /// <summary>Visits each message once, in partition and offset order. Errors: those of a fetch.</summary>
     /// <param name="ends">The end offset per partition; null reads to the current end.</param>

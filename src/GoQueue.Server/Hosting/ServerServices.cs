@@ -5,6 +5,7 @@ using GoQueue.Server.Api.Cluster;
 using GoQueue.Server.Api.DeadLetters;
 using GoQueue.Server.Api.Delayed;
 using GoQueue.Server.Api.Groups;
+using GoQueue.Server.Api.Jobs;
 using GoQueue.Server.Api.Monitoring;
 using GoQueue.Server.Api.Node;
 using GoQueue.Server.Api.Plans;
@@ -53,6 +54,7 @@ internal static class ServerServices
         services.AddFeature<GroupCalls>();
         services.AddFeature<GroupDeclarationCalls>();
         services.AddFeature<PurgeCalls>();
+        services.AddFeature<JobCalls>();
         services.AddFeature<TraceCalls>();
         services.AddFeature<MonitoringCalls>();
         services.AddFeature<TenantCalls>();

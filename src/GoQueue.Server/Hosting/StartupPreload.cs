@@ -15,6 +15,7 @@ internal static class StartupPreload
         GC.KeepAlive(V1.ClusterReflection.Descriptor);
         GC.KeepAlive(V1.NodesReflection.Descriptor);
         GC.KeepAlive(V1.RedrivesReflection.Descriptor);
+        GC.KeepAlive(V1.JobsReflection.Descriptor);
         GC.KeepAlive(V1.TransactionsReflection.Descriptor);
         GC.KeepAlive(MetadataImage.Empty);
     }

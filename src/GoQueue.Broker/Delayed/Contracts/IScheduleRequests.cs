@@ -46,7 +46,20 @@ public interface IScheduleRequests
     /// <summary>Deletes a schedule, which publishes nothing after this succeeds. Errors: UnknownSchedule.</summary>
     ValueTask<Error> DeleteAsync(TopicImage topic, string name, CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Pauses, resumes or runs a schedule. Pausing and resuming are idempotent. Errors: UnknownSchedule, InvalidArgument (below format
+    /// level 3), and those of a publish.
+    /// </summary>
+    /// <param name="runId">If it equals the id of the latest manual run, nothing is published. Null always publishes.</param>
+    ValueTask<Result<ScheduleDescription>> ControlAsync(
+        TopicImage topic,
+        string name,
+        ScheduleAction action,
+        string? runId,
+        CancellationToken cancellationToken
+    );
+
     /// <summary>Returns a rule's next occurrences. The schedule need not exist. Errors: InvalidArgument.</summary>
-    /// <param name="first">The pending run of an existing schedule; null starts from now.</param>
+    /// <param name="first">The pending run of an existing schedule; null starts from now. A paused schedule has None and no runs.</param>
     Result<UnixMillis[]> Preview(ScheduleRule rule, UnixMillis? first, int count);
 }

@@ -16,4 +16,10 @@ public sealed record ScheduleDescription(
 {
     /// <summary>The user or address that created the schedule; null if unknown.</summary>
     public string? Producer { get; init; }
+
+    /// <summary>A paused schedule has no next run.</summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>When the schedule last published its message; None if that is not known.</summary>
+    public UnixMillis LastRun { get; init; } = UnixMillis.None;
 }

@@ -80,6 +80,13 @@ internal readonly record struct RecurringQuery(string Name)
             to.WriteBlob(ProducerHeader.Encode(producer));
         }
 
+        // Only a cluster at format level 3 has such schedules, so older nodes never receive these fields.
+        foreach (RecurringSchedule schedule in schedules.Any(static one => one.HasStatus) ? schedules : [])
+        {
+            to.WriteBoolean(schedule.IsPaused);
+            to.WriteInt64(schedule.LastRun.Value);
+        }
+
         return OperationReply.Of(to.WrittenMemory);
     }
 
@@ -98,6 +105,18 @@ internal readonly record struct RecurringQuery(string Name)
             )
             {
                 Producer = from.ReadBlob(ProducerHeader.MaxBytes) is { IsEmpty: false } producer ? Encoding.UTF8.GetString(producer) : null,
+            };
+        }
+
+        bool hasStatus = !from.IsAtEnd;
+        for (int i = 0; hasStatus && i < schedules.Length; i++)
+        {
+            bool isPaused = from.ReadBoolean();
+            schedules[i] = schedules[i] with
+            {
+                IsPaused = isPaused,
+                LastRun = new UnixMillis(from.ReadInt64()),
+                NextRun = isPaused ? UnixMillis.None : schedules[i].NextRun,
             };
         }
 

@@ -91,6 +91,83 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
         }
     }
 
+    /// <summary>Pauses, resumes or runs a schedule, and returns it if it exists.</summary>
+    public async ValueTask<OperationReply> ControlAsync(PartitionLoop partition, ScheduleControl control)
+    {
+        await loop.Begun;
+        await gate.WaitAsync();
+        try
+        {
+            // A concurrent run would change the status that the record repeats.
+            return await loop.WhileSuspendedAsync(partition, () => ControlLockedAsync(partition, control));
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
+
+    private async Task<OperationReply> ControlLockedAsync(PartitionLoop partition, ScheduleControl control)
+    {
+        LeaderEpoch leadership = partition.LeadingEpoch;
+        if (!(await KnownAsync(partition, control.Name)).TryGet(out RecurringSchedule[]? schedules, out Error error))
+        {
+            return OperationReply.Refused(error);
+        }
+
+        UnixMillis now = Now;
+        if (schedules is not [var known, ..] || Change(known, control, now) is not { } changed)
+        {
+            return await CommittedAsync(partition, leadership, RecurringQuery.Reply(schedules, hasMessages: false));
+        }
+
+        bool isRun = control.Action == ScheduleAction.Run;
+        if (isRun && await ChargeRunAsync(partition.Partition.Topic, known) is { } exceeded)
+        {
+            return OperationReply.Refused(exceeded);
+        }
+
+        SharedBuffer records = isRun ? ScheduleRecords.RunNow(changed, now) : ScheduleRecords.Changed(changed, now);
+        PublishReceipt receipt = await partition.AppendStateAsync(records, leadership);
+        loop.Expect(partition, isRun ? now : changed.DueAt); // even if the outcome is unknown, the records may be stored
+        return receipt.IsOk ? RecurringQuery.Reply([changed], hasMessages: false) : OperationReply.Refused(receipt.Error);
+    }
+
+    /// <summary>Returns the schedule after an action, or null if the action has already taken effect.</summary>
+    private static RecurringSchedule? Change(RecurringSchedule known, ScheduleControl control, UnixMillis now) =>
+        control.Action switch
+        {
+            ScheduleAction.Pause when !known.IsPaused => known with { IsPaused = true },
+            ScheduleAction.Resume when known.IsPaused => known with
+            {
+                IsPaused = false,
+                DueAt = Recurrence.Of(ScheduleRules.Read(known.Rule.Span), out _).Next(now)
+                    ?? new UnixMillis(DeliveredMessages.LatestDue - 1),
+            },
+            ScheduleAction.Run when control.RunId == 0 || control.RunId != known.ManualRunId => known with
+            {
+                LastRun = now,
+                ManualRunId = control.RunId,
+            },
+            _ => null,
+        };
+
+    private async ValueTask<Error?> ChargeRunAsync(TopicId topic, RecurringSchedule schedule)
+    {
+        if (full.CheckDelayed(topic) is { } exceeded)
+        {
+            return exceeded;
+        }
+
+        if (await full.ChargeAsync(topic, 0) > TimeSpan.Zero)
+        {
+            return new Error(ErrorCode.Overloaded, "the tenant has exceeded its publish rate; retry");
+        }
+
+        await full.ChargeAsync(topic, schedule.Batch.Length);
+        return null;
+    }
+
     private async ValueTask<OperationReply> CreateLockedAsync(PartitionLoop partition, RecurringOperation operation, UnixMillis now)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
@@ -163,7 +240,7 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
         UnixMillis now = Now;
         bool keepsRun = old.DueAt <= now || old.Rule.Span.SequenceEqual(ScheduleRules.Write(operation.Rule));
         UnixMillis first = keepsRun ? old.DueAt : Recurrence.Of(operation.Rule, out _).Next(now) ?? now;
-        return await StoreAsync(partition, leadership, operation, first, id);
+        return await StoreAsync(partition, leadership, operation, first, old);
     }
 
     private async Task<OperationReply> StoreAsync(
@@ -171,7 +248,7 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
         LeaderEpoch leadership,
         RecurringOperation operation,
         UnixMillis first,
-        Offset? replaced
+        RecurringSchedule? replaced
     )
     {
         byte[] rule = ScheduleRules.Write(operation.Rule);
@@ -181,7 +258,11 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
             leadership
         );
         loop.Expect(partition, first); // even if the outcome is unknown, the record may be stored
-        RecurringSchedule made = new(receipt.BaseOffset, operation.Name, rule, batch, first, default, default);
+        RecurringSchedule made = new(receipt.BaseOffset, operation.Name, rule, batch, first, default, default)
+        {
+            IsPaused = replaced?.IsPaused ?? false,
+            LastRun = replaced?.LastRun ?? UnixMillis.None,
+        };
         return receipt.IsOk ? RecurringQuery.Reply([made], hasMessages: true) : OperationReply.Refused(receipt.Error);
     }
 

@@ -173,6 +173,33 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             : error;
     }
 
+    public async ValueTask<Result<ScheduleDescription>> ControlAsync(
+        TopicImage topic,
+        string name,
+        ScheduleAction action,
+        string? runId,
+        CancellationToken cancellationToken
+    )
+    {
+        if (formats.Require(FormatLevel.Three) is { } tooEarly)
+        {
+            return tooEarly;
+        }
+
+        if (!(await GetAsync(topic, name, cancellationToken)).TryGet(out ScheduleDescription? known, out Error error))
+        {
+            return error;
+        }
+
+        ScheduleControl control = new(name, action, runId is null ? 0 : IdHash.Of(Encoding.UTF8.GetBytes(runId)).Low | 1);
+        return await ControlAsync(new TopicPartition(topic.Id, known.Partition), control, cancellationToken) switch
+        {
+            { IsOk: false } failed => failed.Error,
+            { Value: [var changed, ..] } => changed,
+            _ => Unknown(topic, name),
+        };
+    }
+
     public Result<UnixMillis[]> Preview(ScheduleRule rule, UnixMillis? first, int count)
     {
         UnixMillis now = UnixMillis.From(time);
@@ -183,12 +210,26 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
 
         Recurrence recurrence = Recurrence.Of(meant, out _);
         List<UnixMillis> runs = [];
-        for (UnixMillis? next = first ?? recurrence.Next(now); next is { } run && runs.Count < count; next = recurrence.Next(run))
+        for (
+            UnixMillis? next = first ?? recurrence.Next(now);
+            next is { IsNone: false } run && runs.Count < count;
+            next = recurrence.Next(run)
+        )
         {
             runs.Add(run);
         }
 
         return runs.ToArray();
+    }
+
+    private async Task<Result<ScheduleDescription[]>> ControlAsync(
+        TopicPartition partition,
+        ScheduleControl control,
+        CancellationToken cancellationToken
+    )
+    {
+        using OperationReply reply = await routes.OperateAsync(partition, control.ToOperation(), cancellationToken);
+        return Read(reply, partition.Partition);
     }
 
     private Result<ScheduleRule> Check(ScheduleRule rule)
@@ -221,6 +262,15 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         if (!stored.IsOk || moved.Length == 0)
         {
             return stored;
+        }
+
+        if (
+            Array.Exists(moved, static old => old.IsPaused)
+            && await ControlAsync(home, new ScheduleControl(operation.Name, ScheduleAction.Pause, 0), CancellationToken.None)
+                is { IsOk: false } unpaused
+        )
+        {
+            return unpaused.Error;
         }
 
         foreach (ScheduleDescription old in moved)

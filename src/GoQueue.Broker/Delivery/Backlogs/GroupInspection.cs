@@ -111,7 +111,14 @@ internal static class GroupInspection
     private static GroupMessages Of(GroupCursor cursor, GroupMessagesQuery query)
     {
         OffsetRange[] settled = [.. cursor.Settled.Where(range => range.End > query.From && range.First < query.UpTo).Take(MaxRanges)];
-        FailedMessages[] failed = [.. cursor.Failures.Where(run => run.End > query.From && run.First < query.UpTo).Take(MaxRanges)];
+        FailedMessages[] failed =
+        [
+            .. cursor
+                .FailuresFrom(query.From)
+                .TakeWhile(run => run.First < query.UpTo)
+                .Where(static run => run.Kind != FailureKind.Cancelled)
+                .Take(MaxRanges),
+        ];
         Offset known = Offset.Min(
             settled.Length == MaxRanges ? settled[^1].End : query.UpTo,
             failed.Length == MaxRanges ? failed[^1].End : query.UpTo

@@ -35,7 +35,7 @@ internal sealed class GroupLag(
         {
             while (await timer.WaitForNextTickAsync(cancellationToken))
             {
-                environment.Metrics.Groups.Lag = await CountAsync(cancellationToken);
+                await MeasureAsync(cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
@@ -44,7 +44,16 @@ internal sealed class GroupLag(
         }
     }
 
-    private async Task<IReadOnlyList<Measurement<long>>> CountAsync(CancellationToken cancellationToken)
+    private static Measurement<long>[] ToMeasurements(SortedDictionary<(string Group, string Topic), long> counts) =>
+        [
+            .. counts.Select(static count => new Measurement<long>(
+                count.Value,
+                new KeyValuePair<string, object?>("group", count.Key.Group),
+                new KeyValuePair<string, object?>("topic", count.Key.Topic)
+            )),
+        ];
+
+    private async Task MeasureAsync(CancellationToken cancellationToken)
     {
         OffsetRegistry offsets = metadata.Image.Offsets;
         PartitionLoop[] led =
@@ -53,14 +62,20 @@ internal sealed class GroupLag(
                 .InOrder()
                 .Where(loop => loop.LeadingEpoch != LeaderEpoch.None && (loop.HasGroups || offsets.In(loop.Partition).Any())),
         ];
-        Result<(GroupId Group, long Messages)[]>[] counts = new Result<(GroupId, long)[]>[led.Length];
+        Result<(GroupId Group, long Messages, long Failed)[]>[] counts = new Result<(GroupId, long, long)[]>[led.Length];
         await TaskWaiting.AllAsync(
             led.Select(
                 async (loop, i) =>
                     counts[i] = await loop.InspectAsync(state =>
                         offsets
                             .CursorsIn(loop.Partition, state, loop.StableEnd)
-                            .Select(cursor => (cursor.Key, new GroupBacklog(state, cursor.Value).Count(loop.LogStart, loop.StableEnd)))
+                            .Select(cursor =>
+                                (
+                                    cursor.Key,
+                                    new GroupBacklog(state, cursor.Value).Count(loop.LogStart, loop.StableEnd),
+                                    cursor.Value.FailureCounts.Failed
+                                )
+                            )
                             .ToArray()
                     )
             )
@@ -68,23 +83,25 @@ internal sealed class GroupLag(
 
         MetadataImage image = metadata.Image;
         SortedDictionary<(string Group, string Topic), long> lags = [];
+        SortedDictionary<(string Group, string Topic), long> retrying = [];
         List<(GroupId Group, TopicPartition Partition)> read = [];
         for (int i = 0; i < led.Length; i++)
         {
             if (
-                !counts[i].TryGet(out (GroupId Group, long Messages)[]? groups, out _)
+                !counts[i].TryGet(out (GroupId Group, long Messages, long Failed)[]? groups, out _)
                 || !image.TryGetTopic(led[i].Partition.Topic, out TopicImage? topic)
             )
             {
                 continue;
             }
 
-            foreach ((GroupId id, long messages) in groups)
+            foreach ((GroupId id, long messages, long failed) in groups)
             {
                 if (image.TryGetGroup(id, out GroupImage? group))
                 {
                     long live = await Backlog.WithoutExpiredAsync(routes, led[i].Partition, id, messages, cancellationToken);
                     lags[(group.Name, topic.Name)] = lags.GetValueOrDefault((group.Name, topic.Name)) + live;
+                    retrying[(group.Name, topic.Name)] = retrying.GetValueOrDefault((group.Name, topic.Name)) + Math.Min(failed, live);
                     read.Add((id, led[i].Partition));
                 }
             }
@@ -95,13 +112,7 @@ internal sealed class GroupLag(
             lags[(group, topic)] = lags.GetValueOrDefault((group, topic)) + messages;
         }
 
-        return
-        [
-            .. lags.Select(lag => new Measurement<long>(
-                lag.Value,
-                new KeyValuePair<string, object?>("group", lag.Key.Group),
-                new KeyValuePair<string, object?>("topic", lag.Key.Topic)
-            )),
-        ];
+        environment.Metrics.Groups.Lag = ToMeasurements(lags);
+        environment.Metrics.Groups.Retrying = ToMeasurements(retrying);
     }
 }

@@ -8,6 +8,7 @@ using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Topics;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
@@ -96,7 +97,10 @@ internal sealed class DeadLetters(
             run.History.Failures,
             messages.Reason,
             UnixMillis.From(time)
-        );
+        )
+        {
+            KeepsAttemptLimit = metadata.Image.Level >= FormatLevel.Three,
+        };
         if (source.StableEnd < run.End)
         {
             // A new leader sees rejections in the log before it knows the high watermark. An empty read would wrongly suggest that the
@@ -298,13 +302,17 @@ internal sealed class DeadLetters(
 
     private readonly record struct Origin(string Topic, PartitionIndex Partition, string Group, int Attempts, string Reason, UnixMillis Now)
     {
+        public bool KeepsAttemptLimit { get; init; }
+
         public RecordHeader[] HeadersOf(in Record record)
         {
             List<RecordHeader> headers = [];
             foreach (RecordHeaderView header in record.Headers)
             {
                 string key = Encoding.UTF8.GetString(header.Key);
-                if (key != RecordTtl.HeaderName) // drop the TTL so that the message remains available for inspection
+                // An older release has stored any value under this name, which the dead-letter topic would now reject.
+                bool isUnusable = key == AttemptLimit.HeaderName && (!KeepsAttemptLimit || AttemptLimit.Parse(header.Value) == 0);
+                if (key != RecordTtl.HeaderName && !isUnusable) // drop the TTL so that the message remains available for inspection
                 {
                     headers.Add(new RecordHeader(key, header.Value.ToArray(), header.ValueIsNull));
                 }

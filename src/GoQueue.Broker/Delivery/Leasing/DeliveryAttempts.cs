@@ -23,6 +23,19 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <summary>Whether the next attempt is the last and must be isolated; see <see cref="PoisonIsolation"/>.</summary>
     public bool IsSuspect { get; init; }
 
+    /// <summary>Whether a consumer has snoozed the messages. Retention then treats them like failed ones.</summary>
+    public bool WasSnoozed { get; init; }
+
+    /// <summary>The messages' own <see cref="AttemptLimit"/>, or 0. It is read from each message when the message is leased.</summary>
+    public int Limit { get; init; }
+
+    /// <summary>Whether the group's cursor has a failed range for the messages.</summary>
+    public bool IsDeferred => Failures > 0 || WasSnoozed;
+
+    /// <summary>Returns the failure count at which redelivery stops.</summary>
+    /// <param name="ofGroup">See <see cref="DeliveryServices.MaxFailuresOf"/>. A message cannot restrict an unlimited count.</param>
+    public int MaxFailures(int ofGroup) => Limit > 0 && ofGroup < int.MaxValue ? Limit : ofGroup;
+
     public DeliveryAttempts Delivered() => this with { Deliveries = Deliveries + 1 };
 
     /// <summary>Undoes <see cref="Delivered"/>.</summary>

@@ -38,6 +38,8 @@ internal sealed class DeliveryServices(
 
     public ReleasedDeliveries Released { get; } = new();
 
+    public FormatGate Formats { get; } = new(metadata, environment.Peers);
+
     public OffsetRegistry Offsets => metadata.Image.Offsets;
 
     public DeliveryMetrics Metrics => environment.Metrics.Groups;

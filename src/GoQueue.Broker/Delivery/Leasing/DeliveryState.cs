@@ -1,11 +1,14 @@
+using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Settling;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
@@ -54,6 +57,12 @@ internal sealed class DeliveryState
     /// <summary>Null until a consumer releases a message under a limit. Guarded by <see cref="Gate"/>.</summary>
     public UnwantedReleases? Unwanted { get; set; }
 
+    /// <summary>Null until an operator acts on a job. Guarded by <see cref="Gate"/>.</summary>
+    public JobMarks? Marks { get; set; }
+
+    /// <summary>Guarded by <see cref="Gate"/>.</summary>
+    public RecentOutcomes Outcomes { get; } = new();
+
     public DeliveryUsage Usage { get; } = new();
 
     public DeliveryTracer Tracer { get; }
@@ -82,6 +91,10 @@ internal sealed class DeliveryState
         && Services.Image.TryGetGroup(Group, out GroupImage? image)
         && Services.Image.TryGetTopic(Partition.Partition.Topic, out TopicImage? topic)
         && LeaderRetention.ProtectsRetries(image, topic);
+
+    /// <summary>Returns what the cursor stores about failed messages. Below format level 3, that excludes the error.</summary>
+    public FailedMessages FailureOf(in MessageRun run, int failures, string? error) =>
+        new(run.First, run.End, failures, UnixMillis.None) { Error = Services.Image.Level >= FormatLevel.Three ? error : null };
 
     /// <summary>Wakes waiting polls. The caller holds <see cref="Gate"/>.</summary>
     public void Wake() => Changed?.Invoke();

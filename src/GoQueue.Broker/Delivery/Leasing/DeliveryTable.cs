@@ -274,6 +274,27 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
         return !request.KeepsOrder || delivery.MayBegin ? await delivery.LeaseAsync(request) : NotStarted(partition, request);
     }
 
+    /// <summary>Returns the delivery for a request about single jobs. Errors: UnknownGroup if there is no offset and no start.</summary>
+    /// <param name="start">Set for an action, which also waits for the transactions that were open when the delivery was loaded.</param>
+    internal async ValueTask<Result<GroupDelivery>> OpenForJobsAsync(ILeaderPartition partition, GroupId group, GroupStart? start)
+    {
+        Result<GroupDelivery> opened = await OpenAsync(partition, group, start, 0);
+        if (opened is not { IsOk: true, Value: { Before.Count: > 0 } delivery })
+        {
+            return opened;
+        }
+
+        if (await delivery.MustAwaitOthersAsync())
+        {
+            return start is null
+                ? opened
+                : new Error(ErrorCode.OffsetNotAvailable, "the new partition leader is waiting for open transactions");
+        }
+
+        Drop((partition.Partition, group), delivery);
+        return await OpenForJobsAsync(partition, group, start);
+    }
+
     /// <summary>Loads the delivery if necessary, so that the count includes the durable leases of earlier leaders.</summary>
     private async ValueTask<OperationReply> CountPermitsAsync(PartitionLoop partition, PermitUsageQuery query)
     {
@@ -575,9 +596,10 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
         {
             // Open transactions may settle leased messages, so the leases are restored by the reload that follows them.
             DurableLease[] leased = known.Value.Before.Length == 0 ? services.LeasesOf(place) : [];
+            Dictionary<Offset, int>? limits = leased.Length > 0 ? await DurableLeases.ReadLimitsAsync(partition, leased) : null;
             int isolatedFrom = services.Poison.IsolatedFrom(services.MaxFailuresOf(partition, group));
             return (
-                GroupPosition.Load(place, services.SettledOf(place), leased, now, wall, isOrdered, isolatedFrom),
+                GroupPosition.Load(place, services.SettledOf(place), leased, now, wall, isOrdered, isolatedFrom, limits),
                 place,
                 known.Value.Before
             );

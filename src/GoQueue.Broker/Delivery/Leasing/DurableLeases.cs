@@ -1,6 +1,8 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Core.Records;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Leasing;
@@ -31,7 +33,14 @@ internal static class DurableLeases
 
     /// <summary>Restores the leases under their original receipts. Neighbours are merged, because a receipt can cover a range.</summary>
     /// <param name="now">The monotonic time that corresponds to <paramref name="wall"/>.</param>
-    public static void Restore(GroupLeases leases, GroupCursor cursor, DurableLease[] stored, TimeSpan now, UnixMillis wall)
+    public static void Restore(
+        GroupLeases leases,
+        GroupCursor cursor,
+        DurableLease[] stored,
+        TimeSpan now,
+        UnixMillis wall,
+        IReadOnlyDictionary<Offset, int>? limits
+    )
     {
         for (int at = 0, count; at < stored.Length; at += count)
         {
@@ -40,7 +49,11 @@ internal static class DurableLeases
             for (count = 0; at + count < stored.Length; count++)
             {
                 DurableLease next = stored[at + count];
-                if (next != first with { Message = first.Message + count, KeyHash = next.KeyHash } || FailuresOf(next) != failures)
+                if (
+                    next != first with { Message = first.Message + count, KeyHash = next.KeyHash }
+                    || FailuresOf(next) != failures
+                    || LimitOf(next) != LimitOf(first)
+                )
                 {
                     break;
                 }
@@ -48,12 +61,49 @@ internal static class DurableLeases
                 leases.RestoreKey(next.Message, next.KeyHash);
             }
 
-            DeliveryAttempts attempts = new(first.Attempt, failures) { Lane = first.Lane };
+            DeliveryAttempts attempts = new(first.Attempt, failures)
+            {
+                Lane = first.Lane,
+                Limit = LimitOf(first),
+                WasSnoozed = cursor.FailureOf(first.Message) is { Kind: FailureKind.Snoozed },
+            };
             TimeSpan left = TimeSpan.FromMilliseconds(Math.Clamp(first.ExpiresAt.Value - wall.Value, 0, first.DurationMillis));
             leases.Renew(first.Delivery, new MessageRun(first.Message, count, attempts), first.Consumer, now + left);
         }
 
         int FailuresOf(in DurableLease lease) => cursor.FailureOf(lease.Message)?.Failures ?? 0;
+
+        int LimitOf(in DurableLease lease) => limits?.GetValueOrDefault(lease.Message) ?? 0;
+    }
+
+    /// <summary>Reads the attempt limits of leased messages, which the stored leases do not have. Needs no lock.</summary>
+    public static async ValueTask<Dictionary<Offset, int>> ReadLimitsAsync(ILeaderPartition partition, DurableLease[] stored)
+    {
+        Dictionary<Offset, int> limits = [];
+        Offset next = Offset.Zero;
+        foreach (DurableLease lease in stored)
+        {
+            // A failover does not wait for the object store.
+            if (lease.Message < next || partition.Tiered.IsRemote(lease.Message))
+            {
+                continue;
+            }
+
+            if (await partition.Leased.ReadAsync(lease.Message, partition.LogEnd) is { IsOk: true, Value: { } batch })
+            {
+                next = new RecordBatchHeader(batch).NextOffset;
+                using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
+                foreach (Record record in reader)
+                {
+                    if (AttemptLimit.Of(record) is > 0 and int limit)
+                    {
+                        limits[record.Offset] = limit;
+                    }
+                }
+            }
+        }
+
+        return limits;
     }
 
     /// <summary>Returns the parts of the failed ranges that are not leased. Both inputs are sorted.</summary>

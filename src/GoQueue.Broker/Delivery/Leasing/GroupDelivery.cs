@@ -1,4 +1,5 @@
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.Limits;
@@ -76,6 +77,7 @@ internal sealed class GroupDelivery : IHeldMessages
         DeliveryActivity activity = new(services.Activity, group, partition.Partition.Topic);
         Ender = new MessageEnder(state, durable, open, postponed, activity);
         Settler = new LeaseSettler(state, durable, open, Ender, activity);
+        Jobs = new JobControl(state, loaded, Settler, Ender, open, activity);
         watch = new ReadinessWatch(state, open, Advance);
         state.Changed = watch.Update;
         state.ReadyLanes = watch.ReadyLanes;
@@ -84,6 +86,8 @@ internal sealed class GroupDelivery : IHeldMessages
     public LeaseSettler Settler { get; }
 
     public MessageEnder Ender { get; }
+
+    public JobControl Jobs { get; }
 
     public LeaderEpoch Leadership => state.Leadership;
 
@@ -275,6 +279,11 @@ internal sealed class GroupDelivery : IHeldMessages
             Ender.DeadLetterDue();
         }
 
+        if (Before.Count == 0)
+        {
+            Jobs.Tick();
+        }
+
         (review ??= new WaitingMessageReview(state)).Tick();
         byLane.MeasureSettledAhead();
         state.Settlements.Flush();
@@ -301,6 +310,7 @@ internal sealed class GroupDelivery : IHeldMessages
         lock (gate)
         {
             leases.Abandon();
+            Jobs.Abandon();
             state.Limiter?.Abandon();
             watch.Close();
         }
@@ -503,7 +513,7 @@ internal sealed class GroupDelivery : IHeldMessages
                 expiresAt = state.Now + (poll.Visibility > PollBudget.Confirmation ? poll.Visibility : PollBudget.Confirmation);
             }
 
-            leases.Reschedule(poll.Delivery, expiresAt);
+            leases.Reschedule(poll.Delivery, expiresAt, state.Now);
             return true;
         }
     }

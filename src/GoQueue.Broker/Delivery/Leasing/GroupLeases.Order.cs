@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
@@ -190,6 +191,36 @@ internal sealed partial class GroupLeases
                 End(message);
             }
         }
+    }
+
+    /// <summary>Ends the backoff of some messages, wherever they wait. Takes time in proportion to all waiting messages.</summary>
+    public void EndBackoffs(ObsoleteOffsets messages)
+    {
+        Backoffs.End(messages);
+        foreach (KeyOrderState state in keyStates.Values)
+        {
+            state.EndBackoffs(messages);
+        }
+
+        foreach (Offset message in failedBefore.Keys.Where(message => messages.Contains(message, out _)).ToArray())
+        {
+            failedBefore[message] = (failedBefore[message].History, TimeSpan.Zero);
+        }
+    }
+
+    /// <summary>Queues a scanned message instead of leasing it, without letting a later message of its key overtake it.</summary>
+    /// <param name="known">Null for a message that is scanned for the first time.</param>
+    public void Postpone(long? key, Offset message, DeliveryAttempts? known, TimeSpan now, TimeSpan until)
+    {
+        if (known is not null || !IsOrdered)
+        {
+            Wait(new MessageRun(message, 1, known ?? default), until);
+            return;
+        }
+
+        (DeliveryAttempts history, TimeSpan backoffEnds) = failedBefore.GetValueOrDefault(message);
+        failedBefore[message] = (history, backoffEnds > until ? backoffEnds : until);
+        TryBegin(key, message, 0, now, out _);
     }
 
     /// <summary>Discards all messages below the position, blocked or not.</summary>

@@ -87,6 +87,20 @@ internal sealed partial class GroupLeases
             .Where(lease => lease.End > from && lease.First < upTo)
             .OrderBy(static lease => lease.First);
 
+    /// <summary>Returns the lease of a delivery that holds a message, or null.</summary>
+    public Lease? Find(long delivery, Offset message)
+    {
+        foreach (Lease lease in deliveries.GetValueOrDefault(delivery) ?? [])
+        {
+            if (lease.First <= message && message < lease.End)
+            {
+                return lease;
+            }
+        }
+
+        return null;
+    }
+
     public IEnumerable<OffsetRange> Leased() =>
         deliveries.Values.SelectMany(static parts => parts, static (_, lease) => new OffsetRange(lease.First, lease.End));
 
@@ -284,17 +298,19 @@ internal sealed partial class GroupLeases
     }
 
     /// <summary>Leases messages again under the same receipt without counting a new delivery.</summary>
-    public void Renew(long delivery, in MessageRun run, string consumer, TimeSpan expiresAt)
+    public Lease Renew(long delivery, in MessageRun run, string consumer, TimeSpan expiresAt)
     {
         Keys?.Renewed(run);
-        Add(delivery, run with { History = run.History with { Deliveries = run.History.Deliveries - 1 } }, consumer, expiresAt);
+        return Add(delivery, run with { History = run.History with { Deliveries = run.History.Deliveries - 1 } }, consumer, expiresAt);
     }
 
     /// <summary>Sets the expiry of all leases of a delivery.</summary>
-    public void Reschedule(long delivery, TimeSpan expiresAt)
+    /// <param name="startedAt">Set when the delivery starts.</param>
+    public void Reschedule(long delivery, TimeSpan expiresAt, TimeSpan? startedAt = null)
     {
         foreach (Lease lease in Of(delivery))
         {
+            lease.StartedAt ??= startedAt;
             Schedule(lease, expiresAt);
         }
     }
@@ -438,7 +454,11 @@ internal sealed partial class GroupLeases
             lease.Count = (int)(first - lease.First);
             if (behind > 0)
             {
-                Lease rest = new(lease.Delivery, first + count, behind, lease.History, lease.Consumer);
+                Lease rest = new(lease.Delivery, first + count, behind, lease.History, lease.Consumer)
+                {
+                    StartedAt = lease.StartedAt,
+                    Progress = lease.Progress,
+                };
                 parts.Add(rest);
                 Schedule(rest, lease.ExpiresAt);
             }

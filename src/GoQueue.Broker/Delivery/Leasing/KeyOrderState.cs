@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery.Leasing;
@@ -25,4 +26,19 @@ internal sealed class KeyOrderState
     }
 
     public void Next() => blocked!.Dequeue();
+
+    public void EndBackoffs(ObsoleteOffsets messages)
+    {
+        if (!HasBlocked || !blocked!.UnorderedItems.Any(one => messages.Contains(one.Priority, out _)))
+        {
+            return;
+        }
+
+        ((MessageRun Message, TimeSpan Until) Element, Offset Priority)[] all = [.. blocked.UnorderedItems];
+        blocked.Clear();
+        foreach (((MessageRun message, TimeSpan until), Offset offset) in all)
+        {
+            Hold(message, messages.Contains(offset, out _) ? TimeSpan.Zero : until);
+        }
+    }
 }

@@ -19,4 +19,10 @@ internal sealed class Lease(long delivery, Offset first, int count, in DeliveryA
 
     /// <summary>The monotonic time at which the messages become available for redelivery.</summary>
     public TimeSpan ExpiresAt { get; set; }
+
+    /// <summary>The monotonic time of the delivery; null until the poll responds, and for a restored lease.</summary>
+    public TimeSpan? StartedAt { get; set; }
+
+    /// <summary>What the consumer last reported with an extension.</summary>
+    public string? Progress { get; set; }
 }

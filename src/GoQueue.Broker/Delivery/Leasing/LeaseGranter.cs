@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Visibility;
@@ -66,7 +67,12 @@ internal sealed class LeaseGranter(DeliveryState state)
     {
         if (run.Count > 0)
         {
-            poll.Add(leases.Add(poll.Delivery, run, poll.Request.Consumer, TimeSpan.MaxValue));
+            for (MessageRun rest = run, same; rest.Count > 0; rest = rest with { First = same.End, Count = rest.Count - same.Count })
+            {
+                same = poll.Dropped.WithLimit(rest);
+                poll.Add(leases.Add(poll.Delivery, same, poll.Request.Consumer, TimeSpan.MaxValue));
+            }
+
             if (run.History is { Failures: > 0, IsSuspect: false } && !poll.Request.IsSweep && poll.Visibility != LeaseRequest.Forever)
             {
                 services.Poison.NoteRetry(state.Group, poll.Request.Consumer, poll.Visibility, state.Now);
@@ -81,7 +87,7 @@ internal sealed class LeaseGranter(DeliveryState state)
         List<OffsetRange> found = [];
         List<OffsetRange> empty = [];
         MessageOffsets.AddTo(found, slices, from, upTo, empty);
-        if ((leases.IsOrdered && known is null) || leases.Keys is not null)
+        if ((leases.IsOrdered && known is null) || leases.Keys is not null || state.Marks?.Affects(from, upTo) is true)
         {
             upTo = LeaseByKey(poll, slices, from, upTo, known);
             found.Clear();
@@ -144,6 +150,11 @@ internal sealed class LeaseGranter(DeliveryState state)
                         return Offset.Min(record.Offset, upTo);
                     }
 
+                    if (state.Marks is { } marks && TryPass(marks, record, known, now))
+                    {
+                        continue;
+                    }
+
                     DeliveryAttempts attempts = known ?? default;
                     poll.Dropped.Check(record);
                     if (poll.Dropped.Includes(record.Offset, known ?? leases.HistoryOf(record.Offset)))
@@ -172,6 +183,25 @@ internal sealed class LeaseGranter(DeliveryState state)
 
         Lease(poll, leased);
         return upTo;
+    }
+
+    /// <summary>Ends a message that an action has settled, or postpones one that an action is changing. Returns false for others.</summary>
+    private bool TryPass(JobMarks marks, in Record record, DeliveryAttempts? known, TimeSpan now)
+    {
+        if (marks.AreSettled(record.Offset, record.Offset.Next))
+        {
+            leases.TakeHistory(record.Offset);
+            leases.End(record.Offset, record.Offset.Next);
+            return true;
+        }
+
+        if (marks.IsMarked(record.Offset))
+        {
+            leases.Postpone(leases.KeyOf(record), record.Offset, known, now, now + JobMarks.Recheck);
+            return true;
+        }
+
+        return false;
     }
 
     private bool TryFollow(Poll poll, Offset leased, Offset upTo, out MessageRun next)

@@ -157,8 +157,20 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
                         return default;
                     }
 
+                    if (state.Marks?.AreSettled(run.First, run.End) is true)
+                    {
+                        leases.End(run.First, run.End);
+                        reads--;
+                        continue;
+                    }
+
                     long? key = run.Count == 1 ? leases.KeyOf(run.First) : null;
-                    if (run.Count <= room && poll.Carries(run) && (leases.Keys is null || key is not null))
+                    if (
+                        run.Count <= room
+                        && poll.Carries(run)
+                        && (leases.Keys is null || key is not null)
+                        && state.Marks?.Affects(run.First, run.End) is not true
+                    )
                     {
                         leased = leases.TryAdmit(key, run, state.Now) ? run.First : Offset.None;
                         granter.Lease(poll, leased.IsNone ? default : run);

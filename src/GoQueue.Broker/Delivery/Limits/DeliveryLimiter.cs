@@ -43,6 +43,7 @@ internal sealed class DeliveryLimiter(
     private int reported; // the lease count that the coordinator has
     private (DeliveryLimit Limit, TimeSpan At) denial;
     private TimeSpan? unsavedRate; // when the bucket of a slow group-wide rate is full again
+    private RateBucket spent = RateBucket.Full; // this partition's share of a slow rate with a burst
     private bool isReporting;
     private bool isWaiting;
     private bool isAbandoned;
@@ -94,7 +95,8 @@ internal sealed class DeliveryLimiter(
             Invariant.Check(reserved >= 0 && unused >= 0, "a poll uses at most the permits that it has reserved", reserved, unused);
             if (poll is { Permits: not null, Messages: > 0 } && services.SettingsOf(group).Rate is var rate && RateBucket.IsSlow(rate))
             {
-                unsavedRate = RateBucket.Full.Take(rate, poll.Messages, Now).FullAt;
+                spent = (rate is { Burst: > 0 } ? spent : RateBucket.Full).Take(rate, poll.Messages, Now).Adjust(rate, Now);
+                unsavedRate = spent.FullAt;
             }
             limit =
                 poll.Request.IsSweep || poll.Messages == poll.Request.MaxMessages ? DeliveryLimit.None
@@ -115,9 +117,10 @@ internal sealed class DeliveryLimiter(
     {
         unused += run.Count;
         leases.Keys?.Refund(run);
-        if (RateBucket.IsSlow(services.SettingsOf(group).Rate))
+        if (services.SettingsOf(group).Rate is var rate && RateBucket.IsSlow(rate))
         {
-            unsavedRate = Now;
+            spent = spent.Refund(rate, run.Count, Now);
+            unsavedRate = rate is { Burst: > 0 } && spent.FullAt > Now ? spent.FullAt : Now;
         }
     }
 

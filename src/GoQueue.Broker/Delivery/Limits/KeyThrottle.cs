@@ -208,6 +208,10 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
             ? []
             : keys.Values.SelectMany(static key => key.Lanes).Select(static lane => new OffsetRange(lane.First, lane.First.Next));
 
+    /// <summary>Returns all parked messages, in no order.</summary>
+    public IEnumerable<OffsetRange> AllParked() =>
+        Parked == 0 ? [] : keys.Values.SelectMany(static key => key.Lanes).SelectMany(static lane => lane.Ranges());
+
     /// <summary>Releases the next parked messages of each key while they are obsolete. They use no capacity.</summary>
     public void Release(ObsoleteOffsets obsolete)
     {
@@ -288,7 +292,7 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
             ReleaseNext(key, key.Choose(floor, Shares, now), floor);
         }
 
-        if (key.Runs > 0 && key.Bucket.NextTokenAt is var at && at > now && at < key.TimerAt)
+        if (key.Runs > 0 && key.Bucket.NextTokenAt(rate) is var at && at > now && at < key.TimerAt)
         {
             hasNews |= !(NextEvent <= at);
             timers.Enqueue(key, key.TimerAt = at);

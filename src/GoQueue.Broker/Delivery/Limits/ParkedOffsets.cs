@@ -28,6 +28,20 @@ internal sealed class ParkedOffsets(PriorityLane lane, ParkedOffsets? next)
             )
         );
 
+    /// <summary>Returns the runs, in no order.</summary>
+    public IEnumerable<OffsetRange> Ranges()
+    {
+        if (newestCount > 0)
+        {
+            yield return new OffsetRange(new Offset(newest), new Offset(newest + newestCount));
+        }
+
+        foreach ((int count, long first) in older?.UnorderedItems ?? Enumerable.Empty<(int, long)>())
+        {
+            yield return new OffsetRange(new Offset(first), new Offset(first + count));
+        }
+    }
+
     public void Add(Offset message)
     {
         if (newestCount > 0 && (message.Value != newest + newestCount || newestCount == int.MaxValue))

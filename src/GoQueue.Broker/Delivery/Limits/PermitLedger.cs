@@ -172,7 +172,10 @@ internal sealed class PermitLedger(TimeProvider time)
                 }
                 else
                 {
-                    until = FreeSlots(settings) == 0 || bucket.NextTokenAt > deadline ? deadline : bucket.NextTokenAt;
+                    until =
+                        FreeSlots(settings) == 0 || bucket.NextTokenAt(settings.Rate) > deadline
+                            ? deadline
+                            : bucket.NextTokenAt(settings.Rate);
                     waiters.Add(changed);
                 }
             }

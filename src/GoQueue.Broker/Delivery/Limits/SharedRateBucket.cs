@@ -13,7 +13,7 @@ internal sealed class SharedRateBucket
     private readonly Dictionary<TopicPartition, RateBucket> laterGrants = [];
     private RateBucket bucket = RateBucket.Full;
 
-    public TimeSpan NextTokenAt => bucket.NextTokenAt;
+    public TimeSpan NextTokenAt(DeliveryRate? rate) => bucket.NextTokenAt(rate);
 
     public int Available(DeliveryRate? rate, TimeSpan now) => bucket.Available(rate, now);
 

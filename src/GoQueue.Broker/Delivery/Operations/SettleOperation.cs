@@ -5,6 +5,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
@@ -25,6 +26,9 @@ internal sealed record SettleOperation(
     private const int MaxNameBytes = 1024;
     private const int MaxReasonBytes = 4096;
 
+    /// <summary>Requires format level 3.</summary>
+    public string? Progress { get; init; }
+
     public PartitionOperation ToOperation()
     {
         ArrayBufferWriter<byte> to = new(64 + (Receipts.Count * ReceiptSize));
@@ -39,6 +43,11 @@ internal sealed record SettleOperation(
             to.WriteInt64(receipt.First.Value);
             to.WriteInt32(receipt.Count);
             to.WriteInt64(receipt.Delivery);
+        }
+
+        if (Progress is not null)
+        {
+            to.WriteBlob(EncodeReason(BoundedText.Cut(Progress, SettleRequest.MaxProgressLength)));
         }
 
         return new PartitionOperation(OperationKind.SettleMessages, to.WrittenMemory);
@@ -62,6 +71,7 @@ internal sealed record SettleOperation(
             }
         }
 
+        string? progress = from.IsAtEnd ? null : Encoding.UTF8.GetString(from.ReadBlob(MaxReasonBytes));
         bool fits = from.IsAtEnd && Enum.IsDefined(settlement) && delay is >= -1 and <= int.MaxValue;
         return fits
             ? new SettleOperation(
@@ -72,6 +82,9 @@ internal sealed record SettleOperation(
                 reason.Length > 0 ? reason : null,
                 receipts
             )
+            {
+                Progress = progress,
+            }
             : null;
     }
 

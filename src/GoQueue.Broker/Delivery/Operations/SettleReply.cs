@@ -25,6 +25,20 @@ internal static class SettleReply
             to.WriteBlob(detail.AsSpan(0, Math.Min(detail.Length, MaxDetailBytes)));
         }
 
+        // Only a cluster at format level 3 has cancelled jobs, so older nodes never receive these entries.
+        for (int i = 0; i < outcomes.Count; i++)
+        {
+            if (outcomes[i].Cancelled is { } cancelled)
+            {
+                to.WriteInt32(i);
+                to.WriteInt32(cancelled.Count);
+                foreach (Offset message in cancelled)
+                {
+                    to.WriteInt64(message.Value);
+                }
+            }
+        }
+
         return OperationReply.Of(to.WrittenMemory);
     }
 
@@ -42,6 +56,23 @@ internal static class SettleReply
                 code == ErrorCode.None ? default : new Error(Enum.IsDefined(code) ? code : ErrorCode.Internal, detail),
                 expiresAt
             );
+        }
+
+        while (!from.IsAtEnd && !from.IsBroken)
+        {
+            int index = from.ReadInt32();
+            Offset[] cancelled = new Offset[from.ReadCount(sizeof(long), int.MaxValue)];
+            for (int i = 0; i < cancelled.Length; i++)
+            {
+                cancelled[i] = new Offset(from.ReadNumber());
+            }
+
+            if ((uint)index >= outcomes.Length || cancelled.Length == 0)
+            {
+                return null;
+            }
+
+            outcomes[index] = outcomes[index] with { Cancelled = cancelled };
         }
 
         return from.IsAtEnd ? outcomes : null;

@@ -20,11 +20,15 @@ internal sealed class LeaseSettler(
     DeliveryActivity activity
 )
 {
+    /// <summary>The error that a job shows after its lease has expired.</summary>
+    private const string ExpiryError = "the lease expired before the consumer settled the message";
+
     private readonly Lock gate = state.Gate;
     private readonly GroupLeases leases = state.Leases;
     private readonly GroupView partition = state.Partition;
     private readonly DeliveryServices services = state.Services;
     private readonly HashSet<List<MessageRun>> failing = []; // guarded by gate
+    private readonly HashSet<SettleOperation> settling = new(ReferenceEqualityComparer.Instance); // guarded by gate
     private int expiring; // running tasks that handle expired leases; guarded by gate
 
     public bool IsExpiring
@@ -44,20 +48,35 @@ internal sealed class LeaseSettler(
     public IEnumerable<OffsetRange> Failing =>
         failing.SelectMany(static runs => runs, static (_, run) => new OffsetRange(run.First, run.End));
 
+    /// <summary>The messages of the requests in progress, and those that are <see cref="Failing"/>. The caller holds the gate.</summary>
+    public IEnumerable<OffsetRange> Settling =>
+        settling
+            .SelectMany(static one => one.Receipts, static (_, receipt) => new OffsetRange(receipt.First, receipt.First + receipt.Count))
+            .Concat(Failing);
+
     /// <summary>
     /// Settles messages and returns one outcome per receipt. If settlement fails, the message stays leased or is redelivered.
     /// </summary>
     /// <param name="transaction">Null settles immediately.</param>
     public async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(SettleOperation operation, ProducerIdentity? transaction)
     {
-        List<MessageRun>? failed = operation.Settlement is Settlement.Return or Settlement.Reject or Settlement.Expire ? [] : null;
+        List<MessageRun>? failed = operation.Settlement is Settlement.Return or Settlement.Reject or Settlement.Expire or Settlement.Snooze
+            ? []
+            : null;
         try
         {
             return await SettleAsync(operation, transaction, failed);
         }
         finally
         {
-            EndFailing(failed);
+            lock (gate)
+            {
+                settling.Remove(operation);
+                if (failed is not null)
+                {
+                    failing.Remove(failed);
+                }
+            }
         }
     }
 
@@ -74,12 +93,18 @@ internal sealed class LeaseSettler(
         {
             // A lease without an expiry belongs to a poll in progress.
             Lease[] overdue = ender.MayRetire ? [.. leases.Within(partition.LogStart, position)] : [];
+            List<MessageRun> cancelled = [];
             foreach (Lease lease in overdue.Where(static lease => lease.ExpiresAt < TimeSpan.MaxValue))
             {
                 int count = (int)Math.Min(lease.Count, position - lease.First);
                 MessageRun run = leases.Take(lease.Delivery, lease.First, count, TimeSpan.MinValue).Value;
-                revoked.Add(run with { History = run.History.Failed() });
+                revoked.AddRange(WithoutCancelled(run, cancelled).Select(static one => one with { History = one.History.Failed() }));
                 leases.MarkRevoked(lease.Delivery);
+            }
+
+            if (cancelled.Count > 0)
+            {
+                state.Release(cancelled); // no poll leases them, and JobControl settles them
             }
 
             if (revoked.Count == 0)
@@ -99,6 +124,7 @@ internal sealed class LeaseSettler(
     {
         List<MessageRun>? failed = null;
         List<MessageRun>? lost = null;
+        List<MessageRun>? cancelled = null;
         List<(int Index, string Consumer, bool WasSuspect)>? alone = null; // suspects if their consumers also had leases on other nodes
         lock (gate)
         {
@@ -113,14 +139,23 @@ internal sealed class LeaseSettler(
                     continue;
                 }
                 int others = services.Consumers.CountOf(state.Group, lease.Consumer);
-                int maxFailures = services.MaxFailuresOf(partition, state.Group);
-                (failed ??= []).Add(services.Poison.Expire(state.Group, lease, others, maxFailures, state.Now));
-                if (
-                    !failed[^1].History.IsSuspect
-                    && (services.Poison.MayIsolate(lease, maxFailures) || PoisonIsolation.MayRepeat(lease, maxFailures))
-                )
+                int maxFailures = lease.History.MaxFailures(services.MaxFailuresOf(partition, state.Group));
+                foreach (MessageRun run in WithoutCancelled(new MessageRun(lease.First, lease.Count, lease.History), cancelled ??= []))
                 {
-                    (alone ??= []).Add((failed.Count - 1, lease.Consumer, lease.History.IsSuspect));
+                    (failed ??= []).Add(
+                        services.Poison.Expire(state.Group, lease, others, maxFailures, state.Now) with
+                        {
+                            First = run.First,
+                            Count = run.Count,
+                        }
+                    );
+                    if (
+                        !failed[^1].History.IsSuspect
+                        && (services.Poison.MayIsolate(lease, maxFailures) || PoisonIsolation.MayRepeat(lease, maxFailures))
+                    )
+                    {
+                        (alone ??= []).Add((failed.Count - 1, lease.Consumer, lease.History.IsSuspect));
+                    }
                 }
 
                 activity.LeaseExpired(lease.Consumer, lease.Count);
@@ -131,6 +166,12 @@ internal sealed class LeaseSettler(
                 expiring++;
                 failing.Add(failed);
             }
+        }
+
+        if (cancelled is { Count: > 0 })
+        {
+            state.Limiter?.Update();
+            _ = ender.EndCancelledAsync(cancelled).AsTask();
         }
 
         if (lost is not null)
@@ -163,7 +204,14 @@ internal sealed class LeaseSettler(
             return outcomes;
         }
 
-        List<SettlingMessages> taken = SettlingMessages.Joined(Take(operation, outcomes, failed));
+        List<SettlingMessages> taken = SettlingMessages.Joined(
+            Take(operation, outcomes, failed, transaction is not null, out List<MessageRun>? cancelled)
+        );
+        if (cancelled is { Count: > 0 })
+        {
+            await ender.EndCancelledAsync(cancelled); // if this fails, JobControl settles them later
+        }
+
         if (taken.Count == 0) // every receipt was rejected, extended or released
         {
             if (operation.Settlement == Settlement.Withdraw)
@@ -172,7 +220,8 @@ internal sealed class LeaseSettler(
             }
 
             Receipt[] changed =
-                durable.HasLeases || services.SettingsOf(state.Group).DurableLeases
+                operation.Settlement is Settlement.Extend or Settlement.Withdraw
+                && (durable.HasLeases || services.SettingsOf(state.Group).DurableLeases)
                     ? [.. operation.Receipts.Where((_, i) => outcomes[i].Error.Code == ErrorCode.None)]
                     : [];
             return changed.Length > 0 && await durable.ChangeAsync(changed) is { Code: not ErrorCode.None } unsure
@@ -183,6 +232,12 @@ internal sealed class LeaseSettler(
         if (transaction is { } known)
         {
             await open.EnlistAsync(known, operation, taken, outcomes);
+            return outcomes;
+        }
+
+        if (operation.Settlement == Settlement.Snooze)
+        {
+            await SnoozeAsync(operation, taken, outcomes);
             return outcomes;
         }
 
@@ -217,7 +272,7 @@ internal sealed class LeaseSettler(
                             [.. same],
                             await ReturnAsync(
                                 [.. same.Select(static one => one.Run with { History = one.Run.History.Failed() })],
-                                operation.Delay
+                                operation
                             )
                         )
                     )
@@ -227,7 +282,7 @@ internal sealed class LeaseSettler(
         string reason = operation.Reason
             ?? (
                 operation.Settlement == Settlement.Reject ? "rejected"
-                : over.Exists(one => one.Run.History.Failures + 1 < maxFailures) ? MessageEnder.RetentionReason
+                : over.Exists(one => one.Run.History.Failures + 1 < one.Run.History.MaxFailures(maxFailures)) ? MessageEnder.RetentionReason
                 : "returned too often"
             );
         if (operation.Settlement == Settlement.Expire)
@@ -261,18 +316,28 @@ internal sealed class LeaseSettler(
     }
 
     /// <summary>Takes the messages out of their leases, or renews them.</summary>
-    private List<SettlingMessages> Take(SettleOperation operation, SettleOutcome[] outcomes, List<MessageRun>? failed)
+    /// <param name="cancelled">The cancelled messages whose leases have ended. They are not part of the result.</param>
+    private List<SettlingMessages> Take(
+        SettleOperation operation,
+        SettleOutcome[] outcomes,
+        List<MessageRun>? failed,
+        bool isTransactional,
+        out List<MessageRun>? cancelled
+    )
     {
         Expire();
+        cancelled = null;
         List<SettlingMessages> taken = new(operation.Receipts.Count);
         List<MessageRun>? withdrawn = null;
         TimeSpan now = state.Now;
         lock (gate)
         {
+            settling.Add(operation);
             for (int i = 0; i < operation.Receipts.Count; i++)
             {
                 Receipt receipt = operation.Receipts[i];
                 string consumer = leases.ConsumerOf(receipt.Delivery);
+                Lease? extended = operation.Settlement == Settlement.Extend ? leases.Find(receipt.Delivery, receipt.First) : null;
                 if (!leases.Take(receipt.Delivery, receipt.First, receipt.Count, now).TryGet(out MessageRun run, out Error error))
                 {
                     outcomes[i] = new SettleOutcome(error, UnixMillis.None);
@@ -286,12 +351,34 @@ internal sealed class LeaseSettler(
                     state.Limiter?.Refund(run);
                 }
 
+                Offset[]? stopped = state.Marks?.CancellingIn(run);
+                outcomes[i] = new SettleOutcome(default, UnixMillis.None) { Cancelled = stopped };
                 if (operation.Settlement == Settlement.Withdraw)
                 {
                     (withdrawn ??= []).Add(run);
                     if (state.Limiter is not null)
                     {
                         (state.Unwanted ??= new UnwantedReleases()).Add(run);
+                    }
+                }
+                else if (operation.Settlement != Settlement.Extend && stopped is not null)
+                {
+                    List<MessageRun> others = WithoutCancelled(run, cancelled ??= []);
+                    if (isTransactional)
+                    {
+                        // The transaction must not commit the results of a cancelled job.
+                        outcomes[i] = outcomes[i] with
+                        {
+                            Error = new Error(ErrorCode.LeaseExpired, $"message {stopped[0]} was cancelled"),
+                        };
+                        (withdrawn ??= []).AddRange(others);
+                        continue;
+                    }
+
+                    foreach (MessageRun other in others)
+                    {
+                        taken.Add(new SettlingMessages(other, [i]));
+                        failed?.Add(other);
                     }
                 }
                 else if (operation.Settlement != Settlement.Extend)
@@ -306,8 +393,12 @@ internal sealed class LeaseSettler(
                 }
                 else
                 {
-                    leases.Renew(receipt.Delivery, run, consumer, now + visibility);
-                    outcomes[i] = new SettleOutcome(default, new UnixMillis(state.Wall.Value + (long)visibility.TotalMilliseconds));
+                    Lease renewed = leases.Renew(receipt.Delivery, run, consumer, now + visibility);
+                    (renewed.StartedAt, renewed.Progress) = (extended!.StartedAt, operation.Progress ?? extended.Progress);
+                    outcomes[i] = outcomes[i] with
+                    {
+                        LeaseExpiresAt = new UnixMillis(state.Wall.Value + (long)visibility.TotalMilliseconds),
+                    };
                     state.Tracer.Add(TraceStep.Extended, run, outcomes[i].LeaseExpiresAt);
                     state.Wake(); // the lease may now end earlier
                 }
@@ -328,17 +419,68 @@ internal sealed class LeaseSettler(
         return taken;
     }
 
-    private async ValueTask<Error> ReturnAsync(List<MessageRun> failed, TimeSpan? delay)
+    private async ValueTask<Error> ReturnAsync(List<MessageRun> failed, SettleOperation operation)
     {
-        TimeSpan rest = delay ?? services.BackoffOf(partition.Topic, state.Group, failed[0].History.Failures, failed[0].First);
-        PublishReceipt noted = await RecordFailuresAsync(failed, rest);
+        TimeSpan rest = operation.Delay ?? services.BackoffOf(partition.Topic, state.Group, failed[0].History.Failures, failed[0].First);
+        PublishReceipt noted = await RecordFailuresAsync(failed, rest, operation.Reason);
         state.GiveBack(failed, state.Now + rest);
         return noted.Error;
     }
 
-    private ValueTask<PublishReceipt> RecordFailuresAsync(List<MessageRun> failed, TimeSpan rest)
+    /// <summary>Postpones messages as if their delivery had not happened. A message that retention has deleted cannot wait.</summary>
+    private async Task SnoozeAsync(SettleOperation operation, List<SettlingMessages> taken, SettleOutcome[] outcomes)
     {
-        List<FailedMessages> runs = failed.ConvertAll(run => new FailedMessages(run.First, run.End, run.History.Failures, UnixMillis.None));
+        List<SettlingMessages> deleted = taken.FindAll(one => state.HasOutlivedRetention(one.Run));
+        List<SettlingMessages> kept = [.. taken.Except(deleted)];
+        if (kept.Count > 0)
+        {
+            TimeSpan delay = operation.Delay ?? TimeSpan.Zero;
+            List<MessageRun> runs = kept.ConvertAll(static one =>
+                one.Run with
+                {
+                    History = one.Run.History.Withdrawn() with { WasSnoozed = true },
+                }
+            );
+            PublishReceipt stored = await RecordFailuresAsync(runs, delay, operation.Reason, FailureKind.Snoozed);
+            kept.ForEach(one => state.Tracer.Failed(TraceStep.Moved, one.Run, $"snoozed: {operation.Reason ?? "no reason given"}", delay));
+            runs.Reverse(); // so that no message of a key becomes available before an earlier one
+            state.GiveBack(runs, state.Now + delay);
+            services.Metrics.Snoozed(runs.Sum(static run => run.Count));
+            SettlingMessages.RecordResult(outcomes, kept, stored.Error);
+        }
+
+        foreach (SettlingMessages one in deleted)
+        {
+            Error error = await ender.EndAsync(one.Run, operation.GroupName, MessageEnder.RetentionReason, Settlement.Reject);
+            Error gone = new(ErrorCode.OffsetOutOfRange, $"retention has deleted message {one.Run.First}, so it was dead-lettered instead");
+            SettlingMessages.RecordResult(outcomes, [one], error.Code == ErrorCode.None ? gone : error);
+        }
+    }
+
+    /// <summary>Returns the parts of a run that are not cancelled, and adds the others to a list. The caller holds the gate.</summary>
+    private List<MessageRun> WithoutCancelled(MessageRun run, List<MessageRun> cancelled)
+    {
+        List<MessageRun> others = [];
+        foreach (Offset message in state.Marks?.CancellingIn(run) ?? [])
+        {
+            others.Add(run with { Count = (int)(message - run.First) });
+            cancelled.Add(run with { First = message, Count = 1 });
+            run = run with { First = message.Next, Count = (int)(run.End - message.Next) };
+        }
+
+        others.Add(run);
+        others.RemoveAll(static part => part.Count == 0);
+        return others;
+    }
+
+    private ValueTask<PublishReceipt> RecordFailuresAsync(
+        List<MessageRun> failed,
+        TimeSpan rest,
+        string? error,
+        FailureKind kind = FailureKind.Failed
+    )
+    {
+        List<FailedMessages> runs = failed.ConvertAll(run => state.FailureOf(run, run.History.Failures, error) with { Kind = kind });
         return partition.AppendStateAsync(
             CursorRecords.Failed(state.Group, runs, new UnixMillis(state.Wall.Value + (long)rest.TotalMilliseconds), state.Wall),
             state.Leadership
@@ -366,12 +508,12 @@ internal sealed class LeaseSettler(
         );
         int maxFailures = services.MaxFailuresOf(partition, state.Group);
         List<MessageRun> again = failed.FindAll(run =>
-            (run.History.Failures < maxFailures || run.History.IsSuspect) && !state.HasOutlivedRetention(run)
+            (run.History.Failures < run.History.MaxFailures(maxFailures) || run.History.IsSuspect) && !state.HasOutlivedRetention(run)
         );
         if (again.Count > 0)
         {
             state.GiveBack(again, state.Now); // no backoff: the visibility timeout has already elapsed
-            await RecordFailuresAsync(again, TimeSpan.Zero);
+            await RecordFailuresAsync(again, TimeSpan.Zero, ExpiryError);
         }
 
         await TaskWaiting.AllAsync(
@@ -392,20 +534,12 @@ internal sealed class LeaseSettler(
         await TaskWaiting.AllAsync(
             revoked.Select(run => ender.EndAsync(run, group, MessageEnder.RevocationReason, Settlement.Reject).AsTask())
         );
-        EndFailing(revoked);
-    }
-
-    private void EndFailing(List<MessageRun>? failed)
-    {
-        if (failed is not null)
+        lock (gate)
         {
-            lock (gate)
-            {
-                failing.Remove(failed);
-            }
+            failing.Remove(revoked);
         }
     }
 
     private bool IsLastAttempt(in MessageRun run, int maxFailures) =>
-        run.History.Failures + 1 >= maxFailures || state.HasOutlivedRetention(run);
+        run.History.Failures + 1 >= run.History.MaxFailures(maxFailures) || state.HasOutlivedRetention(run);
 }

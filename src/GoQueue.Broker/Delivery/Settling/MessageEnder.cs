@@ -33,6 +33,7 @@ internal sealed class MessageEnder(
     private readonly GroupView partition = state.Partition;
     private readonly DeliveryServices services = state.Services;
     private readonly DeadLetterCircuitBreaker circuitBreaker = new();
+    private readonly HashSet<OffsetRange> moving = []; // guarded by gate
     private readonly DeadLetterBackoff deadLetterBackoff = new(); // guarded by gate
 
     /// <summary>The message that the dead-letter topic last rejected, and the error.</summary>
@@ -49,6 +50,12 @@ internal sealed class MessageEnder(
 
     /// <summary>Whether retention may end the backoff of failed messages to dead-letter them. The caller holds the gate.</summary>
     public bool MayRetire => !deadLetterBackoff.HasFailedRecently(state.Now);
+
+    /// <summary>The messages that are being dead-lettered or discarded. The caller holds the gate.</summary>
+    public IEnumerable<OffsetRange> Moving => moving;
+
+    /// <summary>Settles cancelled messages whose leases have ended, and releases their keys.</summary>
+    public ValueTask<Error> EndCancelledAsync(List<MessageRun> runs) => CommitSettlementAsync(runs, TimeSpan.Zero);
 
     public ValueTask<Error> AcknowledgeAsync(List<MessageRun> runs)
     {
@@ -99,9 +106,25 @@ internal sealed class MessageEnder(
             revoked = durable.ReleaseAsync([run]);
         }
 
-        Error error = await MoveAsync(run, groupName, reason, end);
-        await revoked;
-        return error;
+        OffsetRange range = new(run.First, run.End);
+        lock (gate)
+        {
+            moving.Add(range);
+        }
+
+        try
+        {
+            Error error = await MoveAsync(run, groupName, reason, end);
+            await revoked;
+            return error;
+        }
+        finally
+        {
+            lock (gate)
+            {
+                moving.Remove(range);
+            }
+        }
     }
 
     /// <summary>
@@ -236,6 +259,11 @@ internal sealed class MessageEnder(
             if (Interlocked.Exchange(ref isRecorded, 1) == 0)
             {
                 services.Metrics.DeadLetters(run.Count);
+                lock (gate)
+                {
+                    state.Outcomes.Add(run, JobState.Dead);
+                }
+
                 activity.DeadLettered(run.Count);
                 state.Tracer.Failed(TraceStep.DeadLettered, run, reason);
             }

@@ -157,12 +157,7 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
             operation.Settlement == Settlement.Reject
                 ? TimeSpan.Zero
                 : operation.Delay ?? services.BackoffOf(partition.Topic, state.Group, runs[0].History.Failures + 1, runs[0].First);
-        List<FailedMessages> failed = runs.ConvertAll(run => new FailedMessages(
-            run.First,
-            run.End,
-            run.History.Failures + 1 + more,
-            UnixMillis.None
-        ));
+        List<FailedMessages> failed = runs.ConvertAll(run => state.FailureOf(run, run.History.Failures + 1 + more, operation.Reason));
         SettlingMessages.RecordResult(
             outcomes,
             taken,
@@ -226,7 +221,7 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
                 state.Tracer.Failed(isRejected ? TraceStep.Rejected : TraceStep.Nacked, run, one.Reason);
                 if (
                     isRejected
-                    || failed.History.Failures >= services.MaxFailuresOf(partition, state.Group)
+                    || failed.History.Failures >= run.History.MaxFailures(services.MaxFailuresOf(partition, state.Group))
                     || state.HasOutlivedRetention(run)
                 )
                 {

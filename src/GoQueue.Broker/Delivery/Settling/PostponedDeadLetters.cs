@@ -25,7 +25,7 @@ internal sealed class PostponedDeadLetters(DeliveryState state, DurableState dur
         {
             // Only the leader's copy of a deleted message remains. It can be dead-lettered, but not delivered.
             QueueWithoutRedelivery(run with { Count = deleted }, reason, backoff);
-            await QueueForRedeliveryAsync(run with { First = run.First + deleted, Count = run.Count - deleted }, backoff);
+            await QueueForRedeliveryAsync(run with { First = run.First + deleted, Count = run.Count - deleted }, reason, backoff);
         }
 
         await durable.ReleaseAsync([run]);
@@ -61,7 +61,7 @@ internal sealed class PostponedDeadLetters(DeliveryState state, DurableState dur
         }
     }
 
-    private async Task QueueForRedeliveryAsync(MessageRun run, TimeSpan backoff)
+    private async Task QueueForRedeliveryAsync(MessageRun run, string reason, TimeSpan backoff)
     {
         if (run.Count == 0)
         {
@@ -69,7 +69,7 @@ internal sealed class PostponedDeadLetters(DeliveryState state, DurableState dur
         }
 
         // An expired message may never have failed. The record is appended first, so that it cannot follow a later settlement.
-        FailedMessages failed = new(run.First, run.End, Math.Max(1, run.History.Failures), UnixMillis.None);
+        FailedMessages failed = state.FailureOf(run, Math.Max(1, run.History.Failures), reason);
         UnixMillis now = state.Wall;
         UnixMillis retryAt = new(now.Value + (long)backoff.TotalMilliseconds);
         ValueTask<PublishReceipt> stored = state.Partition.AppendStateAsync(

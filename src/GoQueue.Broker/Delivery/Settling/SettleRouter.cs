@@ -59,7 +59,10 @@ internal sealed class SettleRouter(GroupMembership membership, IPartitionRoutes 
             request.Delay,
             request.Reason,
             places.ConvertAll(i => request.Receipts[i]!.Value)
-        );
+        )
+        {
+            Progress = request.Progress,
+        };
 
         // Not cancellable: the caller would not know the outcome.
         using OperationReply reply = await routes.OperateAsync(

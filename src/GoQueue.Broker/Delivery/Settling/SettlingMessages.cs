@@ -40,7 +40,12 @@ internal readonly record struct SettlingMessages(MessageRun Run, List<int> Recei
         {
             foreach (int place in one.ReceiptIndexes)
             {
-                outcomes[place] = new SettleOutcome(error, UnixMillis.None);
+                // A receipt is split around its cancelled messages, and fails if any part does.
+                outcomes[place] = outcomes[place] with
+                {
+                    Error = error.Code == ErrorCode.None ? outcomes[place].Error : error,
+                    LeaseExpiresAt = UnixMillis.None,
+                };
             }
         }
     }

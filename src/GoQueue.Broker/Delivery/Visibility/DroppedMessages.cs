@@ -6,7 +6,8 @@ namespace GoQueue.Broker.Delivery.Visibility;
 
 /// <summary>
 /// The messages that one poll ends instead of leasing: those whose TTL has expired, and those that retention waits for. They use no permit
-/// and no attempt. Batches without a TTL are not decoded.
+/// and no attempt. The same scan finds the messages that have their own attempt limit. Batches with neither header are not
+/// decoded.
 /// </summary>
 /// <param name="retriesBelow">Failed messages below this offset are dropped.</param>
 /// <param name="overdueBelow">The other messages below this offset are dropped.</param>
@@ -14,6 +15,7 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
 {
     private HashSet<Offset>? scanned; // base offsets of the batches that may have a TTL
     private HashSet<Offset>? expired;
+    private Dictionary<Offset, int>? limits;
 
     public List<MessageRun> Expired { get; } = [];
 
@@ -35,7 +37,11 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
                 return;
             }
 
-            if (header.NextOffset <= from || scanned?.Contains(header.BaseOffset) is true || !RecordTtl.MayBeIn(batch))
+            if (
+                header.NextOffset <= from
+                || scanned?.Contains(header.BaseOffset) is true
+                || !(RecordTtl.MayBeIn(batch) || (!header.IsControl && AttemptLimit.MayBeIn(batch)))
+            )
             {
                 continue;
             }
@@ -58,6 +64,29 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
         {
             (expired ??= []).Add(record.Offset);
         }
+
+        if (AttemptLimit.Of(record) is > 0 and int limit)
+        {
+            (limits ??= [])[record.Offset] = limit;
+        }
+    }
+
+    /// <summary>Returns the longest prefix of scanned messages that have the same attempt limit, with that limit.</summary>
+    public MessageRun WithLimit(in MessageRun run)
+    {
+        if (limits is null)
+        {
+            return run;
+        }
+
+        int limit = limits.GetValueOrDefault(run.First);
+        int count = 1;
+        while (count < run.Count && limits.GetValueOrDefault(run.First + count) == limit)
+        {
+            count++;
+        }
+
+        return new MessageRun(run.First, count, run.History with { Limit = limit });
     }
 
     /// <summary>Returns whether a scanned message must be dropped.</summary>
@@ -91,7 +120,7 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
     {
         List<MessageRun> runs =
             IsExpired(run.First) ? Expired
-            : run.History.Failures > 0 ? Retired
+            : run.History.IsDeferred ? Retired
             : Overdue ??= [];
         if (runs is [.., var last] && last.End == run.First && last.History == run.History)
         {
@@ -105,7 +134,7 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
         Count += run.Count;
     }
 
-    private Offset DroppedBelow(in DeliveryAttempts attempts) => attempts.Failures > 0 ? retriesBelow : overdueBelow;
+    private Offset DroppedBelow(in DeliveryAttempts attempts) => attempts.IsDeferred ? retriesBelow : overdueBelow;
 
     private bool IsExpired(Offset message) => expired?.Contains(message) is true;
 }

@@ -16,6 +16,11 @@ public sealed record SettleRequest(
     string? Reason = null
 )
 {
+    public const int MaxProgressLength = 256;
+
+    /// <summary>For Extend, what operators see as the progress of the jobs. Truncated; null keeps the last text.</summary>
+    public string? Progress { get; init; }
+
     /// <summary>If set, the settlement takes effect when this transaction commits. The messages stay leased until then.</summary>
     public ProducerIdentity? Transaction { get; init; }
 

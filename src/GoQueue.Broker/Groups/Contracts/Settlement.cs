@@ -20,4 +20,7 @@ public enum Settlement
 
     /// <summary>Releases messages that were never sent to the consumer, without counting a delivery. Requires format level 2.</summary>
     Withdraw = 6,
+
+    /// <summary>Redelivers the messages after a delay, without counting a failure or a delivery. Requires format level 3.</summary>
+    Snooze = 7,
 }

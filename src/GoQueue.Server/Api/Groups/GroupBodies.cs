@@ -90,6 +90,17 @@ internal sealed record NackBody : AckBody
     public string? Reason { get; init; }
 }
 
+/// <summary>Body of POST /v1/groups/{group}/snooze.</summary>
+internal sealed record SnoozeBody : AckBody
+{
+    [Description("Delay before redelivery, 0 to 604800000.")]
+    [JsonRequired]
+    public required int DelayMs { get; init; }
+
+    [Description("Shown with the job, truncated to 1000 characters.")]
+    public string? Reason { get; init; }
+}
+
 /// <summary>Body of POST /v1/groups/{group}/reject.</summary>
 internal sealed record RejectBody : AckBody
 {
@@ -108,6 +119,9 @@ internal sealed record VisibilityBody : AckBody
         "With visibilityMs 0: the consumer has not started the messages, so their attempt number stays and rate limits get them back."
     )]
     public bool? Unstarted { get; init; }
+
+    [Description("Shown with the running jobs, truncated to 256 characters. Default: the last text stays.")]
+    public string? Progress { get; init; }
 }
 
 /// <summary>Body of POST /v1/groups/{group}/join.</summary>

@@ -59,6 +59,11 @@ internal sealed class GroupCalls(
             .Rest("POST /v1/groups/{group}/nack", GroupDocs.Nack, settle.NackAsync);
 
         calls
+            .Unary<V1.GroupsSnoozeRequest, V1.GroupsSnoozeResponse>(groups.SnoozeAsync)
+            .Needs(AccessActions.Consume, ResourceKind.Group)
+            .Rest("POST /v1/groups/{group}/snooze", GroupDocs.Snooze, settle.SnoozeAsync);
+
+        calls
             .Unary<V1.GroupsRejectRequest, V1.GroupsRejectResponse>(groups.RejectAsync)
             .Needs(AccessActions.Consume, ResourceKind.Group)
             .NeedsTransactionInGrpc()

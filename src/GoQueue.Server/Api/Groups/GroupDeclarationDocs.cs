@@ -13,7 +13,8 @@ internal static class GroupDeclarationDocs
         {"group":"shipping","type":"shared","start":"earliest","startTimeMs":null,"order":"none","assignor":"sticky",
          "settings":{"topics":["orders"],"visibilityMs":60000,"maxAttempts":null,"retryScheduleMs":[5000,300000],
           "deadLetter":null,"deadLetterTopic":null,"durableLeases":false,
-          "filter":"headers.region == 'de'","rate":"100/s","concurrency":50,"keyRate":null,"keyConcurrency":null}}
+          "filter":"headers.region == 'de'","rate":"100/s","concurrency":50,"keyRate":null,"keyConcurrency":null,
+          "burst":100,"keyBurst":null}}
         """;
 
     public static readonly EndpointDoc Create = new(

@@ -47,6 +47,13 @@ internal static class GroupDocs
         $$"""{"receipts":["{{Receipt}}"],"delayMs":5000,"reason":"the payment service is unavailable"}"""
     );
 
+    public static readonly EndpointDoc Snooze = Settles(
+        "Snooze messages",
+        "Postpones the messages without using an attempt, for example after an HTTP 429 response.",
+        typeof(SnoozeBody),
+        $$"""{"receipts":["{{Receipt}}"],"delayMs":30000,"reason":"429 from the mail provider"}"""
+    );
+
     public static readonly EndpointDoc Reject = Settles(
         "Reject messages",
         "Dead-letters the messages immediately, without further retries.",

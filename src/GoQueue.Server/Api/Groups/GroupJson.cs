@@ -8,6 +8,7 @@ namespace GoQueue.Server.Api.Groups;
 [JsonSerializable(typeof(PollBody))]
 [JsonSerializable(typeof(AckBody))]
 [JsonSerializable(typeof(NackBody))]
+[JsonSerializable(typeof(SnoozeBody))]
 [JsonSerializable(typeof(RejectBody))]
 [JsonSerializable(typeof(VisibilityBody))]
 [JsonSerializable(typeof(JoinBody))]

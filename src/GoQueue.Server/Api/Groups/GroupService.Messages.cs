@@ -94,6 +94,22 @@ internal sealed partial class GroupService
         return new V1.GroupsNackResponse { Results = { await SettleAsync(settle, request.Transaction, http, cancellationToken) } };
     }
 
+    public async ValueTask<Result<V1.GroupsSnoozeResponse>> SnoozeAsync(
+        V1.GroupsSnoozeRequest request,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
+    {
+        SettleRequest settle = new(
+            request.Group,
+            Settlement.Snooze,
+            Receipts(request.Receipts, request.Leases),
+            TimeFields.DurationOf(request.DelayMs),
+            request.HasReason ? request.Reason : null
+        );
+        return new V1.GroupsSnoozeResponse { Results = { await SettleAsync(settle, transaction: null, http, cancellationToken) } };
+    }
+
     public async ValueTask<Result<V1.GroupsRejectResponse>> RejectAsync(
         V1.GroupsRejectRequest request,
         HttpContext http,
@@ -118,6 +134,7 @@ internal sealed partial class GroupService
         SettleRequest settle = leasing
             .ToSetVisibility(request.Group, Receipts(request.Receipts, request.Leases), request.VisibilityMs, request.Unstarted)
             .OrThrowRpc();
+        settle = request.HasProgress ? settle with { Progress = request.Progress } : settle;
         return new V1.GroupsSetVisibilityResponse { Results = { await SettleAsync(settle, transaction: null, http, cancellationToken) } };
     }
 
@@ -143,7 +160,11 @@ internal sealed partial class GroupService
     private static IEnumerable<V1.SettleResult> ToResults(IReadOnlyList<SettleOutcome> outcomes) =>
         outcomes.Select(static outcome =>
             outcome.Error.Code == ErrorCode.None
-                ? new V1.SettleResult { LeaseExpiresMs = Math.Max(0, outcome.LeaseExpiresAt.Value) }
+                ? new V1.SettleResult
+                {
+                    LeaseExpiresMs = Math.Max(0, outcome.LeaseExpiresAt.Value),
+                    CancelledOffsets = { outcome.Cancelled?.Select(static offset => offset.Value) ?? [] },
+                }
                 : new V1.SettleResult { Error = (V1.ErrorCode)outcome.Error.Code, Detail = outcome.Error.Detail }
         );
 

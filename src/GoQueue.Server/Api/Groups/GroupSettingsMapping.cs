@@ -80,6 +80,8 @@ internal static class GroupSettingsMapping
     public static Error? CheckRates(V1.GroupSettings wire) =>
         wire.HasRate && DeliveryRate.Parse("rate", wire.Rate) is { IsOk: false } rate ? rate.Error
         : wire.HasKeyRate && DeliveryRate.Parse("keyRate", wire.KeyRate) is { IsOk: false } keyRate ? keyRate.Error
+        : wire is { HasBurst: true, Burst: < 1 } or { HasKeyBurst: true, KeyBurst: < 1 }
+            ? new Error(ErrorCode.InvalidConfiguration, $"a burst must be 1 to {GroupSettings.MaxConcurrency} messages")
         : null;
 
     /// <summary>Replaces every setting that the message can express. The message must pass <see cref="CheckRates"/>.</summary>
@@ -94,9 +96,9 @@ internal static class GroupSettingsMapping
             DeadLetterTopic = wire.HasDeadLetterTopic ? wire.DeadLetterTopic : null,
             DurableLeases = wire.DurableLeases,
             Filter = wire.HasFilter ? wire.Filter : null,
-            Rate = wire.HasRate ? DeliveryRate.Parse("rate", wire.Rate).Value : null,
+            Rate = RateOf(wire.HasRate ? wire.Rate : null, wire.Burst),
             Concurrency = wire.HasConcurrency ? wire.Concurrency : null,
-            KeyRate = wire.HasKeyRate ? DeliveryRate.Parse("keyRate", wire.KeyRate).Value : null,
+            KeyRate = RateOf(wire.HasKeyRate ? wire.KeyRate : null, wire.KeyBurst),
             KeyConcurrency = wire.HasKeyConcurrency ? wire.KeyConcurrency : null,
             ExpiresWhenIdle = false,
             Properties = wire.HasDeclaredBy
@@ -110,6 +112,16 @@ internal static class GroupSettingsMapping
         foreach (FieldDescriptor field in Fields.Where(field => IsSet(changes, field) || unset.Contains(field.JsonName)))
         {
             field.Accessor.Clear(merged);
+        }
+
+        if (unset.Contains("rate"))
+        {
+            merged.ClearBurst();
+        }
+
+        if (unset.Contains("keyRate"))
+        {
+            merged.ClearKeyBurst();
         }
 
         merged.MergeFrom(changes);
@@ -134,6 +146,12 @@ internal static class GroupSettingsMapping
 
         return null;
     }
+
+    /// <summary>A burst without a rate gives a rate without messages, which the metadata layer rejects.</summary>
+    private static DeliveryRate? RateOf(string? text, int burst) =>
+        text is not null ? DeliveryRate.Parse("rate", text).Value with { Burst = burst }
+        : burst > 0 ? new DeliveryRate { Burst = burst }
+        : null;
 
     private static void AddFilterAndLimits(V1.GroupSettings wire, GroupSettings settings)
     {
@@ -160,6 +178,16 @@ internal static class GroupSettingsMapping
         if (settings.KeyConcurrency is { } keyConcurrency)
         {
             wire.KeyConcurrency = keyConcurrency;
+        }
+
+        if (settings.Rate is { Burst: > 0 and var burst })
+        {
+            wire.Burst = burst;
+        }
+
+        if (settings.KeyRate is { Burst: > 0 and var keyBurst })
+        {
+            wire.KeyBurst = keyBurst;
         }
     }
 

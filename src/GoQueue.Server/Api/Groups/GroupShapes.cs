@@ -71,5 +71,8 @@ internal sealed record SettleResultAnswer
     [Description("For a visibility request: the new expiry of the lease.")]
     public long? LeaseExpiresAt { get; init; }
 
+    [Description("For a visibility request: the receipt's jobs that are cancelled. Stop their handlers, and then settle them in any way.")]
+    public IReadOnlyList<long>? CancelledOffsets { get; init; }
+
     public BatchErrorAnswer? Error { get; init; }
 }

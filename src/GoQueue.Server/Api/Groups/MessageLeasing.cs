@@ -229,7 +229,9 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
             "milliseconds",
             request.Delay?.TotalMilliseconds ?? 0,
             0,
-            request.Settlement == Settlement.Return ? GroupSettings.LongestRetryMillis : TopicSettings.LongestLeaseMillis
+            request.Settlement is Settlement.Return or Settlement.Snooze
+                ? GroupSettings.LongestRetryMillis
+                : TopicSettings.LongestLeaseMillis
         );
 
     private static Error? CheckRange(string what, double value, int least, int most) =>

@@ -3,12 +3,14 @@ using System.Text.Json.Serialization.Metadata;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Server.Api.Publishing.Rest;
+using GoQueue.Server.Protocols;
 using GoQueue.Server.Protocols.Rest;
 
 namespace GoQueue.Server.Api.Groups;
 
 /// <summary>
-/// The <c>ack</c>, <c>nack</c>, <c>reject</c> and <c>visibility</c> endpoints. They return 200 if all receipts succeed, 207 if some do, and
+/// The <c>ack</c>, <c>nack</c>, <c>snooze</c>, <c>reject</c> and <c>visibility</c> endpoints.
+/// They return 200 if all receipts succeed, 207 if some do, and
 /// the first error if none does.
 /// </summary>
 internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
@@ -46,6 +48,11 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
         }
     }
 
+    public Task SnoozeAsync(HttpContext context) =>
+        SettleAsync(context, GroupJson.Strict.SnoozeBody, static (group, body, receipts) =>
+            new SettleRequest(group, Settlement.Snooze, receipts, TimeFields.DurationOf(body.DelayMs), body.Reason)
+        );
+
     public Task RejectAsync(HttpContext context) =>
         SettleAsync(context, GroupJson.Strict.RejectBody, static (group, body, receipts) =>
             new SettleRequest(group, Settlement.Reject, receipts, Reason: body.Reason)
@@ -66,7 +73,7 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
         );
         await (
             request.IsOk
-                ? SettleAsync(context, body.Receipts, receipts => request.Value with { Receipts = receipts })
+                ? SettleAsync(context, body.Receipts, receipts => request.Value with { Receipts = receipts, Progress = body.Progress })
                 : Problem.WriteAsync(context, request.Error)
         );
     }
@@ -135,6 +142,17 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
             else if (outcome.LeaseExpiresAt.Value > 0)
             {
                 json.WriteNumber("leaseExpiresAt"u8, outcome.LeaseExpiresAt.Value);
+            }
+
+            if (outcome.Cancelled is { } cancelled)
+            {
+                json.WriteStartArray("cancelledOffsets"u8);
+                foreach (Offset offset in cancelled)
+                {
+                    json.WriteNumberValue(offset.Value);
+                }
+
+                json.WriteEndArray();
             }
 
             json.WriteEndObject();

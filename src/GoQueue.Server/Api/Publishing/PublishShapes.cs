@@ -39,6 +39,9 @@ internal record PublishBody
     )]
     public string? FairnessKey { get; init; }
 
+    [Description("1 to 1000 attempts, instead of the limit of the topic and of each group. Stored as the header goqueue-max-attempts.")]
+    public int? MaxAttempts { get; init; }
+
     [Description(
         "Message id for deduplication, 1 to 255 bytes. A duplicate within the topic's deduplicationWindow is not stored; the response "
             + "contains the offset of the original."

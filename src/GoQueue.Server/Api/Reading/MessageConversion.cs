@@ -32,8 +32,12 @@ internal static class MessageConversion
         builder.Reset(lane: (PriorityLane)message.Priority);
         RecordHeader[] headers =
             message.Headers.Count == 0
-                ? OwnerOf(message)
-                : [.. message.Headers.Select(static header => new RecordHeader(header.Key, header.Value.Memory)), .. OwnerOf(message)];
+                ? FieldHeadersOf(message)
+                :
+                [
+                    .. message.Headers.Select(static header => new RecordHeader(header.Key, header.Value.Memory)),
+                    .. FieldHeadersOf(message),
+                ];
         if (
             !builder.TryAppend(
                 message.TimestampMs == 0 ? now : new UnixMillis(message.TimestampMs),
@@ -56,8 +60,12 @@ internal static class MessageConversion
         return builder.BuildInPlace();
     }
 
-    private static RecordHeader[] OwnerOf(V1.Message message) =>
-        message.FairnessKey.Length > 0 ? [RecordHeader.OfText(FairnessKey.HeaderName, message.FairnessKey)] : [];
+    /// <summary>Returns the fields that are stored as headers.</summary>
+    private static RecordHeader[] FieldHeadersOf(V1.Message message)
+    {
+        RecordHeader[] owner = message.FairnessKey.Length > 0 ? [RecordHeader.OfText(FairnessKey.HeaderName, message.FairnessKey)] : [];
+        return message.MaxAttempts == 0 ? owner : [.. owner, AttemptLimit.ToHeader(message.MaxAttempts)];
+    }
 
     /// <summary>Returns the batch's message, without partition and offset.</summary>
     public static V1.Message ToWire(ReadOnlySpan<byte> batch)

@@ -53,6 +53,34 @@ internal sealed class ScheduleCalls(ScheduleService schedules, ScheduleEndpoints
             .FromRoute("schedule", static (request, value) => request.Name = value);
 
         calls
+            .Unary<V1.SchedulesPauseRequest, V1.SchedulesPauseResponse>(schedules.PauseAsync)
+            .Needs(AccessActions.Publish, ResourceKind.Topic)
+            .Audited()
+            .Rest("POST /v1/schedules/{topic}/{schedule}/pause", ScheduleDocs.Pause, status: 204)
+            .FromRoute("topic", static (request, value) => request.Topic = value)
+            .FromRoute("schedule", static (request, value) => request.Name = value);
+        calls
+            .Unary<V1.SchedulesResumeRequest, V1.SchedulesResumeResponse>(schedules.ResumeAsync)
+            .Needs(AccessActions.Publish, ResourceKind.Topic)
+            .Audited()
+            .Rest("POST /v1/schedules/{topic}/{schedule}/resume", ScheduleDocs.Resume, status: 204)
+            .FromRoute("topic", static (request, value) => request.Topic = value)
+            .FromRoute("schedule", static (request, value) => request.Name = value);
+        calls
+            .Unary<V1.SchedulesRunRequest, V1.SchedulesRunResponse>(schedules.RunAsync)
+            .Needs(AccessActions.Publish, ResourceKind.Topic)
+            .Audited()
+            .Rest("POST /v1/schedules/{topic}/{schedule}/run", ScheduleDocs.Run, status: 204)
+            .FromRoute("topic", static (request, value) => request.Topic = value)
+            .FromRoute("schedule", static (request, value) => request.Name = value)
+            .FromQuery(["runId"], static (request, query) =>
+            {
+                if (query.Text("runId") is { } id)
+                {
+                    request.RunId = id;
+                }
+            });
+        calls
             .Rest("GET /v1/schedules/{topic}/{schedule}/next", ScheduleDocs.Next, rest.NextAsync)
             .Needs(AccessActions.Describe, ResourceKind.Topic);
     }

@@ -11,7 +11,7 @@ internal static class ScheduleDocs
     private const string Schedules = "Schedules";
 
     private const string ScheduleExample = """
-        {"topic":"reports","name":"daily","partition":0,"cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","nextRun":1767340800000,"producer":"ann","message":{"key":null,"value":"make the report","headers":{},"priority":"normal"}}
+        {"topic":"reports","name":"daily","partition":0,"cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","nextRun":1767340800000,"paused":false,"lastRun":1767254400012,"producer":"ann","message":{"key":null,"value":"make the report","headers":{},"priority":"normal"}}
         """;
 
     private static readonly Parameter Count = new(
@@ -32,6 +32,30 @@ internal static class ScheduleDocs
             typeof(CreateScheduleBody),
             """{"topic":"reports","name":"daily","cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","message":{"value":"make the report"}}"""
         ),
+    };
+
+    public static readonly EndpointDoc Pause = new(
+        "Pause a schedule",
+        "The schedule publishes nothing until it is resumed. An upsert keeps it paused. The call is idempotent.",
+        Schedules,
+        [new(204, null), Fails(400), Fails(404), Fails(503)]
+    );
+
+    public static readonly EndpointDoc Resume = new(
+        "Resume a schedule",
+        "The schedule continues with its next occurrence, and skips the occurrences during the pause. The call is idempotent.",
+        Schedules,
+        [new(204, null), Fails(400), Fails(404), Fails(503)]
+    );
+
+    public static readonly EndpointDoc Run = new(
+        "Run a schedule now",
+        "Publishes the schedule's message once. The next run stays, and a paused schedule stays paused.",
+        Schedules,
+        [new(204, null), Fails(400), Fails(404), Fails(503)]
+    )
+    {
+        Parameters = [new("runId", "string", "Any unique text. A retry with the id of the latest manual run publishes nothing.", "r-17")],
     };
 
     public static readonly EndpointDoc Upsert = new(
@@ -124,8 +148,13 @@ internal sealed record ScheduleAnswer
     [Description("Milliseconds since 1970. Absent if the schedule started when it was created.")]
     public long? StartAt { get; init; }
 
-    [Description("When the next message is due, milliseconds since 1970.")]
+    [Description("When the next message is due, milliseconds since 1970. 0 while the schedule is paused.")]
     public required long NextRun { get; init; }
+
+    public required bool Paused { get; init; }
+
+    [Description("When the schedule last published its message, in milliseconds since 1970. Null if that is not known.")]
+    public required long? LastRun { get; init; }
 
     [Description("The user who created the schedule, or the client address if authentication is disabled. Null if unknown.")]
     public string? Producer { get; init; }

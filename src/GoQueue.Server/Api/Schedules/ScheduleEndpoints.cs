@@ -302,7 +302,17 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             json.WriteNumber("startAt"u8, rule.StartAt.Value);
         }
 
-        json.WriteNumber("nextRun"u8, schedule.NextRun.Value);
+        json.WriteNumber("nextRun"u8, Math.Max(0, schedule.NextRun.Value));
+        json.WriteBoolean("paused"u8, schedule.IsPaused);
+        if (schedule.LastRun.IsNone)
+        {
+            json.WriteNull("lastRun"u8);
+        }
+        else
+        {
+            json.WriteNumber("lastRun"u8, schedule.LastRun.Value);
+        }
+
         json.WriteString("producer"u8, schedule.Producer);
         if (!schedule.Batch.IsEmpty)
         {

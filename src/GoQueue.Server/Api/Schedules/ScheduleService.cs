@@ -87,6 +87,36 @@ internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, Tim
         CancellationToken cancellationToken
     ) => ScheduleDeletion.DeleteAsync(broker, request, cancellationToken);
 
+    public async ValueTask<Result<V1.SchedulesPauseResponse>> PauseAsync(
+        V1.SchedulesPauseRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        new V1.SchedulesPauseResponse
+        {
+            Schedule = await ControlAsync(request.Topic, request.Name, ScheduleAction.Pause, null, cancellationToken),
+        };
+
+    public async ValueTask<Result<V1.SchedulesResumeResponse>> ResumeAsync(
+        V1.SchedulesResumeRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        new V1.SchedulesResumeResponse
+        {
+            Schedule = await ControlAsync(request.Topic, request.Name, ScheduleAction.Resume, null, cancellationToken),
+        };
+
+    public async ValueTask<Result<V1.SchedulesRunResponse>> RunAsync(V1.SchedulesRunRequest request, CancellationToken cancellationToken) =>
+        new V1.SchedulesRunResponse
+        {
+            Schedule = await ControlAsync(
+                request.Topic,
+                request.Name,
+                ScheduleAction.Run,
+                request.HasRunId ? request.RunId : null,
+                cancellationToken
+            ),
+        };
+
     public Result<V1.SchedulesPreviewResponse> Preview(V1.SchedulesPreviewRequest request) =>
         new V1.SchedulesPreviewResponse
         {
@@ -98,6 +128,23 @@ internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, Tim
                     .Select(static run => run.Value),
             },
         };
+
+    private async Task<V1.Schedule> ControlAsync(
+        string topicName,
+        string name,
+        ScheduleAction action,
+        string? runId,
+        CancellationToken cancellationToken
+    )
+    {
+        if (runId?.Length is 0 or > RecordId.MaxBytes)
+        {
+            throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"a run id must have 1 to {RecordId.MaxBytes} characters");
+        }
+
+        TopicImage topic = broker.Describe(topicName).OrThrowRpc();
+        return ToWire(topic, (await broker.Api.Schedules.ControlAsync(topic, name, action, runId, cancellationToken)).OrThrowRpc());
+    }
 
     private PartitionIndex PartitionOf(TopicImage topic, int index) =>
         PartitionLookup.Find(broker, topic.Name, index).OrThrowRpc().Partition.Partition;
@@ -129,7 +176,7 @@ internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, Tim
     private static V1.Schedule ToWire(TopicImage topic, ScheduleDescription schedule)
     {
         ScheduleRule rule = schedule.Rule;
-        return new V1.Schedule
+        V1.Schedule wire = new()
         {
             Topic = topic.Name,
             Name = schedule.Name,
@@ -142,9 +189,16 @@ internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, Tim
                 TimeZone = rule.TimeZone,
                 StartAtMs = Math.Max(0, rule.StartAt.Value),
             },
-            NextRunMs = schedule.NextRun.Value,
+            NextRunMs = Math.Max(0, schedule.NextRun.Value),
+            Paused = schedule.IsPaused,
             Producer = schedule.Producer ?? string.Empty,
             Message = schedule.Batch.IsEmpty ? null : MessageConversion.ToWire(schedule.Batch.Span),
         };
+        if (!schedule.LastRun.IsNone)
+        {
+            wire.LastRunMs = schedule.LastRun.Value;
+        }
+
+        return wire;
     }
 }

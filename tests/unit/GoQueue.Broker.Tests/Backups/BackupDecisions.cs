@@ -95,7 +95,7 @@ internal static class BackupDecisions
         ("CursorPart", Restored, "cursors hidden"),
         ("CursorPart", Derived, "purging"),
         ("GroupCursor", Restored, "Start Ahead Failed Purge Lost Rates Filter"),
-        ("GroupCursor", Derived, "MessagesAhead"),
+        ("GroupCursor", Derived, "MessagesAhead FailureCounts"),
         ("GroupCursor", BackupOmissions.Members, "Epoch Leases"),
         ("ProducerPart", BackupOmissions.Producers, "producers marks"),
         ("ProducerPart", Derived, "maxProducers unmarkedSince AnomalyCount"),

@@ -65,6 +65,7 @@ internal sealed class RandomState(TestBroker broker, Random random)
             ConsumeAsync,
             ChangeGroupAsync,
             MaintainAsync,
+            ControlJobsAsync,
             (_, _) => ChangeSchemasAsync(),
             (_, _) => ChangeClusterAsync(),
         ];
@@ -165,7 +166,7 @@ internal sealed class RandomState(TestBroker broker, Random random)
                 DeadLetterTopic = Pick(null, $"{topic.Name}-own.dlq"),
                 DurableLeases = Pick(true, false),
                 Filter = "key != 'ä'",
-                Rate = new DeliveryRate(1_000_000, 1000),
+                Rate = new DeliveryRate(1_000_000, 1000) { Burst = 500_000 },
                 Concurrency = 100_000,
                 KeyRate = new DeliveryRate(500_000, 1000),
                 KeyConcurrency = 50_000,
@@ -185,12 +186,13 @@ internal sealed class RandomState(TestBroker broker, Random random)
                 Settlement.Acknowledge,
                 Settlement.Acknowledge,
                 Settlement.Return,
+                Settlement.Snooze,
                 Settlement.Reject,
                 Settlement.Extend
             );
             TimeSpan? delay = settlement switch
             {
-                Settlement.Return => TimeSpan.FromHours(random.Next(2)),
+                Settlement.Return or Settlement.Snooze => TimeSpan.FromHours(random.Next(2)),
                 Settlement.Extend => TimeSpan.Zero,
                 _ => null,
             };
@@ -200,6 +202,23 @@ internal sealed class RandomState(TestBroker broker, Random random)
         if (random.Next(15) == 0)
         {
             Ok(await broker.Api.Purges.PurgeAsync(new PurgeRequest(topic.Name, $"{topic.Name}-{order}", IsDryRun: false), default));
+        }
+    }
+
+    private async Task ControlJobsAsync(TopicImage topic, TopicPartition partition)
+    {
+        JobActionRequest request = new(
+            $"{topic.Name}-{Pick(Enum.GetValues<GroupOrder>())}",
+            topic.Name,
+            Pick(JobAction.Retry, JobAction.DeadLetter, JobAction.Cancel)
+        )
+        {
+            Selection = new JobSelection(Pick(JobState.Waiting, JobState.Retrying, JobState.Delayed), 2),
+        };
+        await broker.WhileTimePassesAsync(() => broker.Api.Jobs.ApplyAsync(request, default).AsTask());
+        if (Ok(await broker.Schedules.ListAsync(topic, default)) is [var schedule, ..])
+        {
+            Ok(await broker.Schedules.ControlAsync(topic, schedule.Name, Pick(ScheduleAction.Pause, ScheduleAction.Resume), null, default));
         }
     }
 

@@ -18,6 +18,8 @@ internal sealed record ModelMessage(int Number, string? Key)
 
     public string? ScheduleKey { get; init; }
 
+    public int? MaxAttempts { get; init; }
+
     /// <summary>The first tick at which the message has expired.</summary>
     public int? ExpiresAt { get; init; }
 
@@ -42,6 +44,7 @@ internal sealed record ModelMessage(int Number, string? Key)
             ("schema-id", 1),
             (DelayHeaders.ScheduleKey, ScheduleKey),
             (RecordTtl.HeaderName, ttlMillis),
+            (AttemptLimit.HeaderName, MaxAttempts),
         ];
         batch.TryAppend(
             now,

@@ -25,7 +25,7 @@ internal sealed record ModelPolicy(GroupSettings Settings, Func<ModelMessage, bo
         {
             Topics = [topic],
             Filter = filter,
-            Rate = random.Next(3) == 0 ? new DeliveryRate(30, 1000) : null,
+            Rate = random.Next(3) == 0 ? new DeliveryRate(30, 1000) { Burst = random.Next(2) * 5 } : null,
             Concurrency = random.Next(2) == 0 ? random.Next(1, 4) : null,
             KeyRate = random.Next(3) == 0 ? new DeliveryRate(5, 1000) : null,
             KeyConcurrency = random.Next(2) == 0 ? 1 : null,

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Groups;
@@ -37,6 +38,8 @@ internal sealed class ModelRun : IAsyncDisposable
     private readonly List<(int Tick, ModelMessage Message, StoredMessage Position)> withIds = [];
     private readonly Dictionary<string, ModelPolicy> policies = [];
     private readonly ModelKafkaReader kafkaReader;
+    private readonly HashSet<(string Group, int Number)> maybeFiltered = []; // a poll under an earlier filter may have skipped them
+    private readonly HashSet<string> deferring = []; // the groups that may have retrying or snoozed jobs
     private TestBroker broker = TestBroker.Open();
     private int lastNumber;
 
@@ -66,6 +69,9 @@ internal sealed class ModelRun : IAsyncDisposable
             RedriveAsync,
             RestartAsync,
             ChangePolicyAsync,
+            ActOnJobsAsync,
+            ActOnJobsAsync,
+            DeferJobsAsync,
         ];
 
     private TopicImage Topic => broker.Topics.Describe(TopicName).Require();
@@ -256,6 +262,91 @@ internal sealed class ModelRun : IAsyncDisposable
         await broker.GroupAdmin.DeclareAsync(policies[group].Settings, order: order, name: group);
     }
 
+    /// <summary>Compares the lists of a group with the model, and cancels or dead-letters some of their jobs.</summary>
+    private async Task ActOnJobsAsync()
+    {
+        string group = TopicModel.Groups[random.Next(TopicModel.Groups.Length)];
+        int salt = random.Next(5);
+        await broker.GroupAdmin.DeclareAsync(PolicyOf(group).Settings with { Topics = [TopicName] }, order: order, name: group);
+        broker.Time.Advance(TimeSpan.FromSeconds(3)); // no limit is exhausted, so no job moves between two lists
+        List<Job> jobs = [];
+        foreach (JobState state in (JobState[])[JobState.Throttled, JobState.Waiting, JobState.Retrying, JobState.Delayed])
+        {
+            jobs.AddRange(await broker.Api.ListJobsAsync(new JobSelection(state, 7), group, TopicName));
+        }
+
+        foreach (Job job in jobs.DistinctBy(static job => (job.Partition, job.Offset)))
+        {
+            int number = int.Parse(
+                job.Message!.Headers.Single(static header => header.Key == "number").Value.Span,
+                CultureInfo.InvariantCulture
+            );
+            int index = model.Backlog.FindLastIndex(one => one.Group == group && one.Message.Number == number);
+            bool isKnown = job.IsScheduled
+                ? model.Delayed.Exists(one => one.Message.Number == number) && !model.Skipped.Contains((group, number))
+                : index >= 0;
+            Assert.True(isKnown, $"group {group} lists message {number} as {job.State}, which is not in its backlog");
+            JobAction action = ((number + salt) % 5) switch
+            {
+                0 => JobAction.Cancel,
+                1 when !job.IsScheduled => JobAction.DeadLetter,
+                _ => JobAction.None,
+            };
+            if (action == JobAction.None)
+            {
+                continue;
+            }
+
+            log($"  {group}: {action} {number} at {job.Partition.Partition}/{job.Offset}, {job.State}");
+            Assert.True((await ActAsync(group, action, job.Partition, job.Offset)).IsChanged);
+            if (job.IsScheduled)
+            {
+                model.Skipped.Add((group, number));
+                continue;
+            }
+
+            if (action == JobAction.DeadLetter)
+            {
+                model.DeadLetters.Add(model.Backlog[index]);
+            }
+
+            model.Backlog.RemoveAt(index);
+        }
+    }
+
+    /// <summary>Leaves the jobs of one poll snoozed or retrying for days, until the group's next drain retries them.</summary>
+    private async Task DeferJobsAsync()
+    {
+        string group = TopicModel.Groups[random.Next(TopicModel.Groups.Length)];
+        Worker worker = new(broker.Groups, group, TopicName);
+        deferring.Add(group);
+        maybeFiltered.UnionWith(
+            model
+                .Backlog.Where(one => one.Group == group && !PolicyOf(group).Matches(one.Message))
+                .Select(one => (group, one.Message.Number))
+        );
+
+        // In reverse, so that no settlement revokes a later lease of its key.
+        foreach ((Delivered delivered, ModelMessage? message) in (await PollAsync(group)).AsEnumerable().Reverse())
+        {
+            Settlement settlement =
+                message is null ? Settlement.Expire
+                : message.Number % 2 == 0 && delivered.Attempt < (message.MaxAttempts ?? MaxAttempts) ? Settlement.Return
+                : Settlement.Snooze;
+            log($"  {group}: {settlement} {message?.Number} at {delivered.Partition.Partition}/{delivered.Offset}");
+            Assert.Equal([ErrorCode.None], await worker.SettleAsync(settlement, [delivered], TimeSpan.FromDays(5)));
+            if (message is not null)
+            {
+                model.Backlog.Add((group, message));
+            }
+        }
+    }
+
+    private async Task<JobResult> ActAsync(string group, JobAction action, TopicPartition partition, Offset offset) =>
+        Assert.Single(
+            await broker.Api.ActAsync(new JobActionRequest(group, TopicName, action) { Positions = [(partition.Partition, offset)] })
+        );
+
     private ModelPolicy PolicyOf(string group) => policies.GetValueOrDefault(group, ModelPolicy.None);
 
     /// <summary>Includes the filtered messages that are not settled yet, because a later filter could match them.</summary>
@@ -280,6 +371,14 @@ internal sealed class ModelRun : IAsyncDisposable
         int salt = random.Next(4);
         string lagging = string.Empty;
         bool compactsDuringLease = OneIn(3);
+        bool cancelsRunning = OneIn(3);
+        foreach (JobState state in deferring.Contains(group) ? [JobState.Retrying, JobState.Delayed] : Array.Empty<JobState>())
+        {
+            await broker.Api.ActAsync(
+                new JobActionRequest(group, TopicName, JobAction.Retry) { Selection = new JobSelection(state, JobSelection.MaxPage) }
+            );
+        }
+
         await Eventually.TrueAsync(
             async () =>
             {
@@ -302,12 +401,23 @@ internal sealed class ModelRun : IAsyncDisposable
                             _ => Settlement.Acknowledge,
                         };
                         log($"  {group}: {settlement} {message?.Number} at {delivered.Partition.Partition}/{delivered.Offset}");
-                        Assert.Equal([ErrorCode.None], await worker.SettleAsync(settlement, [delivered], TimeSpan.Zero));
-                        if (settlement is Settlement.Reject or Settlement.Return)
+                        bool isCancelled = cancelsRunning && message?.Number % 3 == 0;
+                        if (isCancelled)
                         {
-                            (settlement == Settlement.Return && delivered.Attempt < MaxAttempts ? model.Backlog : model.DeadLetters).Add(
-                                (group, message!)
+                            Assert.Equal(
+                                (JobState.Running, true),
+                                (await ActAsync(group, JobAction.Cancel, delivered.Partition, delivered.Offset)).Outcome()
                             );
+                        }
+
+                        Assert.Equal([ErrorCode.None], await worker.SettleAsync(settlement, [delivered], TimeSpan.Zero));
+                        if (!isCancelled && settlement is Settlement.Reject or Settlement.Return)
+                        {
+                            (
+                                settlement == Settlement.Return && delivered.Attempt < (message!.MaxAttempts ?? MaxAttempts)
+                                    ? model.Backlog
+                                    : model.DeadLetters
+                            ).Add((group, message!));
                         }
                     }
                 }
@@ -329,7 +439,10 @@ internal sealed class ModelRun : IAsyncDisposable
             $"group {group} has no lag"
         );
         Assert.DoesNotContain(model.Backlog, one =>
-            one.Group == group && !model.IsOverwritten(one.Message) && PolicyOf(group).Matches(one.Message)
+            one.Group == group
+            && !model.IsOverwritten(one.Message)
+            && PolicyOf(group).Matches(one.Message)
+            && !maybeFiltered.Contains((group, one.Message.Number))
         );
         model.Backlog.RemoveAll(one => one.Group == group);
     }
@@ -421,6 +534,7 @@ internal sealed class ModelRun : IAsyncDisposable
             Lane = hasPriorities ? (PriorityLane)random.Next(5) : PriorityLane.Normal,
             IsTombstone = isTombstone,
             MatchesSchema = !OneIn(4),
+            MaxAttempts = OneIn(4) ? 1 + (2 * random.Next(2)) : null,
             Id = OneIn(3) ? $"id-{lastNumber}" : null,
             ExpiresAt = !isTombstone && OneIn(5) ? model.Tick + random.Next(1, 3) : null,
         };

@@ -1,3 +1,5 @@
+using GoQueue.Broker.Delivery.Operations;
+
 namespace GoQueue.Broker.Tests.Model;
 
 /// <summary>The reference model of one topic and its groups. It has no partitions, offsets or storage. Time advances in ticks.</summary>
@@ -17,6 +19,9 @@ internal sealed class TopicModel(bool isCompacted)
     public List<(string Group, ModelMessage Message)> DeadLetters { get; } = [];
 
     public List<(int DueAt, ModelMessage Message)> Delayed { get; } = [];
+
+    /// <summary>The pending delayed messages that one group has cancelled.</summary>
+    public HashSet<(string Group, int Number)> Skipped { get; } = [];
 
     public bool Accepts(ModelMessage message) => !EnforcesSchema || message.MatchesSchema || message.IsTombstone;
 
@@ -44,6 +49,7 @@ internal sealed class TopicModel(bool isCompacted)
     {
         Tick++;
         Delayed.FindAll(one => one.DueAt <= Tick).ForEach(one => Publish(one.Message));
+        Backlog.RemoveAll(one => Skipped.Remove((one.Group, one.Message.Number)));
         Delayed.RemoveAll(one => one.DueAt <= Tick);
         Backlog.RemoveAll(one => one.Message.ExpiresAt <= Tick);
     }

@@ -154,6 +154,14 @@ internal sealed class PublishRequestParser
                     read = reader.TryReadBytes(out view);
                     AddFairnessKey(view.First);
                     break;
+                case (13, WireType.Varint):
+                    read = reader.TryReadInt32(out int maxAttempts);
+                    if (maxAttempts != 0)
+                    {
+                        Headers.Add(AttemptLimit.ToHeader(maxAttempts));
+                    }
+
+                    break;
                 default:
                     read = reader.TrySkip(field, type);
                     break;

@@ -23,6 +23,7 @@ internal sealed class MessageParser : IDisposable
     private const int ScheduleKeyBit = 64;
     private const int IdBit = 1 << 10;
     private const int FairnessBit = 1 << 11;
+    private const int MaxAttemptsBit = 1 << 12;
 
     private readonly List<RecordHeader> headers = [];
     private readonly HashSet<string> headerNames = new(StringComparer.Ordinal);
@@ -124,6 +125,12 @@ internal sealed class MessageParser : IDisposable
             reader.Read();
             ReadFairnessKey(ref reader, body);
         }
+        else if (reader.ValueTextEquals("maxAttempts"u8))
+        {
+            Once(MaxAttemptsBit, "maxAttempts", ref seen);
+            reader.Read();
+            ReadMaxAttempts(ref reader);
+        }
         else if (reader.ValueTextEquals("messageId"u8))
         {
             Once(IdBit, "messageId", ref seen);
@@ -149,7 +156,7 @@ internal sealed class MessageParser : IDisposable
         {
             throw RequestRejectedException.Malformed(
                 $"the message has an unknown field '{NameOf(ref reader)}'; the valid fields are key, keyBase64, value, "
-                    + "valueBase64, headers, partition, priority, fairnessKey, messageId, delay, delayMs, deliverAt, scheduleKey"
+                    + "valueBase64, headers, partition, priority, fairnessKey, maxAttempts, messageId, delay, delayMs, deliverAt, scheduleKey"
             );
         }
     }
@@ -284,6 +291,21 @@ internal sealed class MessageParser : IDisposable
             !text.IsEmpty
                 ? new RecordHeader(FairnessKey.HeaderName, text.ToArray())
                 : throw RequestRejectedException.Malformed("fairnessKey is empty: specify a value or omit the field")
+        );
+    }
+
+    private void ReadMaxAttempts(ref Utf8JsonReader reader)
+    {
+        if (reader.TokenType == JsonTokenType.Null)
+        {
+            return;
+        }
+
+        StrictJson.Expect(ref reader, JsonTokenType.Number, "maxAttempts");
+        headers.Add(
+            reader.TryGetInt32(out int limit) && limit is > 0 and <= AttemptLimit.Max
+                ? AttemptLimit.ToHeader(limit)
+                : throw RequestRejectedException.Malformed($"maxAttempts must be a whole number from 1 to {AttemptLimit.Max}")
         );
     }
 

@@ -1,0 +1,82 @@
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Core;
+using GoQueue.Partitions.Cursors;
+
+namespace GoQueue.Broker.Delivery.Actions;
+
+/// <summary>
+/// What polls must know about the actions on single jobs. A job can wait in any of a delivery's queues, or not be scanned yet, so an
+/// action does not remove it. The poll that is about to lease the job looks here instead. The caller provides locking.
+/// </summary>
+/// <remarks>
+/// <code>
+/// claimed      an action is changing the job           a poll postpones it
+/// cancelling   cancelled during its lease, unsettled   a poll postpones it; any settlement or the expiry ends it
+/// settled      by the committed cursor                 a poll ends it and releases its key
+/// </code>
+/// </remarks>
+internal sealed class JobMarks
+{
+    /// <summary>How long a poll postpones a marked job.</summary>
+    public static readonly TimeSpan Recheck = TimeSpan.FromMilliseconds(100);
+
+    private readonly SortedSet<Offset> claimed = [];
+    private readonly SortedSet<Offset> cancelling = [];
+    private GroupCursor? committed;
+    private Offset committedAt = Offset.None;
+
+    public IReadOnlyCollection<Offset> Cancelling => cancelling;
+
+    public bool IsMarked(Offset message) => claimed.Contains(message) || cancelling.Contains(message);
+
+    public bool IsCancelling(Offset message) => cancelling.Contains(message);
+
+    /// <summary>Returns whether a poll must examine the messages of a range one by one.</summary>
+    public bool Affects(Offset first, Offset end) =>
+        first < end
+        && (
+            Within(claimed, first, end).Any()
+            || Within(cancelling, first, end).Any()
+            || committed?.CountUnsettledOffsets(new OffsetRange(first, end)) < end - first
+        );
+
+    public bool AreSettled(Offset first, Offset end) => committed?.SkipSettled(first) >= end;
+
+    /// <summary>Returns the cancelled messages of a run in order, or null if there are none.</summary>
+    public Offset[]? CancellingIn(in MessageRun run) =>
+        cancelling.Count > 0 && Within(cancelling, run.First, run.End).ToArray() is { Length: > 0 } found ? found : null;
+
+    /// <summary>Claims all of the messages, or none if another action has one.</summary>
+    public bool TryClaim(IReadOnlyCollection<Offset> messages)
+    {
+        if (claimed.Overlaps(messages))
+        {
+            return false;
+        }
+
+        claimed.UnionWith(messages);
+        return true;
+    }
+
+    public void Unclaim(IEnumerable<Offset> messages) => claimed.ExceptWith(messages);
+
+    /// <summary>Returns false if the message was already cancelled.</summary>
+    public bool Cancel(Offset message) => cancelling.Add(message);
+
+    /// <summary>Takes over the settlements of a committed cursor, unless a later read has already supplied them.</summary>
+    /// <param name="read">The log end offset when the cursor was read.</param>
+    public void Adopt(GroupCursor cursor, Offset read)
+    {
+        if (read >= committedAt)
+        {
+            (committed, committedAt) = (cursor.OnlySettlements(), read);
+        }
+    }
+
+    /// <summary>Removes the marks of cancelled messages that are settled and no longer leased.</summary>
+    public void Forget(IEnumerable<Offset> unleased) =>
+        cancelling.ExceptWith([.. unleased.Where(message => AreSettled(message, message.Next))]);
+
+    private static SortedSet<Offset> Within(SortedSet<Offset> messages, Offset first, Offset end) =>
+        messages.Count == 0 ? messages : messages.GetViewBetween(first, new Offset(end.Value - 1));
+}

@@ -1,0 +1,139 @@
+using System.Buffers;
+using System.Text;
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+using GoQueue.Core.Records;
+
+namespace GoQueue.Broker.Jobs;
+
+/// <summary>Encodes jobs for the operations between nodes (docs/internals/protocols/operations.md).</summary>
+internal static class JobFields
+{
+    private const int MaxTextBytes = 16 << 10;
+
+    public static void WriteOptional(this IBufferWriter<byte> to, string? text)
+    {
+        to.WriteBoolean(text is not null);
+        to.WriteBlob(Encoding.UTF8.GetBytes(text ?? string.Empty));
+    }
+
+    public static string? ReadOptional(this ref FieldReader from) =>
+        (from.ReadBoolean(), Encoding.UTF8.GetString(from.ReadBlob(MaxTextBytes))) is (true, string text) ? text : null;
+
+    public static void WriteJob(this IBufferWriter<byte> to, Job job)
+    {
+        WritePosition(to, job.Partition, job.Offset);
+        to.WriteByte((byte)job.State);
+        to.WriteInt32(job.Attempts);
+        to.WriteInt32(job.MaxAttempts);
+        to.WriteOptional(job.Error);
+        to.WriteInt64(job.NextRun.Value);
+        to.WriteBoolean(job.IsScheduled);
+        to.WriteByte((byte)job.Limit);
+        to.WriteBoolean(job.Run is not null);
+        if (job.Run is { } run)
+        {
+            to.WriteOptional(run.Consumer);
+            to.WriteInt64(run.Millis);
+            to.WriteInt64(run.LeaseMillisLeft);
+            to.WriteOptional(run.Progress);
+            to.WriteBoolean(run.IsCancelling);
+        }
+
+        to.WriteBoolean(job.DeadLetter is not null);
+        if (job.DeadLetter is { } copy)
+        {
+            WritePosition(to, copy.Partition, copy.Offset);
+        }
+
+        to.WriteBoolean(job.Message is not null);
+        if (job.Message is { } message)
+        {
+            WriteMessage(to, message);
+        }
+    }
+
+    public static Job ReadJob(this ref FieldReader from)
+    {
+        (TopicPartition partition, Offset offset) = ReadPosition(ref from);
+        return new Job(partition, offset, (JobState)from.ReadByte())
+        {
+            Attempts = from.ReadInt32(),
+            MaxAttempts = from.ReadInt32(),
+            Error = from.ReadOptional(),
+            NextRun = new UnixMillis(from.ReadInt64()),
+            IsScheduled = from.ReadBoolean(),
+            Limit = (DeliveryLimit)from.ReadByte(),
+            Run = from.ReadBoolean()
+                ? new JobRun(
+                    from.ReadOptional() ?? string.Empty,
+                    from.ReadInt64(),
+                    from.ReadInt64(),
+                    from.ReadOptional(),
+                    from.ReadBoolean()
+                )
+                : null,
+            DeadLetter = from.ReadBoolean() ? ReadPosition(ref from) : null,
+            Message = from.ReadBoolean() ? ReadMessage(ref from) : null,
+        };
+    }
+
+    private static void WritePosition(IBufferWriter<byte> to, TopicPartition partition, Offset offset)
+    {
+        to.WriteGuid(partition.Topic.Value);
+        to.WriteInt32(partition.Partition.Value);
+        to.WriteInt64(offset.Value);
+    }
+
+    private static (TopicPartition, Offset) ReadPosition(ref FieldReader from) =>
+        (new TopicPartition(new TopicId(from.ReadGuid()), new PartitionIndex(from.ReadInt32())), new Offset(from.ReadInt64()));
+
+    private static void WriteMessage(IBufferWriter<byte> to, JobMessage message)
+    {
+        to.WriteInt64(message.Timestamp.Value);
+        to.WriteByte((byte)message.Lane);
+        WriteBytes(to, message.Key);
+        WriteBytes(to, message.Value);
+        to.WriteInt32(message.ValueSize);
+        to.WriteInt32(message.Headers.Count);
+        foreach (RecordHeader header in message.Headers)
+        {
+            to.WriteOptional(header.Key);
+            to.WriteBlob(header.Value.Span);
+        }
+    }
+
+    private static JobMessage ReadMessage(ref FieldReader from)
+    {
+        JobMessage message = new(
+            new UnixMillis(from.ReadInt64()),
+            (PriorityLane)from.ReadByte(),
+            ReadBytes(ref from),
+            ReadBytes(ref from),
+            from.ReadInt32(),
+            []
+        );
+        RecordHeader[] headers = new RecordHeader[from.ReadCount(1, JobMessage.MaxHeaders)];
+        for (int i = 0; i < headers.Length; i++)
+        {
+            headers[i] = new RecordHeader(from.ReadOptional() ?? string.Empty, from.ReadBlob(JobMessage.MaxHeaderBytes).ToArray());
+        }
+
+        return message with
+        {
+            Headers = headers,
+        };
+    }
+
+    private static void WriteBytes(IBufferWriter<byte> to, ReadOnlyMemory<byte>? bytes)
+    {
+        to.WriteBoolean(bytes is not null);
+        to.WriteBlob(bytes.GetValueOrDefault().Span);
+    }
+
+    private static ReadOnlyMemory<byte>? ReadBytes(ref FieldReader from) =>
+        (from.ReadBoolean(), from.ReadBlob(JobMessage.MaxValueBytes).ToArray()) is (true, byte[] bytes)
+            ? bytes
+            : default(ReadOnlyMemory<byte>?);
+}

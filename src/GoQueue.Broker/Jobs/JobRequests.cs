@@ -1,0 +1,501 @@
+using System.Text;
+using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Actions;
+using GoQueue.Broker.Delivery.Backlogs;
+using GoQueue.Broker.Delivery.DeadLettering;
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Core.Records;
+using GoQueue.Core.Scheduling;
+using GoQueue.Core.Text;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Jobs;
+
+/// <summary>Validates the requests about single jobs, and sends them to the partition leaders.</summary>
+internal sealed class JobRequests(
+    IMetadataLog metadata,
+    GroupMembership membership,
+    IGroupRequests groups,
+    IPartitionRoutes routes,
+    DeliveryServices services
+) : IJobRequests
+{
+    private const int MaxConcurrentRequests = 64;
+
+    /// <summary>A page ends after this many responses that continue a partition, so that a selective filter has a bounded cost.</summary>
+    private const int MaxContinuations = 16;
+
+    private delegate T? Parser<T>(ReadOnlySpan<byte> body)
+        where T : struct;
+
+    public string DeadLetterTopicOf(string group, string topic) => DeadLetters.TargetOf(metadata.Image, topic, group);
+
+    public async ValueTask<Result<IReadOnlyList<TopicImage>>> FindTopicsAsync(
+        string group,
+        string? topic,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!(await FindGroupAsync(group, cancellationToken)).TryGet(out GroupImage? found, out Error error))
+        {
+            return error;
+        }
+
+        if (topic is not null)
+        {
+            return (await FindTopicAsync(found, topic, cancellationToken)).TryGet(out TopicImage? one, out error) ? new[] { one } : error;
+        }
+
+        return (await Groups.GroupTopics.FindAsync(groups, () => metadata.Image, group, cancellationToken)).TryGet(
+            out string[]? names,
+            out error
+        )
+            ? TopicPattern
+                .Find(metadata.Image, names)
+                .DistinctBy(static one => one.Id)
+                .OrderBy(static one => one.Name, StringComparer.Ordinal)
+                .ToArray()
+            : error;
+    }
+
+    public async ValueTask<Result<JobCounts>> CountAsync(
+        string group,
+        TopicImage topic,
+        bool countsDead,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!(await FindGroupAsync(group, cancellationToken)).TryGet(out GroupImage? found, out Error error))
+        {
+            return error;
+        }
+
+        (TopicPartition Partition, JobQuery Query)[] asked =
+        [
+            .. QueriesOf(found, topic, new JobSelection(JobState.Waiting, 1)),
+            .. countsDead ? QueriesOf(found, topic, new JobSelection(JobState.Dead, 1)) : [],
+        ];
+        JobCounts total = JobCounts.Zero;
+        foreach (Result<JobCounts> counted in await EachAsync(asked, one => CountAsync(topic, one.Partition, one.Query, cancellationToken)))
+        {
+            if (!counted.IsOk)
+            {
+                return counted;
+            }
+
+            total = total.Plus(counted.Value);
+        }
+
+        return total;
+    }
+
+    public async ValueTask<Result<JobPage>> ListAsync(
+        string group,
+        IReadOnlyList<TopicImage> topics,
+        JobSelection selection,
+        CancellationToken cancellationToken
+    ) =>
+        (await FindGroupAsync(group, cancellationToken)).TryGet(out GroupImage? found, out Error error)
+            ? await ListAsync(found, topics, selection, hasMessages: true, cancellationToken)
+            : error;
+
+    public async ValueTask<Result<JobResults>> ApplyAsync(JobActionRequest request, CancellationToken cancellationToken)
+    {
+        if (
+            !(await FindGroupAsync(request.Group, cancellationToken)).TryGet(out GroupImage? group, out Error error)
+            || !(await FindTopicAsync(group, request.Topic, cancellationToken)).TryGet(out TopicImage? topic, out error)
+        )
+        {
+            return error;
+        }
+
+        if (Validate(request, group, topic) is { } invalid)
+        {
+            return invalid;
+        }
+
+        string reason = request.Reason ?? (request.Action == JobAction.DeadLetter ? "dead-lettered on request" : "cancelled");
+        JobCommand command = new(
+            request.Action,
+            request.Selection?.State ?? JobState.Unknown,
+            group.Name,
+            BoundedText.Cut(reason, JobSelection.MaxTextLength)
+        );
+        JobOperation operation = new(group.Id, command, request.IsDryRun, [], []);
+        if (request.MessageIds.Count > 0)
+        {
+            return new JobResults(await ApplyAsync(topic, operation, request.MessageIds, cancellationToken), null);
+        }
+
+        if (request.Selection is not { } selection)
+        {
+            return new JobResults(await ApplyAsync(topic, operation, request.Positions, cancellationToken), null);
+        }
+
+        return (await ListAsync(group, [topic], selection, hasMessages: false, cancellationToken)).TryGet(out JobPage? page, out error)
+            ? new JobResults(
+                await ApplyAsync(
+                    topic,
+                    operation,
+                    [.. page.Jobs.Select(static job => (job.Partition.Partition, job.Offset))],
+                    cancellationToken
+                ),
+                page.NextToken
+            )
+            : error;
+    }
+
+    private static Error Invalid(string detail) => new(ErrorCode.InvalidArgument, detail);
+
+    private static Error? Validate(JobSelection selection) =>
+        selection.State is < JobState.Waiting or > JobState.Dead
+            ? Invalid("the state must be waiting, running, retrying, delayed, throttled or dead")
+        : selection.MaxJobs is < 1 or > JobSelection.MaxPage
+            ? Invalid($"a page of {selection.MaxJobs} jobs: use 1 to {JobSelection.MaxPage}")
+        : selection.Key?.Length > JobSelection.MaxTextLength || selection.ErrorText?.Length is 0 or > JobSelection.MaxTextLength
+            ? Invalid(
+                $"the key must have at most {JobSelection.MaxTextLength} characters, and the error text 1 to {JobSelection.MaxTextLength}"
+            )
+        : null;
+
+    private static Error? Validate(JobActionRequest request, GroupImage group, TopicImage topic)
+    {
+        if ((request.Positions.Count > 0 ? 1 : 0) + (request.MessageIds.Count > 0 ? 1 : 0) + (request.Selection is null ? 0 : 1) != 1)
+        {
+            return Invalid("name the jobs in exactly one way: by positions, by message ids or by a selection");
+        }
+
+        if (request.Positions.Count + request.MessageIds.Count > JobSelection.MaxPage)
+        {
+            return Invalid($"the request names more than {JobSelection.MaxPage} jobs; split the request");
+        }
+
+        if (request.Selection is { State: JobState.Dead })
+        {
+            return Invalid("dead jobs are messages of the dead-letter topic: redrive or discard them there");
+        }
+
+        if (request.Positions.Any(one => (uint)one.Partition.Value >= topic.Partitions.Count))
+        {
+            return new Error(ErrorCode.UnknownPartition, $"a position names a partition that topic {topic.Name} does not have");
+        }
+
+        if (request.Positions.Any(static one => one.Offset.Value is < 0 or long.MaxValue))
+        {
+            return Invalid("an offset is out of range");
+        }
+
+        if (request.MessageIds.Count > 0 && topic.Settings.DeduplicationWindowMillis <= 0)
+        {
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"topic {topic.Name} has no deduplication window, so it remembers no message ids"
+            );
+        }
+
+        if (
+            request.Action == JobAction.DeadLetter
+            && (!(group.Settings ?? GroupSettings.Empty).DeadLettersIn(topic.Settings) || DeadLetterTopic.IsSecondLevel(topic.Name))
+        )
+        {
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"group {group.Name} does not dead-letter the messages of topic {topic.Name}; cancel the jobs instead"
+            );
+        }
+
+        return request.MessageIds.Select(static id => RecordId.Check(id)).FirstOrDefault(static error => error is not null);
+    }
+
+    private static async Task<TResult[]> EachAsync<T, TResult>(IReadOnlyList<T> items, Func<T, Task<TResult>> run)
+    {
+        TResult[] results = new TResult[items.Count];
+        foreach (int[] some in Enumerable.Range(0, items.Count).Chunk(MaxConcurrentRequests))
+        {
+            await TaskWaiting.AllAsync(some.Select(async i => results[i] = await run(items[i])));
+        }
+
+        return results;
+    }
+
+    private async ValueTask<Result<GroupImage>> FindGroupAsync(string name, CancellationToken cancellationToken)
+    {
+        if (!(await membership.FindAsync(name, cancellationToken)).TryGet(out GroupImage? group, out Error error))
+        {
+            return error;
+        }
+
+        Error? unsupported =
+            group.Type != GroupType.Shared
+                ? new Error(
+                    ErrorCode.GroupTypeMismatch,
+                    $"group {name} is exclusive and commits offsets; only a shared group has single jobs"
+                )
+            : RedriveGroups.Includes(metadata.Image, group.Name)
+                ? Invalid($"group {name} records the redrives of a dead-letter topic and has no jobs")
+            : services.Formats.Require(FormatLevel.Three);
+        return unsupported is { } rejected ? rejected : group;
+    }
+
+    /// <summary>Rejects a topic that the group does not consume, because an action would give the group an offset in it.</summary>
+    private async ValueTask<Result<TopicImage>> FindTopicAsync(GroupImage group, string name, CancellationToken cancellationToken)
+    {
+        if (!metadata.Image.TryGetTopic(name, out TopicImage? topic))
+        {
+            return metadata.Image.ValidateTopicName(name) ?? new Error(ErrorCode.UnknownTopic, $"topic '{name}' does not exist");
+        }
+
+        if (group.Declares(topic.Name))
+        {
+            return topic;
+        }
+
+        if (
+            !(await groups.DescribeAsync(group.Name, topic.Name, cancellationToken)).TryGet(
+                out IReadOnlyList<GroupPartition>? partitions,
+                out Error error
+            )
+        )
+        {
+            return error;
+        }
+
+        return partitions.Any(static one => !one.Committed.IsNone)
+            ? topic
+            : partitions.FirstOrDefault(static one => one.Error.Code != ErrorCode.None)?.Error
+                ?? new Error(
+                    ErrorCode.PreconditionFailed,
+                    $"group {group.Name} is not declared with topic {topic.Name} and has never read it"
+                );
+    }
+
+    private IEnumerable<(TopicPartition Partition, JobQuery Query)> QueriesOf(GroupImage group, TopicImage topic, JobSelection selection)
+    {
+        if (selection.State != JobState.Dead)
+        {
+            return topic.PartitionIds().Select(partition => (partition, new JobQuery(group.Id, selection)));
+        }
+
+        MetadataImage image = metadata.Image;
+        if (!image.TryGetTopic(DeadLetterTopicOf(group.Name, topic.Name), out TopicImage? target))
+        {
+            return [];
+        }
+
+        JobQuery query = new(image.TryGetGroup(target.Name, out GroupImage? redrives) ? redrives.Id : default, selection)
+        {
+            Source = topic.Id,
+            SourceGroup = group.Name,
+        };
+        return target.PartitionIds().Select(partition => (partition, query));
+    }
+
+    private async Task<Result<JobCounts>> CountAsync(
+        TopicImage topic,
+        TopicPartition partition,
+        JobQuery query,
+        CancellationToken cancellationToken
+    )
+    {
+        Result<(JobCounts Counts, long Backlog, bool IsThrottled)> counted = await SendAsync(
+            partition,
+            query.ToOperation(OperationKind.CountJobs),
+            JobQuery.ReadCounts,
+            cancellationToken
+        );
+        if (counted is not { IsOk: true, Value: { Backlog: > 0 and long backlog, Counts: var counts } })
+        {
+            return counted.IsOk ? counted.Value.Counts : counted.Error;
+        }
+
+        // The consumer lag is the backlog without the expired and filtered messages.
+        GroupPartition raw = new(topic.Name, partition, null, Offset.Zero, Offset.Zero, backlog, 0, (int)counts.Running, default);
+        GroupPartition lag = (await BacklogTable.CompleteAsync(routes, query.Group, [raw], services.Time, cancellationToken))[0];
+        long ready = Math.Max(0, counts.Waiting - Math.Max(0, backlog - lag.Lag));
+        counts = counts with { IsEstimate = counts.IsEstimate || lag.IsLagEstimate };
+        return counted.Value.IsThrottled
+            ? counts with
+            {
+                Waiting = 0,
+                Throttled = counts.Throttled + ready,
+            }
+            : counts with
+            {
+                Waiting = ready,
+            };
+    }
+
+    private async Task<Result<JobPage>> ListAsync(
+        GroupImage group,
+        IReadOnlyList<TopicImage> topics,
+        JobSelection selection,
+        bool hasMessages,
+        CancellationToken cancellationToken
+    )
+    {
+        if (Validate(selection) is { } invalid)
+        {
+            return invalid;
+        }
+
+        List<(TopicId Topic, TopicPartition Partition, JobQuery Query)> sources =
+        [
+            .. topics.SelectMany(topic => QueriesOf(group, topic, selection), static (topic, one) => (topic.Id, one.Partition, one.Query)),
+        ];
+        JobPageToken? token = selection.PageToken is null ? null : JobPageToken.Parse(selection.PageToken);
+        int at = selection.PageToken is null
+            ? 0
+            : sources.FindIndex(one =>
+                (selection.State, one.Topic, one.Partition.Partition.Value) == (token?.State, token?.Topic, token?.Partition)
+            );
+        if (at < 0)
+        {
+            return Invalid("the page token does not belong to this list: send the token of the previous page unchanged, or start again");
+        }
+
+        List<Job> jobs = [];
+        JobPosition from = token?.Position ?? JobPosition.First;
+        long bytes = 0;
+        for (int continuations = 0; at < sources.Count; )
+        {
+            (TopicId topic, TopicPartition partition, JobQuery query) = sources[at];
+            string here = new JobPageToken(selection.State, topic, partition.Partition.Value, from).ToString();
+            if (continuations == MaxContinuations)
+            {
+                return new JobPage(jobs, here);
+            }
+
+            // A full page still looks for one more job, so that the last page has no token.
+            int left = bytes >= JobPageBuilder.MaxBytes ? 0 : selection.MaxJobs - jobs.Count;
+            query = query with
+            {
+                Selection = selection with { MaxJobs = Math.Max(1, left) },
+                From = from,
+                HasMessages = hasMessages && left > 0,
+            };
+            if (
+                !(await SendAsync(partition, query.ToOperation(OperationKind.ListJobs), JobQuery.ReadJobs, cancellationToken)).TryGet(
+                    out (Job[] Jobs, JobPosition? Next) found,
+                    out Error error
+                )
+            )
+            {
+                return error;
+            }
+
+            if (left == 0 && found.Jobs.Length > 0)
+            {
+                return new JobPage(jobs, here);
+            }
+
+            jobs.AddRange(found.Jobs);
+            bytes += found.Jobs.Sum(JobPageBuilder.SizeOf);
+            from = found.Next ?? JobPosition.First;
+            (at, continuations) = found.Next is null ? (at + 1, continuations) : (at, continuations + 1);
+        }
+
+        return new JobPage(jobs, null);
+    }
+
+    private async Task<JobResult[]> ApplyAsync(
+        TopicImage topic,
+        JobOperation operation,
+        IReadOnlyList<(PartitionIndex Partition, Offset Offset)> positions,
+        CancellationToken cancellationToken
+    )
+    {
+        JobResult[] results = new JobResult[positions.Count];
+        await EachAsync(
+            [
+                .. Enumerable
+                    .Range(0, positions.Count)
+                    .GroupBy(i => positions[i].Partition, (partition, indexes) => (partition, indexes: indexes.ToArray())),
+            ],
+            async one =>
+            {
+                TopicPartition partition = new(topic.Id, one.partition);
+                Result<(int Index, JobResult Result)[]> applied = await ApplyAsync(
+                    partition,
+                    operation with
+                    {
+                        Offsets = [.. one.indexes.Select(i => positions[i].Offset)],
+                    },
+                    cancellationToken
+                );
+                foreach ((int i, int position) in one.indexes.Index())
+                {
+                    results[position] = applied.IsOk
+                        ? applied.Value[i].Result
+                        : Failed(new Job(partition, positions[position].Offset, JobState.Unknown), applied.Error);
+                }
+
+                return applied.IsOk;
+            }
+        );
+        return results;
+    }
+
+    /// <summary>Asks every partition, because the key of the message, which the request lacks, has chosen one.</summary>
+    private async Task<JobResult[]> ApplyAsync(
+        TopicImage topic,
+        JobOperation operation,
+        IReadOnlyList<string> ids,
+        CancellationToken cancellationToken
+    )
+    {
+        operation = operation with { Ids = [.. ids.Select(static id => IdHash.Of(Encoding.UTF8.GetBytes(id)))] };
+        Result<(int Index, JobResult Result)[]>[] replies = await EachAsync([.. topic.PartitionIds()], partition =>
+            ApplyAsync(partition, operation, cancellationToken)
+        );
+        ILookup<int, JobResult> found = replies
+            .Where(static reply => reply.IsOk)
+            .SelectMany(static reply => reply.Value)
+            .ToLookup(static one => one.Index, static one => one.Result);
+        Job nowhere = new(new TopicPartition(topic.Id, new PartitionIndex(-1)), Offset.None, JobState.Unknown);
+        Error error = replies.Where(static reply => !reply.IsOk).Select(static reply => reply.Error).FirstOrDefault();
+        JobResult missing =
+            error.Code == ErrorCode.None
+                ? new(nowhere, false, "no message with this id was published within the topic's deduplication window")
+                : Failed(nowhere, error);
+        return [.. ids.SelectMany((id, index) => found[index].DefaultIfEmpty(missing).Select(result => result with { MessageId = id }))];
+    }
+
+    private static JobResult Failed(Job job, Error error) => new(job, false, error.Detail) { Error = error };
+
+    private async Task<Result<(int Index, JobResult Result)[]>> ApplyAsync(
+        TopicPartition partition,
+        JobOperation operation,
+        CancellationToken cancellationToken
+    )
+    {
+        using OperationReply reply = await routes.OperateAsync(partition, operation.ToOperation(), cancellationToken);
+        return reply.Error.Code != ErrorCode.None ? reply.Error
+            : operation.ReadReply(reply.Body.Span) is { } results && results.Length >= operation.Offsets.Count ? results
+            : Unexpected(partition);
+    }
+
+    private async Task<Result<T>> SendAsync<T>(
+        TopicPartition partition,
+        PartitionOperation operation,
+        Parser<T> parse,
+        CancellationToken cancellationToken
+    )
+        where T : struct
+    {
+        using OperationReply reply = await routes.OperateAsync(partition, operation, cancellationToken);
+        return reply.Error.Code != ErrorCode.None ? reply.Error
+            : parse(reply.Body.Span) is { } parsed ? parsed
+            : Unexpected(partition);
+    }
+
+    private static Error Unexpected(TopicPartition partition) =>
+        new(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request about jobs");
+}

@@ -1,0 +1,60 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Server.Protocols.Rest;
+using V1 = GoQueue.Contracts.V1;
+
+namespace GoQueue.Server.Api.Jobs;
+
+/// <summary>Converts the query parameters of the job routes into request messages.</summary>
+internal static class JobQueries
+{
+    public static void Count(V1.JobsCountRequest request, QueryReader query) => Copy(query, "topic", value => request.Topic = value);
+
+    public static void List(V1.JobsListRequest request, QueryReader query)
+    {
+        request.State = query.Keyword("state") switch
+        {
+            "waiting" => V1.JobState.Waiting,
+            "running" => V1.JobState.Running,
+            "retrying" => V1.JobState.Retrying,
+            "delayed" => V1.JobState.Delayed,
+            "throttled" => V1.JobState.Throttled,
+            "dead" => V1.JobState.Dead,
+            _ => V1.JobState.Unspecified,
+        };
+        if (request.State == V1.JobState.Unspecified)
+        {
+            query.Refuse("state", "waiting, running, retrying, delayed, throttled or dead");
+        }
+
+        request.PageSize = query.Number("pageSize", 0, 1, JobSelection.MaxPage);
+        Copy(query, "topic", value => request.Topic = value);
+        Copy(query, "key", value => request.Key = value);
+        Copy(query, "error", value => request.Error = value);
+        Copy(query, "pageToken", value => request.PageToken = value);
+    }
+
+    public static void Get(V1.JobsGetRequest request, QueryReader query)
+    {
+        Copy(query, "messageId", value => request.MessageId = value);
+        if (query.Has("partition") != query.Has("offset"))
+        {
+            query.Refuse(query.Has("offset") ? "partition" : "offset", "both a partition and an offset");
+        }
+        else if (query.Has("offset"))
+        {
+            request.Position = new V1.JobPosition
+            {
+                Partition = query.Number("partition", 0, 0, int.MaxValue),
+                Offset = query.NonNegativeInt64("offset", 0),
+            };
+        }
+    }
+
+    private static void Copy(QueryReader query, string name, Action<string> set)
+    {
+        if (query.Text(name) is { } value)
+        {
+            set(value);
+        }
+    }
+}
