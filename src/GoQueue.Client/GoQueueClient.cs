@@ -29,6 +29,7 @@ public sealed class GoQueueClient : IGoQueueClient, IAsyncDisposable
         Monitoring = new GoQueueMonitoring(caller);
         Backups = new GoQueueBackups(caller);
         Groups = new GoQueueGroupAdmin(caller);
+        Jobs = new GoQueueJobs(caller);
         Messages = new GoQueueMessages(caller);
         DeadLetters = new GoQueueDeadLetters(this, options);
         Redrives = new GoQueueRedrives(caller, options.Time);
@@ -66,6 +67,9 @@ public sealed class GoQueueClient : IGoQueueClient, IAsyncDisposable
 
     /// <summary>Describes consumer groups and manages their offsets.</summary>
     public GoQueueGroupAdmin Groups { get; }
+
+    /// <summary>Lists, retries, dead-letters and cancels the single jobs of a shared group.</summary>
+    public GoQueueJobs Jobs { get; }
 
     /// <summary>Searches messages without consuming them.</summary>
     public GoQueueMessages Messages { get; }
@@ -155,6 +159,8 @@ public sealed class GoQueueClient : IGoQueueClient, IAsyncDisposable
     IGoQueueAdmin IGoQueueClient.Admin => Admin;
 
     IGoQueueGroupAdmin IGoQueueClient.Groups => Groups;
+
+    IGoQueueJobs IGoQueueClient.Jobs => Jobs;
 
     IGoQueueDeadLetters IGoQueueClient.DeadLetters => DeadLetters;
 

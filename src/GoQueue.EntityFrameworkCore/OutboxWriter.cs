@@ -40,6 +40,11 @@ internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions 
             headers[FairnessKey.HeaderName] = fairnessKey;
         }
 
+        if (encoded.MaxAttempts is { } maxAttempts)
+        {
+            headers[AttemptLimit.HeaderName] = $"{maxAttempts}";
+        }
+
         headers[SavedAtHeader] = $"{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}";
 
         // The consumer's span links to the request that saved the message, not to the relay.

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
+using GoQueue.Cli.Jobs;
 using GoQueue.Cli.Output;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
@@ -23,6 +24,12 @@ internal static class RedriveCommand
         Option<string?> consumerGroup = DeadLetterSelection.GroupOption();
         Option<string?> reason = OptionOf.Text("--reason", "Select only dead letters whose reason contains this text.", "TEXT");
         Option<string?> key = OptionOf.Text("--key", "Select only dead letters with this key.", "KEY");
+        Option<string[]> positions = OptionOf.Texts(
+            "--position",
+            [],
+            "Select only the dead letter at this PARTITION/OFFSET of the dead-letter topic.",
+            "POSITION"
+        );
         Option<string?> to = OptionOf.Text("--to", "Redrive to this topic instead of the source topic.", "TOPIC");
         Option<bool> allGroups = new("--all-groups") { Description = "Deliver to every consumer group of the source topic." };
         Option<double?> rate = OptionOf.Rate("--rate", "Maximum number of messages per second. Default: unlimited.");
@@ -48,6 +55,7 @@ internal static class RedriveCommand
                 consumerGroup,
                 reason,
                 key,
+                positions,
                 to,
                 allGroups,
                 rate,
@@ -78,6 +86,12 @@ internal static class RedriveCommand
                             RedrivesPlanRequest ask = selection.ToRequest();
                             Give(session.Get(reason), text => ask.ReasonPart = text);
                             Give(session.Get(key), text => ask.Key = text);
+                            ask.Letters.AddRange(
+                                session
+                                    .Get(positions)!
+                                    .Select(JobOptions.ParsePosition)
+                                    .Select(static at => new RedriveLetter { Partition = at.Partition, Offset = at.Offset })
+                            );
                             ask.AllGroups = session.Get(allGroups);
                             Give(session.Get(to), text => ask.TargetTopic = text);
                             Give(session.Get(rate), number => ask.Rate = number);

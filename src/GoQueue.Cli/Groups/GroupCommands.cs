@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
+using GoQueue.Cli.Jobs;
+using GoQueue.Cli.Output;
 using GoQueue.Cli.Plans;
 using GoQueue.Cli.Topics;
 using GoQueue.Client;
@@ -116,7 +118,17 @@ internal static class GroupCommands
                     ListConsumersResponse? consumers = await GroupActivityCommands.IfAvailableAsync(
                         client.Monitoring.ListConsumersAsync(session.Get(name), session.Cancel)
                     );
-                    session.Results.Write(GroupActivityCommands.Extend(GroupResult.OfOne(described), consumers));
+                    CommandResult result = GroupActivityCommands.Extend(GroupResult.OfOne(described), consumers);
+                    if (
+                        described.Type == ConsumerGroupType.Shared
+                        && await GroupActivityCommands.IfAvailableAsync(client.Jobs.CountAsync(described.Name, null, session.Cancel))
+                            is { } jobs
+                    )
+                    {
+                        JobOutput.AddTo(result, jobs.Counts);
+                    }
+
+                    session.Results.Write(result);
                     return ExitCode.Ok;
                 })
         );

@@ -24,6 +24,8 @@ internal sealed class GroupSettingOptions
         ["concurrency"] = "concurrency",
         ["key-rate"] = "keyRate",
         ["key-concurrency"] = "keyConcurrency",
+        ["burst"] = "burst",
+        ["key-burst"] = "keyBurst",
     };
 
     private readonly Option<string[]> topics = OptionOf.Texts(
@@ -93,6 +95,24 @@ internal sealed class GroupSettingOptions
         1_000_000
     );
 
+    private readonly Option<long?> burst = OptionOf.Whole(
+        "--burst",
+        [],
+        "Deliveries that --rate saves up while consumers are idle or late. Default: those of 100 ms.",
+        "NUMBER",
+        1,
+        1_000_000
+    );
+
+    private readonly Option<long?> keyBurst = OptionOf.Whole(
+        "--key-burst",
+        [],
+        "Deliveries that --key-rate saves up for each key. Default: those of 100 ms.",
+        "NUMBER",
+        1,
+        1_000_000
+    );
+
     private Option[] All =>
         [
             topics,
@@ -104,8 +124,10 @@ internal sealed class GroupSettingOptions
             durableLeases,
             filter,
             rate,
+            burst,
             concurrency,
             keyRate,
+            keyBurst,
             keyConcurrency,
         ];
 
@@ -132,6 +154,8 @@ internal sealed class GroupSettingOptions
             Concurrency = (int?)session.Get(concurrency),
             KeyRate = session.Get(keyRate),
             KeyConcurrency = (int?)session.Get(keyConcurrency),
+            Burst = (int?)session.Get(burst),
+            KeyBurst = (int?)session.Get(keyBurst),
         };
 
     private static IEnumerable<string> Split(IEnumerable<string> lists) =>

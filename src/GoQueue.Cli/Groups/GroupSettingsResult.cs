@@ -53,8 +53,10 @@ internal static class GroupSettingsResult
         [
             ("filter", settings.Filter?.ReplaceLineEndings(" ")),
             ("rate", settings.Rate),
+            ("burst", settings.Burst?.ToString(CultureInfo.InvariantCulture)),
             ("concurrency", settings.Concurrency?.ToString(CultureInfo.InvariantCulture)),
             ("key rate", settings.KeyRate),
+            ("key burst", settings.KeyBurst?.ToString(CultureInfo.InvariantCulture)),
             ("key concurrency", settings.KeyConcurrency?.ToString(CultureInfo.InvariantCulture)),
         ];
         foreach ((string name, string? value) in optional.Where(static setting => setting.Value is not null))
@@ -93,5 +95,7 @@ internal static class GroupSettingsResult
             ["concurrency"] = settings.Concurrency,
             ["keyRate"] = settings.KeyRate,
             ["keyConcurrency"] = settings.KeyConcurrency,
+            ["burst"] = settings.Burst,
+            ["keyBurst"] = settings.KeyBurst,
         };
 }

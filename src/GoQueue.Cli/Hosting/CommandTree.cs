@@ -15,6 +15,7 @@ using GoQueue.Cli.Dev;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Groups;
 using GoQueue.Cli.Import;
+using GoQueue.Cli.Jobs;
 using GoQueue.Cli.Messages;
 using GoQueue.Cli.Produce;
 using GoQueue.Cli.Reference;
@@ -42,6 +43,7 @@ internal sealed class CommandTree
         new("consume", ConsumeCommand.AddTo),
         new("offsets", OffsetsCommand.AddTo),
         new("group", GroupCommands.AddTo),
+        new("job", JobCommands.AddTo),
         new("txn", TransactionCommands.AddTo),
         new("dlq", DeadLetterCommands.AddTo),
         new("delayed", DelayedCommands.AddTo),

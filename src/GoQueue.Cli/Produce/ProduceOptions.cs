@@ -128,6 +128,16 @@ internal sealed class ProduceOptions
             "KEY"
         );
 
+    public Option<long?> MaxAttempts { get; } =
+        OptionOf.Whole(
+            "--max-attempts",
+            [],
+            "Failed deliveries before these messages are dead-lettered. Default: the limit of the group or the topic.",
+            "NUMBER",
+            1,
+            AttemptLimit.Max
+        );
+
     public Option<TimeSpan?> TimeToLive { get; } = OptionOf.Duration("--ttl", "Time to live. Consumers skip the message after it expires.");
 
     public Option<TimeSpan?> Delay { get; } =
@@ -182,6 +192,7 @@ internal sealed class ProduceOptions
             Partition,
             Priority,
             Fairness,
+            MaxAttempts,
             TimeToLive,
             Delay,
             DeliverAt,
@@ -312,6 +323,7 @@ internal sealed class ProduceOptions
             Partition = (int?)session.Get(Partition),
             Headers = ReadHeaders(session),
             FairnessKey = session.Get(Fairness),
+            MaxAttempts = (int?)session.Get(MaxAttempts),
         };
 
     public ProducerOptions ForProducer(Session session, DeliveryCallback onDelivery) =>

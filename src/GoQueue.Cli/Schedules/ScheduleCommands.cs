@@ -45,7 +45,57 @@ internal static class ScheduleCommands
         AddStore(tree, group, replaces: true);
         AddList(tree, group);
         AddNext(tree, group);
+        AddControl(
+            tree,
+            group,
+            new Command("pause", "Pause a schedule."),
+            new CommandText(
+                "An upsert keeps the schedule paused.",
+                ("goqueue schedule pause reports daily", "publish nothing until the schedule is resumed")
+            ),
+            static client => client.PauseAsync
+        );
+        AddControl(
+            tree,
+            group,
+            new Command("resume", "Resume a paused schedule."),
+            new CommandText(
+                "The occurrences during the pause are skipped.",
+                ("goqueue schedule resume reports daily", "continue with the next occurrence")
+            ),
+            static client => client.ResumeAsync
+        );
+        AddControl(
+            tree,
+            group,
+            new Command("run", "Publish a schedule's message now."),
+            new CommandText(
+                "The next run stays, and a paused schedule stays paused.",
+                ("goqueue schedule run reports daily", "publish one additional message")
+            ),
+            static client => client.RunAsync
+        );
         AddCancel(tree, group);
+    }
+
+    private static void AddControl(
+        CommandTree tree,
+        Command group,
+        Command command,
+        CommandText text,
+        Func<GoQueueSchedules, Func<string, string, CancellationToken, Task<ScheduleDescription>>> action
+    )
+    {
+        Argument<string> topic = tree.ExistingTopic();
+        Argument<string> name = Name();
+        command.Add(topic);
+        command.Add(name);
+        tree.Add(group, command, text, session => session.WithClientAsync(async client =>
+            {
+                ScheduleDescription changed = await action(client.Schedules)(session.Get(topic), session.Get(name), session.Cancel);
+                Write(session, [changed], Document(changed));
+                return ExitCode.Ok;
+            }));
     }
 
     private static void AddStore(CommandTree tree, Command group, bool replaces)
@@ -98,7 +148,11 @@ internal static class ScheduleCommands
                         : client.Schedules.CreateAsync(session.Get(topic), session.Get(name), rule.Read(session), content, session.Cancel)
                 );
                 Write(session, [made], Document(made));
-                session.Notices.Info($"schedule {made.Name} publishes to {made.Topic}; next run at {Text(made.NextRun)}");
+                session.Notices.Info(
+                    made.IsPaused
+                        ? $"schedule {made.Name} stays paused"
+                        : $"schedule {made.Name} publishes to {made.Topic}; next run at {Text(made.NextRun)}"
+                );
                 return ExitCode.Ok;
             }));
     }
@@ -108,7 +162,7 @@ internal static class ScheduleCommands
         Argument<string?> topic = new("topic") { Description = "Topic name. Default: all topics.", Arity = ArgumentArity.ZeroOrOne };
         tree.Add(
             group,
-            new Command("list", "List schedules with their next run times.") { topic },
+            new Command("list", "List schedules with their next and last run times.") { topic },
             new CommandText(
                 string.Empty,
                 ("goqueue schedule list", "list the schedules of all topics"),
@@ -237,16 +291,19 @@ internal static class ScheduleCommands
 
     private static void Write(Session session, IEnumerable<ScheduleDescription> schedules, JsonNode document)
     {
-        ResultTable table = new ResultTable("TOPIC", "NAME", "SCHEDULE", "NEXT-RUN", "PARTITION", "PRODUCER").AlignRight("PARTITION");
+        ResultTable table = new ResultTable("TOPIC", "NAME", "SCHEDULE", "NEXT-RUN", "PARTITION", "PRODUCER", "LAST-RUN").AlignRight(
+            "PARTITION"
+        );
         foreach (ScheduleDescription schedule in schedules)
         {
             table.Add(
                 schedule.Topic,
                 schedule.Name,
                 Rule(schedule.Rule),
-                Text(schedule.NextRun),
+                schedule.IsPaused ? "paused" : Text(schedule.NextRun),
                 schedule.Partition.ToString(CultureInfo.InvariantCulture),
-                schedule.Producer ?? "-"
+                schedule.Producer ?? "-",
+                schedule.LastRun is { } last ? Text(last) : "-"
             );
         }
 
@@ -277,7 +334,9 @@ internal static class ScheduleCommands
             document["timeZone"] = schedule.Rule.TimeZone;
         }
 
-        document["nextRun"] = Text(schedule.NextRun);
+        document["nextRun"] = schedule.IsPaused ? null : Text(schedule.NextRun);
+        document["paused"] = schedule.IsPaused;
+        document["lastRun"] = schedule.LastRun is { } last ? Text(last) : null;
         return document;
     }
 

@@ -338,6 +338,10 @@ internal sealed class SnapshotRestore(GoQueueClient client, string folder, TimeP
                 message,
                 cancel
             );
+            if (about.TryGetProperty("paused", out JsonElement paused) && paused.GetBoolean())
+            {
+                await client.Schedules.PauseAsync(topic.Name, about.GetProperty("name").GetString()!, cancel);
+            }
         }
     }
 

@@ -190,6 +190,7 @@ internal sealed class SnapshotWriter(
                     ["everyMs"] = (long?)schedule.Rule.Every?.TotalMilliseconds,
                     ["cron"] = schedule.Rule.Cron,
                     ["legacyCron"] = schedule.Rule.IsLegacyCron,
+                    ["paused"] = schedule.IsPaused,
                     ["timeZone"] = schedule.Rule.TimeZone,
                     ["startAtMs"] = schedule.Rule.StartAt?.ToUnixTimeMilliseconds(),
                     [MessageFile.Inner] = MessageJson.Of(PrintedMessage.Of(schedule)),

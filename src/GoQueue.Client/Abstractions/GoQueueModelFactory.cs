@@ -17,6 +17,9 @@ public enum MessageOutcome
 
     /// <summary>The message was released without a failure.</summary>
     Released,
+
+    /// <summary>The message was postponed without a failure.</summary>
+    Snoozed,
 }
 
 /// <summary>Creates the objects that mocks of the client's interfaces return or throw.</summary>

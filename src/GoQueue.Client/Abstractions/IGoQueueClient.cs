@@ -27,6 +27,9 @@ public interface IGoQueueClient : IAsyncDisposable
     /// <inheritdoc cref="GoQueueClient.Redrives"/>
     IGoQueueRedrives Redrives => throw MissingMember.Of(this);
 
+    /// <inheritdoc cref="GoQueueClient.Jobs"/>
+    IGoQueueJobs Jobs => throw MissingMember.Of(this);
+
     /// <inheritdoc cref="GoQueueClient.Traces"/>
     IGoQueueTraces Traces => throw MissingMember.Of(this);
 

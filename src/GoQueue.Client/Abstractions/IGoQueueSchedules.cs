@@ -41,4 +41,16 @@ public interface IGoQueueSchedules
         Contracts.V1.SchedulesDeleteRequest request,
         CancellationToken cancellationToken = default
     ) => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueSchedules.PauseAsync"/>
+    Task<ScheduleDescription> PauseAsync(string topic, string name, CancellationToken cancellationToken = default) =>
+        throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueSchedules.ResumeAsync"/>
+    Task<ScheduleDescription> ResumeAsync(string topic, string name, CancellationToken cancellationToken = default) =>
+        throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueSchedules.RunAsync"/>
+    Task<ScheduleDescription> RunAsync(string topic, string name, CancellationToken cancellationToken = default) =>
+        throw MissingMember.Of(this);
 }

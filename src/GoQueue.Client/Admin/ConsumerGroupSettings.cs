@@ -47,6 +47,12 @@ public sealed record ConsumerGroupSettings
     /// <summary>The limit on leased messages for each message key in a shared group.</summary>
     public int? KeyConcurrency { get; init; }
 
+    /// <summary>How many deliveries <see cref="Rate"/> saves up while consumers are idle or late. Default: those of 100 ms.</summary>
+    public int? Burst { get; init; }
+
+    /// <summary>How many deliveries <see cref="KeyRate"/> saves up for each key. Default: those of 100 ms.</summary>
+    public int? KeyBurst { get; init; }
+
     /// <summary>
     /// The application whose code defines these settings, in at most 256 ASCII characters. <c>GoQueue.Hosting</c> uses it to remove the
     /// settings when the code no longer has them.

@@ -15,6 +15,7 @@ internal sealed class DetachedLease(int attempt, Action<MessageOutcome>? onSettl
             Settlement.Ack => MessageOutcome.Acknowledged,
             Settlement.Nack => MessageOutcome.Nacked,
             Settlement.Reject => MessageOutcome.Rejected,
+            Settlement.Snooze => MessageOutcome.Snoozed,
             _ => MessageOutcome.Released,
         };
 

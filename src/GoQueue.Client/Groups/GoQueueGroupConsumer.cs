@@ -245,6 +245,7 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
             // Any poll response can shorten the visibility timeout, so the wait is bounded.
             TimeSpan wait = TimeSpan.FromMilliseconds(Math.Clamp(((context.Visibility / 4) - waited).TotalMilliseconds, 1, 250));
             await Task.Delay(wait, context.Client.Time, disposing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            context.Leases.Progress.Send(context.Clock.Ticks, context.Visibility, context.Options.RenewFor);
             waited = TimeSpan.FromTicks(context.Clock.Ticks - renewedAt);
             if (waited >= context.Visibility / 4)
             {

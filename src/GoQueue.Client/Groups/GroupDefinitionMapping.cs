@@ -112,6 +112,8 @@ internal static class GroupDefinitionMapping
             Concurrency = settings.HasConcurrency ? settings.Concurrency : null,
             KeyRate = settings.HasKeyRate ? settings.KeyRate : null,
             KeyConcurrency = settings.HasKeyConcurrency ? settings.KeyConcurrency : null,
+            Burst = settings.HasBurst ? settings.Burst : null,
+            KeyBurst = settings.HasKeyBurst ? settings.KeyBurst : null,
             DeclaredBy = settings.HasDeclaredBy ? settings.DeclaredBy : null,
         };
 
@@ -140,6 +142,16 @@ internal static class GroupDefinitionMapping
         if (settings.KeyConcurrency is { } keyConcurrency)
         {
             wire.KeyConcurrency = keyConcurrency;
+        }
+
+        if (settings.Burst is { } burst)
+        {
+            wire.Burst = burst;
+        }
+
+        if (settings.KeyBurst is { } keyBurst)
+        {
+            wire.KeyBurst = keyBurst;
         }
     }
 }

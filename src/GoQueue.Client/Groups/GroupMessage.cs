@@ -12,6 +12,7 @@ public sealed class GroupMessage : ConsumedMessage
 {
     private readonly LeaseRun? lease;
     private readonly DetachedLease? detached;
+    private int hasNewProgress;
 
     internal GroupMessage(LeaseRun lease, in MessageView view)
         : base(lease.Partition.Name.Topic, lease.Partition.Name.Partition, view)
@@ -36,6 +37,15 @@ public sealed class GroupMessage : ConsumedMessage
 
     /// <summary>Whether <see cref="GoQueueGroupConsumer.RunAsync"/> cancelled the message's handler because the lease was lost.</summary>
     public bool IsLeaseLost { get; internal set; }
+
+    /// <summary>
+    /// Whether an operator has cancelled the job. The consumer learns of it with the next lease renewal, and
+    /// <see cref="GoQueueGroupConsumer.RunAsync"/> then cancels the handler's token. Any settlement ends the job for good.
+    /// </summary>
+    public bool IsCancelled => lease?.IsCancelled(Offset) == true;
+
+    /// <summary>The last text passed to <see cref="ReportProgress"/>, or null.</summary>
+    public string? Progress { get; private set; }
 
     internal LeaseRun Lease => lease ?? throw new InvalidOperationException("a message from GoQueueModelFactory has no lease");
 
@@ -104,6 +114,31 @@ public sealed class GroupMessage : ConsumedMessage
     /// <param name="reason">Stored with the dead-lettered message, truncated to 1000 characters.</param>
     public void Nack(DateTimeOffset deliverAt, string? reason = null) => Return(SettlementOperation.Nack(deliverAt, reason));
 
+    /// <summary>Postpones the message without using an attempt, for example after an HTTP 429 response.</summary>
+    /// <param name="delay">The redelivery delay, at most 7 days.</param>
+    /// <param name="reason">Shown with the job, truncated to 1000 characters.</param>
+    public void Snooze(TimeSpan delay, string? reason = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(delay, TimeSpan.FromDays(7));
+        ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
+        Return(SettlementOperation.Snooze(delay, reason));
+    }
+
+    /// <summary>
+    /// Sets the text that operators see with the running job. The consumer sends the latest text about once a second, or with
+    /// <see cref="Extend"/> once automatic renewal has stopped.
+    /// </summary>
+    /// <param name="progress">Such as <c>300 of 1200 rows</c>; truncated to 256 characters.</param>
+    public void ReportProgress(string progress)
+    {
+        ArgumentNullException.ThrowIfNull(progress);
+        Progress = progress[..Math.Min(progress.Length, ProgressReports.MaxLength)];
+        if (lease is not null && Interlocked.Exchange(ref hasNewProgress, 1) == 0)
+        {
+            lease.Progress.Add(this);
+        }
+    }
+
     /// <summary>Reports a permanent failure. The message is dead-lettered immediately.</summary>
     /// <param name="reason">Stored with the dead-lettered message, truncated to 1000 characters.</param>
     public void Reject(string? reason = null) => Settle(SettlementOperation.Reject(reason));
@@ -122,7 +157,7 @@ public sealed class GroupMessage : ConsumedMessage
         }
         else if (lease?.IsOpen(Offset) == true)
         {
-            Lease.Extend(Offset, visibility);
+            Lease.Extend(Offset, visibility, Progress);
         }
     }
 
@@ -149,6 +184,12 @@ public sealed class GroupMessage : ConsumedMessage
     /// message for up to 1.5 s, and after the release starts no poll for up to 0.5 s. The message returns if no other consumer takes it.
     /// </summary>
     public void ReleaseToOthers() => ReleaseAfter(lease?.Batcher.DelayedReleases.Window.Reserve() ?? TimeSpan.Zero);
+
+    internal string? TakeProgress()
+    {
+        Interlocked.Exchange(ref hasNewProgress, 0);
+        return Progress;
+    }
 
     /// <summary>Like <see cref="Ack"/>, but the next poll carries the acknowledgement if it can.</summary>
     internal void AckWithPoll(PollAcks acks, TimeSpan handlerTime)

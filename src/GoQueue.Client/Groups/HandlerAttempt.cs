@@ -38,6 +38,21 @@ internal sealed class HandlerAttempt(GroupMessage message, long startedAt)
         _ = cancelling.CancelAsync(); // Not awaited: it runs the handler's callbacks, which may block.
     }
 
+    /// <summary>
+    /// Cancels the token of a cancelled job, and returns false if it already was. This is no interruption: the job keeps its lease, and so
+    /// its key and its permit, until the handler ends or is interrupted.
+    /// </summary>
+    public bool TryCancelJob()
+    {
+        if (cancelling.IsCancellationRequested)
+        {
+            return false;
+        }
+
+        _ = cancelling.CancelAsync();
+        return true;
+    }
+
     /// <summary>Returns true for the first caller only.</summary>
     public bool TryEnd() => Interlocked.Exchange(ref hasEnded, 1) == 0;
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using GoQueue.Client.Telemetry;
+using GoQueue.Core.Records;
 
 namespace GoQueue.Client.Groups;
 
@@ -91,6 +92,10 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             else if (now - attempt.StartedAt >= context.Options.HandlerTimeout?.Ticks)
             {
                 attempt.Interrupt(Interruption.TimedOut, now);
+            }
+            else if (message.IsCancelled && attempt.TryCancelJob())
+            {
+                context.Log.JobCancelled(context.Options.Group, message.Lease.Partition.Name, message.Offset);
             }
         }
     }
@@ -189,6 +194,16 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             }
 
             Volatile.Write(ref attempts[worker], null);
+            if (message.IsCancelled && problem is not null && attempt.Interruption == Interruption.None)
+            {
+                if (problem is not OperationCanceledException)
+                {
+                    context.HandlerFailed(message, message.Attempt - 1 + failures, problem);
+                }
+
+                problem = null;
+            }
+
             if (problem is null && attempt.Interruption != Interruption.LeaseLost)
             {
                 // This has no effect if the handler has settled the message.
@@ -224,7 +239,8 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             failed = problem;
         }
 
-        Exception? reported = attempt.Interruption == Interruption.Stopped && failed is OperationCanceledException ? null : failed;
+        bool isExpected = attempt.Interruption == Interruption.Stopped || attempt.Message.IsCancelled;
+        Exception? reported = isExpected && failed is OperationCanceledException ? null : failed;
         if (reported is not null)
         {
             span.Failed(reported);
@@ -279,7 +295,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         int attempt = message.Attempt - 1 + failures;
         IReadOnlyList<TimeSpan> schedule = group?.RetrySchedule ?? [];
         Topics.TopicLayout? topic = context.Catalog.Find(message.Topic);
-        if (attempt >= (group?.MaxAttempts ?? (schedule.Count > 0 ? schedule.Count + 1 : topic?.MaxAttempts ?? 1)))
+        if (attempt >= (OwnLimitOf(message) ?? group?.MaxAttempts ?? (schedule.Count > 0 ? schedule.Count + 1 : topic?.MaxAttempts ?? 1)))
         {
             message.Reject(reason);
             return false;
@@ -292,7 +308,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
                     * (topic?.IsBackoffLinear == true ? failures : Math.Pow(2, Math.Min(failures - 1, 20)));
         await Task.Delay(rest < MaxBackoff ? rest : MaxBackoff, context.Client.Time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (stop.IsCancellationRequested)
+        if (stop.IsCancellationRequested || message.IsCancelled)
         {
             message.Nack(reason: reason);
         }
@@ -305,4 +321,10 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
 
         return !message.IsSettled; // the lease or the partition may have been lost during the backoff
     }
+
+    private static int? OwnLimitOf(GroupMessage message) =>
+        message.Headers.LastOrDefault(static header => header.Key == AttemptLimit.HeaderName) is { Key: not null } found
+        && AttemptLimit.Parse(found.Value.Span) is > 0 and var limit
+            ? limit
+            : null;
 }

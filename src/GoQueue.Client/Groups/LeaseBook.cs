@@ -7,6 +7,8 @@ internal sealed class LeaseBook
 {
     private readonly ConcurrentDictionary<LeaseRun, bool> runs = new();
 
+    public ProgressReports Progress { get; } = new();
+
     public void Add(LeaseRun run) => runs[run] = true;
 
     public void Remove(LeaseRun run) => runs.TryRemove(run, out _);

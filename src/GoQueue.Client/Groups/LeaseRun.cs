@@ -18,6 +18,7 @@ internal sealed class LeaseRun
     private readonly ulong[] extended;
     private ulong[]? lost; // allocated on first use
     private ulong[]? revoked; // allocated on first use
+    private ulong[]? cancelled; // allocated on first use
     private int left = 1; // the initial 1 keeps the run registered while it is being filled
     private long expiresAt;
 
@@ -37,6 +38,8 @@ internal sealed class LeaseRun
         extended = new ulong[open.Length];
         book.Add(this);
     }
+
+    public ProgressReports Progress => book.Progress;
 
     public HeldPartition Partition { get; }
 
@@ -85,6 +88,18 @@ internal sealed class LeaseRun
         }
     }
 
+    /// <summary>Records the jobs that the broker has reported as cancelled. They stay open and renewed until they are settled.</summary>
+    public void Cancel(IEnumerable<long> offsets)
+    {
+        ulong[] bits = LazyInitializer.EnsureInitialized(ref cancelled, () => new ulong[open.Length]);
+        foreach (long offset in offsets.Where(one => one >= First && one < End))
+        {
+            Interlocked.Or(ref bits[(int)(offset - First) >> 6], BitOf(offset));
+        }
+    }
+
+    public bool IsCancelled(long offset) => IsSet(Volatile.Read(ref cancelled), offset);
+
     /// <summary>Marks a message as received. Returns false for a duplicate.</summary>
     public bool TryOpen(long offset)
     {
@@ -100,9 +115,15 @@ internal sealed class LeaseRun
     /// <summary>Signals that all messages of the run have been received.</summary>
     public void Filled() => CountDown();
 
-    /// <summary>Marks a message as delivered to the application. Returns false if its lease was lost or released.</summary>
+    /// <summary>Marks a message as delivered to the application. Returns false if it was cancelled or released, or its lease was lost.</summary>
     public bool TryHandOut(long offset, long now)
     {
+        if (IsCancelled(offset))
+        {
+            Settle(offset, SettlementOperation.Ack);
+            return false;
+        }
+
         Interlocked.Or(ref handedOut[(int)(offset - First) >> 6], BitOf(offset));
 
         // Check after setting the bit. Revocation sets its flag and then reads the bits, so at least one side sees the other.
@@ -187,10 +208,10 @@ internal sealed class LeaseRun
     public void Renew(TimeSpan visibility) => Batcher.Add(SettlementOperation.Renew(visibility), this, First, lease.Count);
 
     /// <summary>Extends one message's lease and excludes it from automatic renewal.</summary>
-    public void Extend(long offset, TimeSpan visibility)
+    public void Extend(long offset, TimeSpan visibility, string? progress = null)
     {
         Interlocked.Or(ref extended[(int)(offset - First) >> 6], BitOf(offset));
-        Batcher.Add(SettlementOperation.Extend(visibility), this, offset, 1);
+        Batcher.Add(SettlementOperation.Extend(visibility) with { Progress = progress }, this, offset, 1);
     }
 
     /// <summary>Returns the ranges within a part of this run that need renewal.</summary>

@@ -131,7 +131,7 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
         batch.Operation switch
         {
             { Settlement: Settlement.Extend } => 0,
-            { Settlement: Settlement.Nack or Settlement.GiveBack, IsUnstarted: false } => 2,
+            { Settlement: Settlement.Nack or Settlement.Snooze or Settlement.GiveBack, IsUnstarted: false } => 2,
             _ => 1,
         };
 
@@ -182,6 +182,11 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
                 context.Caller.Nodes.Responded(address);
                 for (int i = 0; i < some.Length; i++)
                 {
+                    if (results[i].CancelledOffsets.Count > 0)
+                    {
+                        some[i].Run.Cancel(results[i].CancelledOffsets);
+                    }
+
                     HandleResult(batch, some[i], results[i].Error == 0 ? null : Failure(results[i]), sentAt, isLast ? null : again);
                 }
             }
@@ -233,7 +238,7 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
         bool isLonger = batch.Operation.Settlement is Settlement.Extend or Settlement.Renew;
         if (failure is null || (failure.Code == ErrorCode.UnknownReceipt && part.MayBeSettled && !isLonger))
         {
-            if (batch.Operation.Settlement == Settlement.Renew)
+            if (batch.Operation is { Settlement: Settlement.Renew, Progress: null })
             {
                 part.Run.Renewed(sentAt + TimeSpan.FromMilliseconds(batch.Operation.Millis!.Value).Ticks);
             }

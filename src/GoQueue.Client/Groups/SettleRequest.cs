@@ -7,7 +7,7 @@ using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Client.Groups;
 
-/// <summary>Sends the four settlement calls, which share one response format.</summary>
+/// <summary>Sends the settlement calls, which share one response format.</summary>
 internal static class SettleRequest
 {
     /// <param name="parts">The ranges, sorted by partition and offset. The results have the same order.</param>
@@ -60,6 +60,19 @@ internal static class SettleRequest
                 }
 
                 return ("Nack", nack);
+            case Settlement.Snooze:
+                GroupsSnoozeRequest snooze = new()
+                {
+                    Group = group,
+                    Leases = { leases },
+                    DelayMs = operation.Millis ?? 0,
+                };
+                if (operation.Reason is { } why)
+                {
+                    snooze.Reason = why;
+                }
+
+                return ("Snooze", snooze);
             case Settlement.Reject:
                 GroupsRejectRequest reject = new() { Group = group, Leases = { leases } };
                 if (operation.Reason is { } reason)
@@ -69,16 +82,19 @@ internal static class SettleRequest
 
                 return ("Reject", reject);
             case Settlement.GiveBack or Settlement.Extend or Settlement.Renew:
-                return (
-                    "SetVisibility",
-                    new GroupsSetVisibilityRequest
-                    {
-                        Group = group,
-                        VisibilityMs = operation.Millis ?? 0,
-                        Unstarted = operation.IsUnstarted,
-                        Leases = { leases },
-                    }
-                );
+                GroupsSetVisibilityRequest extend = new()
+                {
+                    Group = group,
+                    VisibilityMs = operation.Millis ?? 0,
+                    Unstarted = operation.IsUnstarted,
+                    Leases = { leases },
+                };
+                if (operation.Progress is { } progress)
+                {
+                    extend.Progress = progress;
+                }
+
+                return ("SetVisibility", extend);
             default:
                 throw new InvariantViolationException($"settlement {operation.Settlement} has no call");
         }

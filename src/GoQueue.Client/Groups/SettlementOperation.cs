@@ -5,6 +5,7 @@ internal enum Settlement
 {
     Ack,
     Nack,
+    Snooze,
     Reject,
 
     /// <summary>Releases the message for immediate redelivery without counting a failure.</summary>
@@ -35,11 +36,17 @@ internal readonly record struct SettlementOperation(Settlement Settlement, long?
 
     public bool IsUnstarted { get; private init; }
 
+    /// <summary>The progress that an extension reports. A renewal with progress covers only one message.</summary>
+    public string? Progress { get; init; }
+
     public static SettlementOperation Nack(TimeSpan? delay, string? reason) =>
         new(Settlement.Nack, (long?)delay?.TotalMilliseconds, Short(reason));
 
     public static SettlementOperation Nack(DateTimeOffset deliverAt, string? reason) =>
         new(Settlement.Nack, null, Short(reason), deliverAt.ToUnixTimeMilliseconds());
+
+    public static SettlementOperation Snooze(TimeSpan delay, string? reason) =>
+        new(Settlement.Snooze, (long)delay.TotalMilliseconds, Short(reason));
 
     public static SettlementOperation Reject(string? reason) => new(Settlement.Reject, null, Short(reason));
 

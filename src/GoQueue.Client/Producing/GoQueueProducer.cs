@@ -392,7 +392,8 @@ public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
             + (message.Key?.Length ?? 0)
             + (message.Value?.Length ?? 0)
             + (message.MessageId is { } id ? RecordId.HeaderName.Length + (3L * id.Length) : 0)
-            + (message.FairnessKey is { } owner ? 8 + FairnessKey.HeaderName.Length + (3L * owner.Length) : 0);
+            + (message.FairnessKey is { } owner ? 8 + FairnessKey.HeaderName.Length + (3L * owner.Length) : 0)
+            + (message.MaxAttempts is null ? 0 : 12 + AttemptLimit.HeaderName.Length);
         if (!message.Headers.IsEmpty)
         {
             foreach (ref readonly RecordHeader header in message.Headers.Span)

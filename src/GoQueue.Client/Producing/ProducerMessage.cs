@@ -12,6 +12,8 @@ namespace GoQueue.Client;
 /// <param name="Value">The payload. Null is a tombstone, which removes the key from a compacted topic.</param>
 public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value)
 {
+    private readonly short maxAttempts;
+
     /// <summary>
     /// The headers, whose order is preserved. Header keys may repeat. <c>goqueue-ttl-ms</c> sets the message's TTL in decimal milliseconds.
     /// </summary>
@@ -25,6 +27,20 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
     /// one customer with many messages does not delay the others. Consumers see it as the header <c>goqueue-fairness-key</c>.
     /// </summary>
     public string? FairnessKey { get; init; }
+
+    /// <summary>
+    /// The number of failed deliveries after which this message is dead-lettered, 1 to 1000. It replaces the limit of the topic and of each
+    /// group. Consumers see it as the header <c>goqueue-max-attempts</c>.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is out of range.</exception>
+    public int? MaxAttempts
+    {
+        get => maxAttempts == 0 ? null : maxAttempts;
+        init =>
+            maxAttempts = value is null or (> 0 and <= AttemptLimit.Max)
+                ? (short)(value ?? 0)
+                : throw new ArgumentOutOfRangeException(nameof(value), value, "MaxAttempts must be 1 to 1000.");
+    }
 
     /// <summary>
     /// The target partition. If null, the key determines the partition, or else the message id. Messages with neither go to each partition
@@ -61,6 +77,9 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
 
     /// <summary>The headers to be stored.</summary>
     internal ReadOnlyMemory<RecordHeader> AllHeaders =>
+        maxAttempts == 0 ? WithFairnessKey : (RecordHeader[])[.. WithFairnessKey.Span, AttemptLimit.ToHeader(maxAttempts)];
+
+    private ReadOnlyMemory<RecordHeader> WithFairnessKey =>
         FairnessKey is { Length: > 0 } key
             ? (RecordHeader[])[.. Headers.Span, RecordHeader.OfText(Core.Records.FairnessKey.HeaderName, key)]
             : Headers;

@@ -177,6 +177,47 @@ public sealed class GoQueueSchedules : IGoQueueSchedules
     public Task<SchedulesDeleteResponse> DeleteAsync(SchedulesDeleteRequest request, CancellationToken cancellationToken = default) =>
         CallAsync("Delete", request, SchedulesDeleteResponse.Parser, cancellationToken);
 
+    /// <summary>Stops the runs of a schedule until it is resumed. An upsert keeps the schedule paused. The call is idempotent.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="name">The schedule name.</param>
+    /// <param name="cancellationToken">Cancels the wait. The call may still take effect.</param>
+    public async Task<ScheduleDescription> PauseAsync(string topic, string name, CancellationToken cancellationToken = default)
+    {
+        SchedulesPauseRequest request = new() { Topic = topic, Name = name };
+        return ScheduleDescription.Of(
+            (await CallAsync("Pause", request, SchedulesPauseResponse.Parser, cancellationToken).ConfigureAwait(false)).Schedule
+        );
+    }
+
+    /// <summary>Continues with the next occurrence, and skips the occurrences during the pause. The call is idempotent.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="name">The schedule name.</param>
+    /// <param name="cancellationToken">Cancels the wait. The call may still take effect.</param>
+    public async Task<ScheduleDescription> ResumeAsync(string topic, string name, CancellationToken cancellationToken = default)
+    {
+        SchedulesResumeRequest request = new() { Topic = topic, Name = name };
+        return ScheduleDescription.Of(
+            (await CallAsync("Resume", request, SchedulesResumeResponse.Parser, cancellationToken).ConfigureAwait(false)).Schedule
+        );
+    }
+
+    /// <summary>Publishes the schedule's message once, now. The next run stays, and a paused schedule stays paused.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="name">The schedule name.</param>
+    /// <param name="cancellationToken">Cancels the wait. The call may still take effect.</param>
+    public async Task<ScheduleDescription> RunAsync(string topic, string name, CancellationToken cancellationToken = default)
+    {
+        SchedulesRunRequest request = new()
+        {
+            Topic = topic,
+            Name = name,
+            RunId = Guid.NewGuid().ToString("N"),
+        };
+        return ScheduleDescription.Of(
+            (await CallAsync("Run", request, SchedulesRunResponse.Parser, cancellationToken).ConfigureAwait(false)).Schedule
+        );
+    }
+
     private Task<SchedulesGetResponse> GetAsync(string topic, string name, int count, CancellationToken cancellationToken) =>
         CallAsync(
             "Get",

@@ -5,7 +5,7 @@ namespace GoQueue.Client;
 /// <param name="Name">The name, which is unique in the topic.</param>
 /// <param name="Partition">The partition that receives the messages.</param>
 /// <param name="Rule">The interval or cron expression.</param>
-/// <param name="NextRun">When the next message is due.</param>
+/// <param name="NextRun">When the next message is due; <see cref="DateTimeOffset.MaxValue"/> while the schedule is paused.</param>
 /// <param name="Message">The message to publish. Null in lists, and in another user's schedule without the consume permission.</param>
 public sealed record ScheduleDescription(
     string Topic,
@@ -19,16 +19,24 @@ public sealed record ScheduleDescription(
     /// <summary>The user who created the schedule, or the client address if authentication is off. Null if unknown.</summary>
     public string? Producer { get; init; }
 
+    /// <summary>Whether the schedule publishes nothing until it is resumed.</summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>When the schedule last published its message. Null if that is not known.</summary>
+    public DateTimeOffset? LastRun { get; init; }
+
     internal static ScheduleDescription Of(Contracts.V1.Schedule schedule) =>
         new(
             schedule.Topic,
             schedule.Name,
             schedule.Partition,
             ScheduleRule.Of(schedule.Rule),
-            DateTimeOffset.FromUnixTimeMilliseconds(schedule.NextRunMs),
+            schedule.Paused ? DateTimeOffset.MaxValue : DateTimeOffset.FromUnixTimeMilliseconds(schedule.NextRunMs),
             schedule.Message is { } message ? WireMessage.Read(message) : null
         )
         {
             Producer = schedule.Producer.Length > 0 ? schedule.Producer : null,
+            IsPaused = schedule.Paused,
+            LastRun = schedule.HasLastRunMs ? DateTimeOffset.FromUnixTimeMilliseconds(schedule.LastRunMs) : null,
         };
 }

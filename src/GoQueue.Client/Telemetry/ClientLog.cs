@@ -65,6 +65,9 @@ internal sealed partial class ClientLog(GoQueueClientOptions options)
     [LoggerMessage(20011, LogLevel.Warning, "Group {Group} lost the lease of {Partition} offset {Offset} and cancels its handler")]
     public partial void LeaseLost(string group, PartitionName partition, long offset);
 
+    [LoggerMessage(20015, LogLevel.Information, "Group {Group} cancels the handler of {Partition} offset {Offset}, whose job is cancelled")]
+    public partial void JobCancelled(string group, PartitionName partition, long offset);
+
     [LoggerMessage(
         20012,
         LogLevel.Warning,

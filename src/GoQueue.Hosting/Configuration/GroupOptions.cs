@@ -41,6 +41,12 @@ public sealed class GroupOptions
     /// <inheritdoc cref="ConsumerGroupSettings.KeyConcurrency"/>
     public int? KeyConcurrency { get; set; }
 
+    /// <inheritdoc cref="ConsumerGroupSettings.Burst"/>
+    public int? Burst { get; set; }
+
+    /// <inheritdoc cref="ConsumerGroupSettings.KeyBurst"/>
+    public int? KeyBurst { get; set; }
+
     /// <summary>Whether messages with the same key are handled in order across all instances. Fixed when the group is created.</summary>
     public bool KeepKeyOrder { get; set; }
 
@@ -91,7 +97,9 @@ public sealed class GroupOptions
         || Rate is not null
         || GroupConcurrency is not null
         || KeyRate is not null
-        || KeyConcurrency is not null;
+        || KeyConcurrency is not null
+        || Burst is not null
+        || KeyBurst is not null;
 
     internal GroupConsumerOptions ToConsumerOptions(string group, string topic, bool isBatched = false)
     {
@@ -131,6 +139,8 @@ public sealed class GroupOptions
                 Concurrency = GroupConcurrency,
                 KeyRate = KeyRate,
                 KeyConcurrency = KeyConcurrency,
+                Burst = Burst,
+                KeyBurst = KeyBurst,
             },
         };
     }
@@ -148,6 +158,8 @@ public sealed class GroupOptions
             (MaxAttempts is null or >= 1, "MaxAttempts must be at least 1"),
             (GroupConcurrency is null or >= 1, "GroupConcurrency must be at least 1"),
             (KeyConcurrency is null or >= 1, "KeyConcurrency must be at least 1"),
+            (Burst is null || (Burst >= 1 && Rate is not null), "Burst must be at least 1, and requires Rate"),
+            (KeyBurst is null || (KeyBurst >= 1 && KeyRate is not null), "KeyBurst must be at least 1, and requires KeyRate"),
             (RetrySchedule?.All(static delay => delay >= TimeSpan.Zero) != false, "RetrySchedule must not contain a negative delay"),
             (DeadLetterTopic is null || GoQueueDeadLetters.IsDeadLetterTopic(DeadLetterTopic), "DeadLetterTopic must end in .dlq"),
             (Visibility is null or { TotalSeconds: >= 1, TotalHours: <= 12 }, "Visibility must be between 1 s and 12 hours"),

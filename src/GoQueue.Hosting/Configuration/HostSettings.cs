@@ -129,6 +129,8 @@ internal sealed class HostSettings
             .Read("GroupConcurrency", value => group.GroupConcurrency = Integer(value))
             .Read("KeyRate", value => group.KeyRate = value)
             .Read("KeyConcurrency", value => group.KeyConcurrency = Integer(value))
+            .Read("Burst", value => group.Burst = Integer(value))
+            .Read("KeyBurst", value => group.KeyBurst = Integer(value))
             .Read("KeepKeyOrder", value => group.KeepKeyOrder = ConnectionSettings.Boolean(value))
             .Read("IgnoreUnknownTypes", value => group.IgnoreUnknownTypes = ConnectionSettings.Boolean(value))
             .Read("UnknownTypeTimeout", value => group.UnknownTypeTimeout = ConnectionSettings.Duration(value))

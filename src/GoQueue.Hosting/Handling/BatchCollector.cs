@@ -80,13 +80,26 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
         _ = ReportAsync(members, handling);
     }
 
-    /// <summary>Waits until the handler ends or a member is cancelled. A cancelled handler may still be running.</summary>
+    /// <summary>
+    /// Waits until the handler ends or a member is interrupted. A cancelled handler may still be running. A cancelled job cancels the
+    /// handler only if all jobs of the batch are cancelled, because the others would lose an attempt.
+    /// </summary>
     private async Task<(Task<Exception?> Handling, bool IsCancelled)> HandleAsync(List<Member> members)
     {
-        using CancellationTokenSource any = CancellationTokenSource.CreateLinkedTokenSource([.. members.Select(static one => one.Token)]);
+        using CancellationTokenSource any = new();
+        List<CancellationTokenRegistration> links = members.ConvertAll(member =>
+            member.Token.Register(() =>
+            {
+                if (!member.IsJobCancelled || members.TrueForAll(static one => one.IsJobCancelled))
+                {
+                    any.Cancel();
+                }
+            })
+        );
         CancellationToken cancel = any.Token;
         Task<Exception?> handling = Task.Run(() => InvokeInScopeAsync(members, cancel), CancellationToken.None);
         await ((Task)handling.WaitAsync(cancel)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        links.ForEach(static link => link.Dispose());
         return (handling, cancel.IsCancellationRequested);
     }
 
@@ -126,6 +139,8 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
 
     private sealed record Member(BatchItem<object> Item, CancellationToken Token)
     {
+        public bool IsJobCancelled => Item.Context.Delivery.IsCancelled;
+
         public TaskCompletionSource Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>

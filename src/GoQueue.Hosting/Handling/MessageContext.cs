@@ -39,6 +39,12 @@ public sealed class MessageContext(GroupMessage delivery, IServiceProvider servi
     /// <summary>Fails this attempt and requests redelivery after a delay of at most 7 days.</summary>
     public void RetryAfter(TimeSpan delay, string? reason = null) => delivery.Nack(delay, reason);
 
+    /// <summary>Postpones the message by at most 7 days without using an attempt, for example after an HTTP 429 response.</summary>
+    public void Snooze(TimeSpan delay, string? reason = null) => delivery.Snooze(delay, reason);
+
+    /// <inheritdoc cref="GroupMessage.ReportProgress"/>
+    public void ReportProgress(string progress) => delivery.ReportProgress(progress);
+
     /// <summary>Dead-letters the message without further attempts, unless it is already settled.</summary>
     public void DeadLetter(string reason)
     {

@@ -63,7 +63,7 @@ internal sealed class MessageDispatcher(
         }
     }
 
-    /// <param name="interrupted">Cancelled when the lease is lost or the group's stop timeout expires.</param>
+    /// <param name="interrupted">Cancelled when the job is cancelled, the lease is lost or the group's stop timeout expires.</param>
     /// <param name="hostTimeout">Cancelled when the host's shutdown timeout expires.</param>
     public async Task DispatchAsync(GroupMessage message, CancellationToken interrupted, CancellationToken hostTimeout)
     {
@@ -75,6 +75,12 @@ internal sealed class MessageDispatcher(
         // Task.Run keeps the timeout effective for a handler that blocks its thread.
         Task handling = Task.Run(() => HandleInScopeAsync(message, timeout => Restart(limit, timeout), cancel), CancellationToken.None);
         await handling.WaitAsync(cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (message.IsCancelled)
+        {
+            // The job keeps its key and its permit for as long as its handler runs.
+            await handling.WaitAsync(options.HandlerTimeout, hostTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         await handling.WaitAsync(CancellationGrace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interlocked.Decrement(ref inFlight);
 
@@ -85,6 +91,10 @@ internal sealed class MessageDispatcher(
         else if (message.IsLeaseLost)
         {
             throw new OperationCanceledException("The message's lease was lost", interrupted);
+        }
+        else if (message.IsCancelled)
+        {
+            throw new OperationCanceledException("The job was cancelled", interrupted);
         }
         else if (interrupted.IsCancellationRequested || hostTimeout.IsCancellationRequested)
         {

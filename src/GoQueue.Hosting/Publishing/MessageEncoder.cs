@@ -44,6 +44,7 @@ public sealed class MessageEncoder(IMessageSerializer serializer)
             MessageId = options.MessageId,
             Priority = options.Priority,
             FairnessKey = options.FairnessKey,
+            MaxAttempts = options.MaxAttempts,
         };
     }
 }

@@ -24,6 +24,9 @@ public sealed record PublishOptions
     /// <inheritdoc cref="ProducerMessage.FairnessKey"/>
     public string? FairnessKey { get; init; }
 
+    /// <inheritdoc cref="ProducerMessage.MaxAttempts"/>
+    public int? MaxAttempts { get; init; }
+
     /// <summary>Additional headers. They can override <c>content-type</c> and <c>message-type</c>.</summary>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
 }

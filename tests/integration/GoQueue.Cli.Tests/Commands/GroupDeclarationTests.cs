@@ -32,7 +32,7 @@ public sealed class GroupDeclarationTests(RunningBroker broker) : IClassFixture<
         Assert.Equal(
             $$"""{"topics":["{{topic}}"],"visibilityMs":60000,"maxAttempts":null,"retryScheduleMs":[5000,300000,7200000],"""
                 + """ "deadLetter":null,"deadLetterTopic":null,"durableLeases":true,""".TrimStart()
-                + """ "filter":null,"rate":null,"concurrency":null,"keyRate":null,"keyConcurrency":null}""".TrimStart(),
+                + """ "filter":null,"rate":null,"concurrency":null,"keyRate":null,"keyConcurrency":null,"burst":null,"keyBurst":null}""".TrimStart(),
             JsonSerializer.Serialize(group.RootElement.GetProperty("settings"))
         );
         Assert.Contains("--or-update", (await broker.RunAsync("group", "create", topic, topic)).Error, StringComparison.Ordinal);

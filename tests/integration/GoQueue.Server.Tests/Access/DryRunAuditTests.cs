@@ -41,4 +41,27 @@ public sealed class DryRunAuditTests
             node.AuditLines().Select(static line => line.Contains("dry run", StringComparison.Ordinal))
         );
     }
+
+    [Fact]
+    public async Task An_action_on_jobs_is_recorded_and_a_list_is_not()
+    {
+        await using SecureNode node = await SecureNode.StartAsync();
+        await node.SendAsync(node.AdminKey, "POST", "/v1/topics", """{"name":"orders","partitions":1}""");
+        await node.SendAsync(node.AdminKey, "PUT", "/v1/groups/billing", """{"settings":{"topics":["orders"]}}""");
+        await node.SendAsync(node.AdminKey, "POST", "/v1/topics/orders/publish", """{"value":"a"}""");
+
+        await node.SendAsync(node.AdminKey, "GET", "/v1/groups/billing/jobs?state=waiting");
+        await using GoQueueClient client = node.Connect(node.AdminKey);
+        await client.Jobs.CancelAsync(JobTarget.At("billing", "orders", (0, 1)) with { IsDryRun = true });
+        await node.SendAsync(
+            node.AdminKey,
+            "POST",
+            "/v1/groups/billing/jobs/cancel",
+            """{"topic":"orders","selection":{"state":"waiting"}}"""
+        );
+
+        await Eventually.TrueAsync(() => node.AuditLines() is [_, _, _, var last] && last.EndsWith('}'), "the log is written");
+        Assert.Equal([true, false], node.AuditLines().Skip(2).Select(static line => line.Contains("dry run", StringComparison.Ordinal)));
+        Assert.Contains("job orders/0/", node.AuditLines()[^1], StringComparison.Ordinal);
+    }
 }

@@ -22,6 +22,7 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
     [InlineData("/v1/groups/$group/ack", """{"receipts":["$receipt"]}""")]
     [InlineData("/v1/groups/$group/nack", """{"receipts":["$receipt"]}""")]
     [InlineData("/v1/groups/$group/reject", """{"receipts":["$receipt"]}""")]
+    [InlineData("/v1/groups/$group/snooze", """{"receipts":["$receipt"],"delayMs":0}""")]
     [InlineData("/v1/groups/$group/visibility", """{"receipts":["$receipt"],"visibilityMs":0}""")]
     [InlineData(
         "/v1/transactions/ack",
@@ -30,6 +31,7 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
     [InlineData("/goqueue.v1.Groups/Ack", """{"group":"$group","receipts":["$receipt"]}""")]
     [InlineData("/goqueue.v1.Groups/Nack", """{"group":"$group","receipts":["$receipt"]}""")]
     [InlineData("/goqueue.v1.Groups/Reject", """{"group":"$group","receipts":["$receipt"]}""")]
+    [InlineData("/goqueue.v1.Groups/Snooze", """{"group":"$group","receipts":["$receipt"]}""")]
     [InlineData("/goqueue.v1.Groups/SetVisibility", """{"group":"$group","receipts":["$receipt"]}""")]
     public async Task Settling_requires_the_right_to_the_topic_of_each_receipt(string path, string body)
     {

@@ -15,8 +15,10 @@ public sealed class ShareGroupTests
     private const short SessionNotFound = 122;
     private const short InvalidSessionEpoch = 123;
 
-    [Fact]
-    public async Task Only_what_a_consumer_has_can_be_settled_and_in_the_order_of_its_requests()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Only_what_a_consumer_has_can_be_settled_and_in_the_order_of_its_requests(bool isCancelled)
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
         await node.CreateTopicAsync("orders", partitions: 1);
@@ -45,6 +47,16 @@ public sealed class ShareGroupTests
         Assert.Equal(0, ErrorOf(fetched));
         // offsets 0 to 0 for the first time, and nothing behind it
         Assert.Equal([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0], fetched[^23..]);
+
+        if (isCancelled)
+        {
+            // Kafka cannot tell the consumer, whose acknowledgement then ends the job.
+            const string Running = """{"topic":"orders","selection":{"state":"running"}}""";
+            Assert.Equal(
+                1,
+                (await node.SendAsync("POST", "/v1/groups/workers/jobs/cancel", Running)).Json.GetProperty("changed").GetInt32()
+            );
+        }
 
         Assert.Equal(InvalidSessionEpoch, ErrorOf(await AcknowledgeAsync(epoch: 7, offset: 0)));
         Assert.Equal(InvalidRecordState, PartitionErrorOf(await AcknowledgeAsync(epoch: 1, offset: 5)));

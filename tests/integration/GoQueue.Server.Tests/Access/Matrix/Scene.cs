@@ -132,6 +132,7 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
                 """{"transactionalId":"$transactionalId","producerId":$producer,"epoch":$epoch,"topic":"$topic","value":"a"}"""
             ),
             "deadLetters" => DeadLetterAsync(),
+            "deadGroup" => AliasAsync(name, "rejectingGroup", "deadLetters"),
             "redrive" => KeepAsync(name, "id", "/v1/redrives", $$"""{"topic":"$deadLetters","key":"{{Key}}","rate":0.001}"""),
             "groupRedrive" => KeepAsync(name, "id", "/v1/redrives", """{"topic":"$deadLetters","givenUpBy":"$rejectingGroup"}"""),
             "runningRedrive" => StartRedriveAsync(),
@@ -210,6 +211,13 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
             async () => (await count.SendAsync(node, owner)).Text.Contains("\"letters\":4", StringComparison.Ordinal),
             "four dead letters"
         );
+    }
+
+    /// <summary>Names a value that another one creates.</summary>
+    private async Task AliasAsync(string name, string value, string creator)
+    {
+        await WithAsync(creator);
+        values[name] = values[value];
     }
 
     private async Task StartRedriveAsync()

@@ -1,0 +1,31 @@
+using GoQueue.Contracts.V1;
+
+namespace GoQueue.Client;
+
+/// <summary>The members of <see cref="GoQueueJobs"/>, for dependency injection and mocks.</summary>
+public interface IGoQueueJobs
+{
+    /// <inheritdoc cref="GoQueueJobs.CountAsync"/>
+    Task<JobsCountResponse> CountAsync(string group, string? topic = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueJobs.ListPageAsync"/>
+    Task<JobsListResponse> ListPageAsync(JobsListRequest request, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueJobs.ListAsync"/>
+    IAsyncEnumerable<Job> ListAsync(string group, JobState state, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueJobs.GetAsync(string, string, int, long, CancellationToken)"/>
+    Task<Job> GetAsync(string group, string topic, int partition, long offset, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueJobs.FindAsync"/>
+    Task<Job> FindAsync(string group, string topic, string messageId, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueJobs.RetryAsync"/>
+    Task<IReadOnlyList<JobResult>> RetryAsync(JobTarget jobs, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueJobs.DeadLetterAsync"/>
+    Task<IReadOnlyList<JobResult>> DeadLetterAsync(JobTarget jobs, string? reason = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueJobs.CancelAsync"/>
+    Task<IReadOnlyList<JobResult>> CancelAsync(JobTarget jobs, string? reason = null, CancellationToken cancellationToken = default);
+}
