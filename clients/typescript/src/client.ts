@@ -2,6 +2,7 @@ import { Admin } from './admin';
 import { Connection } from './connection';
 import { Consumer, type ConsumerOptions } from './consumer';
 import { DeadLetters } from './dead-letters';
+import { Jobs } from './jobs';
 import type { Message } from './messages';
 import type { ClientOptions } from './options';
 import { Producer, type ProducerOptions } from './producer';
@@ -14,6 +15,7 @@ export class GoQueue {
   readonly admin: Admin;
   readonly schedules: Schedules;
   readonly deadLetters: DeadLetters;
+  readonly jobs: Jobs;
   readonly #connection: Connection;
   readonly #open: { close(): Promise<void> }[] = [];
   readonly #transactions = new Map<string, Promise<unknown>>();
@@ -24,6 +26,7 @@ export class GoQueue {
     this.admin = new Admin(this.#connection);
     this.schedules = new Schedules(this.#connection);
     this.deadLetters = new DeadLetters(this.#connection, this.admin);
+    this.jobs = new Jobs(this.#connection);
   }
 
   producer(options: ProducerOptions = {}): Producer {

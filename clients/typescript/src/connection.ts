@@ -11,10 +11,10 @@ import { Http2Channel } from './http2-channel';
 import type { ClientOptions, TlsOptions } from './options';
 import { abortable, within } from './time';
 
-type Service = 'GoQueue' | 'Groups' | 'Delayed' | 'Transactions' | 'Schedules' | 'Redrives';
+type Service = 'GoQueue' | 'Groups' | 'Delayed' | 'Transactions' | 'Schedules' | 'Redrives' | 'Jobs';
 
 const definition = loader.loadSync(
-  ['goqueue', 'groups', 'delayed', 'transactions', 'schedules', 'redrives'].map((name) => `goqueue/v1/${name}.proto`),
+  ['goqueue', 'groups', 'delayed', 'transactions', 'schedules', 'redrives', 'jobs'].map((name) => `goqueue/v1/${name}.proto`),
   { includeDirs: [join(__dirname, '..', 'proto')], longs: String, enums: String, defaults: true, oneofs: true },
 );
 

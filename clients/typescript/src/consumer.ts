@@ -230,6 +230,12 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   /** If a settlement fails, the lease expires and the broker redelivers the message. */
   #fail(error: unknown, message: LeasedMessage, onError: RunOptions['onError']): void {
     if (error instanceof StopTimeoutError) return; // Closing releases the message.
+    if (message.isCancelled) {
+      if (!message.isSettled) this.#leases.ackWithPoll(message, () => undefined);
+      if (error !== message.interruption.cancellation && !(error instanceof Error && error.name === 'AbortError')) this.#report(error, message, onError);
+      return;
+    }
+
     if (error instanceof UnknownMessageTypeError && !message.isSettled && this.#unknownTypes.shouldLeave(message)) {
       this.#ready.countLeft();
       return this.#leases.releaseAfter(message, this.#releaseWindow.reserve());

@@ -30,6 +30,10 @@ export interface GroupDeclaration {
   keyRate?: string;
   /** The limit on leased messages for each message key. */
   keyConcurrency?: number;
+  /** How many deliveries `rate` saves up while consumers are idle or late. Default: those of 100 ms. */
+  burst?: number;
+  /** How many deliveries `keyRate` saves up for each key. Default: those of 100 ms. */
+  keyBurst?: number;
 }
 
 export interface WireGroup {
@@ -80,6 +84,8 @@ export function groupDefinition(group: string, declaration: GroupDeclaration): o
       concurrency: wholeNumber('concurrency', declaration.concurrency, maxInt32),
       keyRate: declaration.keyRate,
       keyConcurrency: wholeNumber('keyConcurrency', declaration.keyConcurrency, maxInt32),
+      burst: wholeNumber('burst', declaration.burst, maxInt32),
+      keyBurst: wholeNumber('keyBurst', declaration.keyBurst, maxInt32),
     },
   };
 }

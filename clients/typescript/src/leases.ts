@@ -16,6 +16,7 @@ export interface WireLeased {
 export interface SettleResult {
   error: string;
   detail: string;
+  cancelledOffsets?: string[];
 }
 
 export interface NackOptions {
@@ -23,6 +24,11 @@ export interface NackOptions {
   delay?: number;
   /** Stored with the dead-lettered message. */
   reason?: string;
+}
+
+/** The reason of a message's signal when an operator has cancelled its job. */
+export class JobCancelledError extends Error {
+  override readonly name = 'JobCancelledError';
 }
 
 /** A message leased to this consumer. It is redelivered, to this or another consumer, until it is acknowledged. */
@@ -43,9 +49,14 @@ export class LeasedMessage extends Message {
     this.attempt = leased.attempt;
   }
 
-  /** Aborted when the lease is lost, when the handler times out, or when stopping times out. */
+  /** Aborted when the job is cancelled, when the lease is lost, when the handler times out, or when stopping times out. */
   get signal(): AbortSignal {
     return this.interruption.signal;
+  }
+
+  /** Whether an operator has cancelled the job. The consumer learns of it with the next lease renewal. Any settlement ends the job for good. */
+  get isCancelled(): boolean {
+    return this.interruption.cancellation !== undefined;
   }
 
   /** The consumer group that received the message. */
@@ -67,6 +78,17 @@ export class LeasedMessage extends Message {
   nack(options: NackOptions = {}): Promise<void> {
     const delayMs = options.delay === undefined ? {} : { delayMs: Math.round(options.delay) };
     return this.#leases.settle(this, 'Nack', { ...delayMs, reason: (options.reason ?? '').slice(0, 1000) });
+  }
+
+  /** Postpones the message by `delay` ms, at most 7 days, without using an attempt, for example after an HTTP 429 response. */
+  snooze(delay: number, reason?: string): Promise<void> {
+    if (!(delay >= 0 && delay <= maxSnooze)) return Promise.reject(new RangeError(`delay is ${delay}; it must be from 0 to ${maxSnooze}`));
+    return this.#leases.settle(this, 'Snooze', { delayMs: Math.round(delay), reason: reason?.slice(0, 1000) });
+  }
+
+  /** Sets the text that operators see with the running job, truncated to 256 characters. The consumer sends the latest text about once a second. */
+  reportProgress(progress: string): void {
+    this.#leases.setProgress(this, String(progress).slice(0, 256));
   }
 
   /** Reports a permanent failure. The message is dead-lettered immediately. */
@@ -125,6 +147,9 @@ export interface CarriedAcks {
 
 const maxReceipts = 10_000;
 const checkInterval = 250;
+const maxSnooze = 7 * 86_400_000;
+/** Each report takes a request, so the jobs take turns. */
+const maxReportsPerSecond = 50;
 /** The broker gets this long to confirm a lease that seems to have expired, for example after the event loop was blocked. */
 const lastRenewalTimeout = 2000;
 /** Bounds the wait for a release, because an unavailable partition must not stop the polls for the others. */
@@ -139,6 +164,7 @@ export class Leases {
   readonly #releases = new Set<Promise<unknown>>();
   readonly #delayed: LeasedMessage[] = [];
   readonly #toExtend: LeasedMessage[] = [];
+  readonly #progress = new Map<LeasedMessage, string>();
   readonly #closed = new AbortController();
   readonly #timer = setInterval(() => this.#check(), checkInterval).unref();
   #acks: Ack[] = [];
@@ -146,6 +172,7 @@ export class Leases {
   #delayTimer: NodeJS.Timeout | undefined;
   #isAcking = false;
   #isRenewing = false;
+  #nextReportAt = 0;
 
   constructor(
     readonly connection: Connection,
@@ -196,13 +223,18 @@ export class Leases {
     });
   }
 
-  /** Marks a message as delivered to the application. Returns false if it was released or its lease was lost. */
+  /** Marks a message as delivered to the application. Returns false if it was cancelled or released, or its lease was lost. */
   start(message: LeasedMessage): boolean {
     const held = this.#held.get(message);
     if (!held || held.isSettling) return false;
-    if (performance.now() >= held.expiresAt) this.release([message]);
+    if (message.isCancelled) this.ackWithPoll(message, () => undefined);
+    else if (performance.now() >= held.expiresAt) this.release([message]);
     else held.isStarted = true;
     return held.isStarted;
+  }
+
+  setProgress(message: LeasedMessage, progress: string): void {
+    if (this.isOpen(message)) this.#progress.set(message, progress);
   }
 
   setSettling(message: LeasedMessage, isSettling: boolean): void {
@@ -262,7 +294,7 @@ export class Leases {
     };
   }
 
-  async settle(message: LeasedMessage, method: 'Nack' | 'Reject' | 'SetVisibility', fields: object): Promise<void> {
+  async settle(message: LeasedMessage, method: 'Nack' | 'Snooze' | 'Reject' | 'SetVisibility', fields: object): Promise<void> {
     this.setSettling(message, true);
     if (method !== 'Reject') this.#releaseFollowers(message);
     try {
@@ -281,6 +313,7 @@ export class Leases {
   /** @param isReturned Whether the broker redelivers the message, so that later messages of its key must not start. */
   forget(message: LeasedMessage, isReturned: boolean): void {
     if (isReturned) this.#releaseFollowers(message);
+    this.#progress.delete(message);
     if (this.#held.delete(message)) this.onFreed();
   }
 
@@ -409,6 +442,9 @@ export class Leases {
     const request = { group: this.group, receipts: messages.map((one) => one.receipt), ...fields };
     try {
       const { results } = await this.connection.call<{ results: SettleResult[] }>('Groups', method, request, { isRepeatable: true, timeout, signal: this.#closed.signal });
+      results.forEach((result, i) => {
+        if (result.cancelledOffsets?.length && this.isOpen(messages[i]!)) messages[i]!.interruption.cancel(new JobCancelledError('the job was cancelled'));
+      });
       return results.map(errorOf);
     } catch (error) {
       if (isLoss(error)) return messages.map(() => error as GoQueueError); // all for the same reason
@@ -423,6 +459,18 @@ export class Leases {
     }
 
     void this.#renew(now + (this.visibility * 3) / 4);
+    if (this.#progress.size > 0 && now >= this.#nextReportAt) void this.#reportProgress(now);
+  }
+
+  /** A failed report is dropped, and the regular renewal detects a lost lease. */
+  async #reportProgress(now: number): Promise<void> {
+    this.#nextReportAt = Infinity;
+    await Promise.allSettled([...this.#progress].slice(0, maxReportsPerSecond).map(async ([message, progress]) => {
+      this.#progress.delete(message);
+      const held = this.#held.get(message);
+      if (held && !held.isSettling && held.renewUntil > now) await this.#call('SetVisibility', [message], { visibilityMs: this.visibility, progress }, lastRenewalTimeout);
+    }));
+    this.#nextReportAt = now + 1000;
   }
 
   async #renew(expiringBefore: number): Promise<void> {

@@ -1,3 +1,5 @@
+import { wholeNumber } from './options';
+
 export type Bytes = string | Uint8Array;
 export type Priority = 'critical' | 'high' | 'normal' | 'low' | 'background';
 
@@ -13,6 +15,8 @@ export interface OutgoingMessage {
   fairnessKey?: string;
   /** Deduplicates the message if your application resends it, for example after a crash. If omitted, the producer generates an id, which covers only its own retries. */
   messageId?: string;
+  /** 1 to 1,000 attempts before the message is dead-lettered, instead of the limit of the topic and of each group. */
+  maxAttempts?: number;
   /** The timestamp by the producer's clock. Default: the broker's time. */
   timestamp?: Date;
 }
@@ -91,6 +95,7 @@ function bytes(data: Bytes): Uint8Array {
 export function toWire(message: OutgoingMessage, messageId: string | undefined): object {
   if (message.value === undefined) throw new TypeError('a message needs a value; null is a tombstone');
   if (message.priority !== undefined && !priorities.has(message.priority)) throw new TypeError(`priority '${message.priority}' is not one of ${[...priorities].join(', ')}`);
+  if (message.maxAttempts === 0) throw new RangeError('maxAttempts is 0; it must be a whole number from 1 to 1000');
   return {
     ...(message.key == null ? {} : { key: bytes(message.key) }),
     ...(message.value === null ? {} : { value: bytes(message.value) }),
@@ -99,6 +104,7 @@ export function toWire(message: OutgoingMessage, messageId: string | undefined):
     timestampMs: message.timestamp?.getTime() ?? 0,
     messageId: message.messageId ?? messageId ?? '',
     fairnessKey: message.fairnessKey ?? '',
+    maxAttempts: wholeNumber('maxAttempts', message.maxAttempts, 1000),
   };
 }
 

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import type { Connection } from './connection';
 import { toWire, type OutgoingMessage } from './messages';
 import { wholeNumber } from './options';
@@ -9,7 +10,11 @@ export interface Schedule {
   topic: string;
   name: string;
   recurrence: Recurrence;
+  /** The beginning of 1970 while the schedule is paused. */
   nextRun: Date;
+  paused: boolean;
+  /** When the schedule last published its message. */
+  lastRun?: Date;
 }
 
 interface WireSchedule {
@@ -17,6 +22,8 @@ interface WireSchedule {
   name: string;
   rule: { everyMs: string; cron: string; timeZone: string; startAtMs: string };
   nextRunMs: string;
+  paused: boolean;
+  lastRunMs?: string;
 }
 
 /** Manages recurring schedules. A schedule publishes its message exactly once per occurrence. */
@@ -45,6 +52,21 @@ export class Schedules {
     return (await this.#call<{ schedules: WireSchedule[] }>('List', { topic })).schedules.map(scheduleOf);
   }
 
+  /** Stops a schedule's runs until it is resumed. An upsert keeps the schedule paused. */
+  async pause(topic: string, name: string): Promise<Schedule> {
+    return scheduleOf((await this.#call<{ schedule: WireSchedule }>('Pause', { topic, name })).schedule);
+  }
+
+  /** Continues with the next occurrence. The occurrences during the pause are skipped. */
+  async resume(topic: string, name: string): Promise<Schedule> {
+    return scheduleOf((await this.#call<{ schedule: WireSchedule }>('Resume', { topic, name })).schedule);
+  }
+
+  /** Publishes the schedule's message once, now. The next run stays, and a paused schedule stays paused. */
+  async run(topic: string, name: string): Promise<Schedule> {
+    return scheduleOf((await this.#call<{ schedule: WireSchedule }>('Run', { topic, name, runId: randomUUID() })).schedule);
+  }
+
   /** Deletes a schedule. It publishes nothing after the promise resolves. */
   async delete(topic: string, name: string): Promise<void> {
     await this.#connection.call('Schedules', 'Delete', { topic, name }, { isRepeatable: false });
@@ -55,8 +77,9 @@ export class Schedules {
   }
 }
 
-function scheduleOf({ topic, name, rule, nextRunMs }: WireSchedule): Schedule {
+function scheduleOf({ topic, name, rule, nextRunMs, paused, lastRunMs }: WireSchedule): Schedule {
   const start = rule.startAtMs === '0' ? {} : { startAt: new Date(Number(rule.startAtMs)) };
   const repeat = rule.cron ? { cron: rule.cron, timeZone: rule.timeZone || 'UTC' } : { every: Number(rule.everyMs) };
-  return { topic, name, recurrence: { ...repeat, ...start }, nextRun: new Date(Number(nextRunMs)) };
+  const last = lastRunMs === undefined ? {} : { lastRun: new Date(Number(lastRunMs)) };
+  return { topic, name, recurrence: { ...repeat, ...start }, nextRun: new Date(Number(nextRunMs)), paused, ...last };
 }

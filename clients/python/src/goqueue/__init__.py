@@ -2,10 +2,11 @@
 
 from ._async_client import AsyncClient, AsyncTransaction
 from ._client import Client, Transaction
-from ._errors import BatchError, GoQueueError, InvalidPayload, Reject, Retry
+from ._errors import BatchError, GoQueueError, InvalidPayload, Reject, Retry, Snooze
 from ._messages import DeadLetter, LeasedMessage, Message, OutgoingMessage, Priority, PublishResult
 from ._operations.dead_letters import RedriveResult
 from ._operations.groups import GroupPartition
+from ._operations.jobs import Job, JobCounts, JobMessage, JobPage, JobResult, JobState
 from ._operations.schedules import Schedule
 from ._operations.topics import Topic
 from ._router import Router, UnknownMessageType
@@ -23,6 +24,12 @@ __all__ = [
     "GoQueueError",
     "GroupPartition",
     "InvalidPayload",
+    "Job",
+    "JobCounts",
+    "JobMessage",
+    "JobPage",
+    "JobResult",
+    "JobState",
     "LeasedMessage",
     "Message",
     "OutgoingMessage",
@@ -33,6 +40,7 @@ __all__ = [
     "Retry",
     "Router",
     "Schedule",
+    "Snooze",
     "Topic",
     "Transaction",
     "UnknownMessageType",

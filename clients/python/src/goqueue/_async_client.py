@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 from weakref import WeakValueDictionary
 
 from ._messages import Message
-from ._operations import dead_letters, groups, publishing, schedules, topics, transactions
+from ._operations import dead_letters, groups, jobs, publishing, schedules, topics, transactions
 from ._operations.reading import PartitionReader, Start
 from ._session import ApiKey, Session
 from ._time import Duration
@@ -49,10 +49,19 @@ class AsyncClient:
     cancel_delayed = async_method(schedules.cancel_delayed)
     upsert_schedule = async_method(schedules.upsert_schedule)
     list_schedules = async_method(schedules.list_schedules)
+    pause_schedule = async_method(schedules.pause_schedule)
+    resume_schedule = async_method(schedules.resume_schedule)
+    run_schedule = async_method(schedules.run_schedule)
     delete_schedule = async_method(schedules.delete_schedule)
     declare_group = async_method(groups.declare_group)
     describe_group = async_method(groups.describe_group)
     delete_group = async_method(groups.delete_group)
+    count_jobs = async_method(jobs.count_jobs)
+    list_jobs = async_method(jobs.list_jobs)
+    get_job = async_method(jobs.get_job)
+    retry_jobs = async_method(jobs.retry_jobs)
+    dead_letter_jobs = async_method(jobs.dead_letter_jobs)
+    cancel_jobs = async_method(jobs.cancel_jobs)
     peek_dead_letters = async_method(dead_letters.peek_dead_letters)
     redrive = async_method(dead_letters.redrive)
     discard_dead_letters = async_method(dead_letters.discard_dead_letters)

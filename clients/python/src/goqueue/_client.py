@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from weakref import WeakValueDictionary
 
 from ._messages import Message
-from ._operations import dead_letters, groups, publishing, schedules, topics, transactions
+from ._operations import dead_letters, groups, jobs, publishing, schedules, topics, transactions
 from ._operations.reading import PartitionReader, Start
 from ._session import ApiKey, Session
 from ._sync_worker import Worker
@@ -57,10 +57,19 @@ class Client:
     cancel_delayed = sync_method(schedules.cancel_delayed)
     upsert_schedule = sync_method(schedules.upsert_schedule)
     list_schedules = sync_method(schedules.list_schedules)
+    pause_schedule = sync_method(schedules.pause_schedule)
+    resume_schedule = sync_method(schedules.resume_schedule)
+    run_schedule = sync_method(schedules.run_schedule)
     delete_schedule = sync_method(schedules.delete_schedule)
     declare_group = sync_method(groups.declare_group)
     describe_group = sync_method(groups.describe_group)
     delete_group = sync_method(groups.delete_group)
+    count_jobs = sync_method(jobs.count_jobs)
+    list_jobs = sync_method(jobs.list_jobs)
+    get_job = sync_method(jobs.get_job)
+    retry_jobs = sync_method(jobs.retry_jobs)
+    dead_letter_jobs = sync_method(jobs.dead_letter_jobs)
+    cancel_jobs = sync_method(jobs.cancel_jobs)
     peek_dead_letters = sync_method(dead_letters.peek_dead_letters)
     redrive = sync_method(dead_letters.redrive)
     discard_dead_letters = sync_method(dead_letters.discard_dead_letters)

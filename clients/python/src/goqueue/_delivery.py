@@ -6,7 +6,7 @@ import traceback
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from ._errors import GoQueueError, Reject, Retry
+from ._errors import GoQueueError, Reject, Retry, Snooze
 from ._messages import LeasedMessage
 from ._router import UnknownMessageType, UnknownTypes
 from ._session import log
@@ -20,6 +20,7 @@ _MAX_LEASE_SECONDS = 12 * 3600
 # The broker gets this long to confirm a lease that seems to have expired, for example after the event loop was blocked.
 _LAST_RENEWAL_SECONDS = 2
 _MAX_REASON_CHARACTERS = 16_000
+_PROGRESS_SECONDS = 1
 
 
 class Delivery:
@@ -30,6 +31,7 @@ class Delivery:
         self._unknown_types = unknown_types
         self.message = message
         self._lease_seconds = min(max(lease_seconds, _MIN_LEASE_SECONDS), _MAX_LEASE_SECONDS)
+        self._handling: asyncio.Task[None] | None = None
         self._renewing = asyncio.create_task(self._renew(time.monotonic() + self._lease_seconds))
 
     @property
@@ -53,19 +55,27 @@ class Delivery:
         `is_last` means that no message of the key waits for the acknowledgement, so that the next poll can carry it.
         """
 
+        if self.message.job_cancelled:
+            self.stop_renewing()
+            return await self._settle("ack")
+
         async def handle() -> None:
             await handler(self.message)
 
-        handling = asyncio.create_task(handle())
+        handling = self._handling = asyncio.create_task(handle())
         endings: list[asyncio.Future[Any]] = [handling, self._renewing, abandon]
         try:
             finished, _ = await asyncio.wait(endings, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
         finally:
-            self.message.cancelled = handling.cancel()
+            self.message.cancelled = handling.cancel() or self.message.job_cancelled
             self.stop_renewing()
 
         if handling in finished:
             error = asyncio.CancelledError("the handler was cancelled") if handling.cancelled() else handling.exception()
+            if self.message.job_cancelled and error is not None:
+                if not handling.cancelled():
+                    log.error("The handler of the cancelled job %s failed", self.message, exc_info=error)
+                error = None
             needs_ack = error is None and not self.message.settled and not self.message.in_transaction
             if is_last and needs_ack and self._settler.try_ack_with_poll(self.message):
                 return True
@@ -89,6 +99,9 @@ class Delivery:
         elif isinstance(error, (Reject, UnknownMessageType)):
             log.warning("Dead-lettering %s: %s", message, error)
             return await self._settle("reject", reason=_reason(str(error)))
+        elif isinstance(error, Snooze):
+            await release_rest()
+            await self._settle("snooze", reason=_reason(str(error)), delay_ms=millis("delay", error.delay))
         elif isinstance(error, Retry):
             log.info("Retrying %s in %g s: %s", message, error.delay, error)
             await release_rest()
@@ -106,21 +119,38 @@ class Delivery:
         # The first renewal is early, because clock skew can distort the lease duration that the poll reported.
         await asyncio.sleep(_MIN_LEASE_SECONDS / 3)
         while True:
-            sent_at = time.monotonic()
+            sent_at, progress = time.monotonic(), self.message.progress
             try:
                 if not self.message.in_transaction:
                     renewal = asyncio.create_task(
-                        self._settler.send("visibility", [self.message.receipt], visibility_ms=millis("visibility", self._lease_seconds))
+                        self._settler.renew(self.message.receipt, millis("visibility", self._lease_seconds), progress)
                     )
                     # asyncio would log the error of a renewal that fails while this task is cancelled.
                     renewal.add_done_callback(lambda task: task.cancelled() or task.exception())
-                    await asyncio.wait_for(renewal, max(expires_at - sent_at, _LAST_RENEWAL_SECONDS))
+                    if await asyncio.wait_for(renewal, max(expires_at - sent_at, _LAST_RENEWAL_SECONDS)):
+                        self._cancel_job()
                 expires_at = sent_at + self._lease_seconds
             except Exception as error:  # includes the errors of an api_key function
                 is_rejected = isinstance(error, GoQueueError) and error.code in ("LEASE_EXPIRED", "UNKNOWN_RECEIPT")
                 if not self.message.in_transaction and (is_rejected or time.monotonic() >= expires_at):
                     return str(error) or "it expired while the broker did not respond"
-            await asyncio.sleep(self._lease_seconds / 3)
+            await self._wait_for_renewal(progress)
+
+    async def _wait_for_renewal(self, reported: str | None) -> None:
+        """Ends early if the handler has reported new progress."""
+        due = time.monotonic() + self._lease_seconds / 3
+        while (left := due - time.monotonic()) > 0:
+            await asyncio.sleep(min(left, _PROGRESS_SECONDS))
+            if self.message.progress != reported:
+                return
+
+    def _cancel_job(self) -> None:
+        """The renewals continue, so that the job keeps its key and its permit until the handler ends."""
+        if not self.message.job_cancelled:
+            log.info("The job %s is cancelled", self.message)
+            self.message.cancelled = self.message.job_cancelled = True
+            if self._handling is not None:
+                self._handling.cancel()
 
     async def _settle(self, action: str, **values: object) -> bool:
         try:

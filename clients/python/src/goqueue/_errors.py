@@ -58,3 +58,13 @@ class Retry(Exception):
         self.delay = seconds("delay", delay)
         if self.delay > 7 * 24 * 3600:
             raise ValueError(f"delay is {delay!r}; it must be at most 7 days")
+
+
+class Snooze(Exception):
+    """Raise this in a handler to postpone the message without using an attempt, for example after an HTTP 429 response."""
+
+    def __init__(self, delay: Duration, reason: str = "") -> None:
+        super().__init__(reason)
+        self.delay = seconds("delay", delay)
+        if self.delay > 7 * 24 * 3600:
+            raise ValueError(f"delay is {delay!r}; it must be at most 7 days")

@@ -29,6 +29,7 @@ class OutgoingMessage:
     schedule_key: str | None = None
     fairness_key: str | None = None
     partition: int | None = None
+    max_attempts: int | None = None
 
 
 @dataclass(frozen=True)
@@ -95,7 +96,14 @@ class LeasedMessage(Message):
     settled: bool = False
     """Whether a committed transaction has acknowledged the message."""
     cancelled: bool = False
-    """Whether the worker has lost the lease or stopped waiting for the handler. A long synchronous handler should then return."""
+    """Whether the job is cancelled, the lease is lost or the worker has stopped waiting. A long synchronous handler should then return."""
+    job_cancelled: bool = False
+    """Whether an operator has cancelled the job. The worker learns of it with the next lease renewal."""
+    progress: str | None = None
+
+    def report_progress(self, progress: str) -> None:
+        """Sets the text that operators see with the running job, truncated to 256 characters. The worker sends it about once a second."""
+        self.progress = str(progress).encode(errors="backslashreplace").decode()[:256]
 
 
 @dataclass
@@ -132,6 +140,7 @@ def encode(message: OutgoingMessage) -> dict[str, Any]:
         "scheduleKey": message.schedule_key,
         "fairnessKey": message.fairness_key,
         "partition": message.partition,
+        "maxAttempts": message.max_attempts,
     }
     return _encode_bytes("value", value) | {name: one for name, one in optional.items() if one is not None}
 

@@ -29,6 +29,7 @@ class Settler:
         self._group = group
         self._acks: dict[str, asyncio.Future[None]] = {}
         self._knows_unstarted = True
+        self._knows_progress = True
         self._polls_take_acks = True
         self._for_poll: list[LeasedMessage] | None = None
         self._to_extend: list[str] = []
@@ -47,6 +48,18 @@ class Settler:
         return await self._transport.run(
             self._session.call("POST", path("groups", self._group, action), fields(receipts=receipts, **values))
         )
+
+    async def renew(self, receipt: str, visibility_ms: int | None, progress: str | None) -> bool:
+        """Extends a lease. Returns whether the job is cancelled."""
+        try:
+            reported = progress if self._knows_progress else None
+            response = await self.send("visibility", [receipt], visibility_ms=visibility_ms, progress=reported)
+        except GoQueueError as error:
+            if progress is None or error.code not in ("INVALID_ARGUMENT", "MALFORMED_REQUEST"):
+                raise
+            self._knows_progress = False  # An older broker rejects the field.
+            response = await self.send("visibility", [receipt], visibility_ms=visibility_ms)
+        return any(one.get("cancelledOffsets") for one in (response or {}).get("results") or [])
 
     async def release_unstarted(self, receipts: list[str]) -> None:
         """Releases messages that no handler has processed, so that they keep their attempt number."""

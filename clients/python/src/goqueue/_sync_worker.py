@@ -53,7 +53,12 @@ class _HandlerThreads:
         if not self._idle.acquire(blocking=False):
             threading.Thread(target=self._serve, name="goqueue-handler", daemon=True).start()
         self._jobs.put((message, outcome))
-        error = await asyncio.wrap_future(outcome)
+        try:
+            error = await asyncio.wrap_future(outcome)
+        except asyncio.CancelledError:
+            if not message.job_cancelled:
+                raise
+            error = await asyncio.wrap_future(outcome)  # A thread cannot be cancelled, and the job keeps its lease while it runs.
         if error is not None:
             raise error
 

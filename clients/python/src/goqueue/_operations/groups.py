@@ -40,10 +40,13 @@ def declare_group(
     concurrency: int | None = None,
     key_rate: str | None = None,
     key_concurrency: int | None = None,
+    burst: int | None = None,
+    key_burst: int | None = None,
 ) -> Operation[None]:
     """Creates a shared group, or replaces its settings. An omitted setting follows the topic. `start` applies only to a new group.
 
     `filter` is a CEL expression over key, headers and priority. The limits hold across all workers; write a rate as "100/s" or "5/10s".
+    A burst is the number of deliveries that its rate saves up while workers are idle or late.
     """
     settings = fields(
         topics=[topics] if isinstance(topics, str) else list(topics),
@@ -57,6 +60,8 @@ def declare_group(
         concurrency=concurrency,
         key_rate=key_rate,
         key_concurrency=key_concurrency,
+        burst=burst,
+        key_burst=key_burst,
     )
     position = fields(start_time_ms=unix_millis("start", start)) if isinstance(start, datetime) else fields(start=start)
     before = yield from _current_settings(session, group)

@@ -25,13 +25,17 @@ def publish(
     schedule_key: str | None = None,
     fairness_key: str | None = None,
     partition: int | None = None,
+    max_attempts: int | None = None,
 ) -> Operation[PublishResult]:
     """Publishes a message, and returns when all in-sync replicas have stored it.
 
     Bytes are stored unchanged, a string as UTF-8, None as a tombstone, and any other value as JSON.
     Without a message_id, the client generates an id that deduplicates only its own retries.
+    max_attempts replaces the attempt limit of the topic and of each group.
     """
-    body = _with_id(OutgoingMessage(value, key, headers, priority, delay, deliver_at, message_id, schedule_key, fairness_key, partition))
+    body = _with_id(
+        OutgoingMessage(value, key, headers, priority, delay, deliver_at, message_id, schedule_key, fairness_key, partition, max_attempts)
+    )
     if isinstance(scope, OpenTransaction):
         return _result(topic, (yield from scope.call("publish", body | {"topic": topic})))
     return _result(topic, (yield from scope.call("POST", path("topics", topic, "publish"), body)))

@@ -1,3 +1,4 @@
+import uuid
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any
@@ -15,6 +16,9 @@ class Schedule:
     time_zone: str | None
     every: timedelta | None
     next_run: datetime
+    """The beginning of 1970 while the schedule is paused."""
+    paused: bool = False
+    last_run: datetime | None = None
 
 
 def upsert_schedule(
@@ -30,6 +34,7 @@ def upsert_schedule(
     key: str | bytes | None = None,
     headers: Headers | None = None,
     priority: Priority | None = None,
+    max_attempts: int | None = None,
 ) -> Operation[Schedule]:
     """Creates or replaces a recurring schedule. Set either cron or every. Identical arguments change nothing."""
     body = fields(
@@ -37,7 +42,7 @@ def upsert_schedule(
         time_zone=time_zone,
         every=None if every is None else f"{millis('every', every)}ms",
         start_at=unix_millis("start_at", start_at),
-        message=encode(OutgoingMessage(value, key, headers, priority)),
+        message=encode(OutgoingMessage(value, key, headers, priority, max_attempts=max_attempts)),
     )
     return _schedule((yield from session.call("PUT", path("schedules", topic, name), body)))
 
@@ -46,6 +51,21 @@ def list_schedules(session: Session, topic: str) -> Operation[list[Schedule]]:
     """Lists the recurring schedules of a topic."""
     response = yield from session.call("GET", path("schedules"), query={"topic": topic})
     return [_schedule(one) for one in response["schedules"]]
+
+
+def pause_schedule(session: Session, topic: str, name: str) -> Operation[None]:
+    """Stops a schedule's runs until it is resumed. An upsert keeps the schedule paused."""
+    yield from session.call("POST", path("schedules", topic, name, "pause"))
+
+
+def resume_schedule(session: Session, topic: str, name: str) -> Operation[None]:
+    """Continues with the next occurrence. The occurrences during the pause are skipped."""
+    yield from session.call("POST", path("schedules", topic, name, "resume"))
+
+
+def run_schedule(session: Session, topic: str, name: str) -> Operation[None]:
+    """Publishes the schedule's message once, now. The next run stays, and a paused schedule stays paused."""
+    yield from session.call("POST", path("schedules", topic, name, "run"), query={"runId": uuid.uuid4().hex})
 
 
 def delete_schedule(session: Session, topic: str, name: str) -> Operation[None]:
@@ -60,4 +80,5 @@ def cancel_delayed(session: Session, topic: str, schedule_key: str) -> Operation
 
 def _schedule(wire: dict[str, Any]) -> Schedule:
     every = timedelta(milliseconds=wire["everyMs"]) if wire.get("everyMs") else None
-    return Schedule(wire["topic"], wire["name"], wire.get("cron"), wire.get("timeZone"), every, to_datetime(wire["nextRun"]))
+    next_run, last_run = to_datetime(wire["nextRun"]), to_datetime(wire["lastRun"]) if wire.get("lastRun") else None
+    return Schedule(wire["topic"], wire["name"], wire.get("cron"), wire.get("timeZone"), every, next_run, bool(wire.get("paused")), last_run)
