@@ -36,6 +36,7 @@ internal static class AllChecks
             new PriorityCheck(context),
             new DelayCheck(context),
             new PurgeCheck(context),
+            new CancelCheck(context),
             new PolicyCheck(context),
             new DispatchCheck(context),
             new RegisterCheck(context),

@@ -229,6 +229,12 @@ public static class AnomalyCatalog
             Error,
             "A message was dead-lettered for failed attempts, although fewer responses can have contained it."
         ),
+        new(
+            "Q17",
+            "cancelled job delivered",
+            Error,
+            "A job was delivered by a receive that began after the job's cancellation had succeeded."
+        ),
         new("D1", "early", Error, "A delayed message became visible before its due time."),
         new("D2", "lost delayed message", Error, "A delayed message was accepted and is due, but was never delivered."),
         new(

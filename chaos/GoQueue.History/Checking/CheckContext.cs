@@ -1,4 +1,5 @@
 using GoQueue.History.Checking.Facts;
+using GoQueue.History.Events;
 using GoQueue.History.Format;
 
 namespace GoQueue.History.Checking;
@@ -35,6 +36,9 @@ internal sealed class CheckContext
     public LeaderTimes Leaders { get; } = new();
 
     public List<RecordedPurge> Purges { get; } = [];
+
+    /// <summary>The jobs that may be cancelled, with the event of the first success; the maximum value without one.</summary>
+    public Dictionary<(string Topic, string Group, MessageId Message), long> Cancellations { get; } = [];
 
     /// <summary>Reasons why the verdict is at best unknown.</summary>
     public List<string> Doubts { get; } = [];

@@ -60,4 +60,5 @@ public enum Operation : byte
 
     // Administration of queues.
     Purge,
+    CancelJob,
 }

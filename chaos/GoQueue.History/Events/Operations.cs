@@ -48,6 +48,7 @@ public static class Operations
         Seen<RaftValue>(Operation.Raft, "raft"),
         Seen<AuditValue>(Operation.Audit, "audit"),
         Asked<PurgeValue>(Operation.Purge, "purge"),
+        Asked<CancelJobValue>(Operation.CancelJob, "cancel-job"),
     ];
 
     private static readonly FrozenDictionary<string, Operation> ByName = Entries.ToFrozenDictionary(

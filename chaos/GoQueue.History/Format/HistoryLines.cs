@@ -50,6 +50,7 @@ internal sealed record EndLine
 [JsonSerializable(typeof(ScheduleValue))]
 [JsonSerializable(typeof(CancelValue))]
 [JsonSerializable(typeof(PurgeValue))]
+[JsonSerializable(typeof(CancelJobValue))]
 [JsonSerializable(typeof(DelayedStateValue))]
 [JsonSerializable(typeof(TopicValue))]
 [JsonSerializable(typeof(ConfigValue))]

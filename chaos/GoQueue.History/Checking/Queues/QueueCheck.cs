@@ -525,6 +525,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                     && !isThere
                     && !Context.IsFiltered(topic.Name, message.Key)
                     && !MayBePurged(topic.Name, group, message.SentEvent)
+                    && !Context.Cancellations.ContainsKey((topic.Name, group, message.Id))
                 )
                 {
                     Report(

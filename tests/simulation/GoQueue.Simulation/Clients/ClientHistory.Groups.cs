@@ -60,6 +60,17 @@ internal sealed partial class ClientHistory
     public RecordedCall Purge(TopicId topic, string? group) =>
         BeginBeside(Operation.Purge, new PurgeValue { Topic = Name(topic), Group = group });
 
+    public RecordedCall CancelJob(TopicId topic, string group, long value) =>
+        BeginBeside(
+            Operation.CancelJob,
+            new CancelJobValue
+            {
+                Topic = Name(topic),
+                Group = group,
+                Message = Id(value),
+            }
+        );
+
     public static OperationValue Received(OperationValue asked, IEnumerable<LeasedMessage> messages) =>
         (ReceiveValue)asked with
         {

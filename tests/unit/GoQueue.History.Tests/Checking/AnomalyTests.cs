@@ -26,7 +26,7 @@ public sealed class AnomalyTests
         IEnumerable<string> ids = AnomalyCatalog.All.Select(static definition => definition.Id).Order();
         Assert.Equal(ids, Cases.Where(static written => written.IsFlagged).Select(static written => written.Id).Distinct().Order());
         Assert.Equal(ids, Cases.Where(static written => !written.IsFlagged).Select(static written => written.Id).Distinct().Order());
-        Assert.Equal(16 + 6 + 11 + 16 + 6 + 7, AnomalyCatalog.All.Count);
+        Assert.Equal(16 + 6 + 11 + 17 + 6 + 7, AnomalyCatalog.All.Count);
     }
 
     [Fact]

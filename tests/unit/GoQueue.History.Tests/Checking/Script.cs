@@ -532,6 +532,19 @@ internal sealed class Script
 
     public Script Purge(int process, string? group = null) => Do(process, Operation.Purge, new PurgeValue { Topic = "t", Group = group });
 
+    /// <summary>Cancels the first message of process 0.</summary>
+    public Script CancelJob(int process, string group = "g") =>
+        Do(
+            process,
+            Operation.CancelJob,
+            new CancelJobValue
+            {
+                Topic = "t",
+                Group = group,
+                Message = new MessageId(0, 0),
+            }
+        );
+
     public Script Cancel(int process, string message) =>
         Do(
             process,

@@ -186,6 +186,12 @@ internal static class SampleEvents
                 Producer = "p",
             },
             Operation.Purge => new PurgeValue { Topic = "t", Group = "g" },
+            Operation.CancelJob => new CancelJobValue
+            {
+                Topic = "t",
+                Group = "g",
+                Message = new MessageId(0, 1),
+            },
             Operation.Cancel => new CancelValue
             {
                 Topic = "t",

@@ -15,9 +15,9 @@ namespace GoQueue.Simulation.Clients.Groups;
 
 /// <summary>
 /// Runs a topic with retention by acknowledgement and two declared groups with durable leases. The history shows a deleted unsettled
-/// message as Q1, a lost lease as Q3 and an incomplete purge as Q12.
+/// message as Q1, a lost lease as Q3, an incomplete purge as Q12 and a failed cancellation as Q17.
 /// </summary>
-/// <param name="purges">Whether the client also publishes delayed messages and purges the topic or its first group.</param>
+/// <param name="purges">Whether the client also publishes delayed messages, cancels jobs and purges the topic or its first group.</param>
 /// <param name="limits">Whether the topic has three partitions and its groups have a filter and limits (Q13, Q14).</param>
 internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool purges, bool limits = false)
     : QueueClient(world, number, "queue")
@@ -29,6 +29,7 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
     private readonly string topic = $"queue-{number}";
     private readonly string[] groups = [$"queue-{number}-a", $"queue-{number}-b"];
     private TopicPartition partition;
+    private (long Value, Offset Offset)? latest; // the last message that was stored
     private bool isProducing = true;
 
     public int Purged { get; private set; }
@@ -74,6 +75,7 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
         await TaskWaiting.AllAsync([
             ProduceAsync(),
             PurgeAsync(),
+            CancelLatestAsync(),
             ConsumeAsync(groups[0]),
             ConsumeAsync(groups[0]),
             ConsumeAsync(groups[1]),
@@ -135,6 +137,7 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
                         : await api.Routes.PublishAsync(new PublishRequest(target, SharedBuffer.CopyOf(batch), Acks.All));
                 return receipt.IsOk ? receipt.BaseOffset : receipt.Error;
             });
+            latest = stored.IsOk ? (value, stored.Value) : latest;
             if (stored.IsOk && delay == 0)
             {
                 call.Stored(stored.Value);
@@ -166,6 +169,30 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
         }
     }
 
+    /// <summary>Meets jobs that are waiting, delayed, finished, or just being leased or settled.</summary>
+    private async Task CancelLatestAsync()
+    {
+        while (purges && !World.IsStopping)
+        {
+            await PauseAsync(700);
+            if (latest is (long value, Offset offset))
+            {
+                await CancelAsync(groups[Random.Below(groups.Length)], value, offset);
+            }
+        }
+    }
+
+    private async Task CancelAsync(string group, long value, Offset offset)
+    {
+        ClientHistory.RecordedCall call = World.History.CancelJob(partition.Topic, group, value);
+        JobActionRequest request = new(group, topic, JobAction.Cancel) { Positions = [(partition.Partition, offset)] };
+        Result<JobResults> applied = await CallAsync(api => api.Jobs.ApplyAsync(request, CancellationToken.None));
+
+        // A request that a node has retried after a leader change finds its own cancellation as a finished job.
+        bool isCancelled = applied is { IsOk: true, Value.Results: [{ IsChanged: true } or { Job.State: JobState.Cancelled }] };
+        Complete(call, isCancelled ? default : new Error(ErrorCode.OutcomeUnknown, "the job may be cancelled"));
+    }
+
     private async Task ConsumeAsync(string group)
     {
         while (isProducing)
@@ -187,6 +214,11 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
         await PauseAsync(100);
         foreach (LeasedMessage message in messages)
         {
+            if (purges && !World.IsStopping && Random.Below(16) == 0)
+            {
+                await CancelAsync(group, message.Value, message.Offset);
+            }
+
             await (
                 (World.IsStopping ? -1 : Random.Below(16)) switch
                 {

@@ -125,6 +125,13 @@ internal static class QueueCases
         Flagged("Q16", "never delivered", static h => OneJob(h).Receive(1).DeadLetters("0-0")),
         Clean("Q16", "delivered", static h => OneJob(h).Receive(1, Delivered("0-0")).DeadLetters("0-0")),
         Clean("Q16", "a lost response", static h => OneJob(h).IsUnknown().Receive(1).DeadLetters("0-0")),
+        Flagged("Q17", "delivered after a cancellation", static h => Queue(h).Send(0, "0=0-0").CancelJob(2).Receive(1, Delivered("0-0"))),
+        Clean("Q17", "cancelled while it runs", static h => Queue(h).Send(0, "0=0-0").Receive(1, Delivered("0-0")).CancelJob(2).Queue()),
+        Clean("Q17", "cancelled for another group", static h =>
+            Queue(h).Send(0, "0=0-0").CancelJob(2, "other").Receive(1, Delivered("0-0"))
+        ),
+        Clean("Q17", "the outcome is unknown", static h => Queue(h).Send(0, "0=0-0").IsUnknown().CancelJob(2).Receive(1, Delivered("0-0"))),
+        Clean("Q1", "cancelled", static h => Queue(h).Send(0, "0=0-0").CancelJob(2).Queue()),
         Clean("Q1", "purged", static h => Queue(h).Send(0, "0=0-0").Purge(2).Queue()),
         Flagged("Q1", "published after a purge", static h => Queue(h).Purge(2).Send(0, "0=0-0").Queue()),
         Flagged("Q3", "the leader changed before", static h =>
