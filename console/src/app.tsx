@@ -117,7 +117,7 @@ function screenOf(place: string, route: Route, session: Session): ComponentChild
     case 'find':
       return <FindScreen route={route} key={route.query.toString()} />;
     case 'groups':
-      return route.path[1] ? <GroupScreen name={route.path[1]} session={session} key={route.path[1]} /> : <GroupsScreen route={route} session={session} />;
+      return route.path[1] ? <GroupScreen name={route.path[1]} route={route} session={session} key={route.path[1]} /> : <GroupsScreen route={route} session={session} />;
     case 'letters':
       return <LettersScreen route={route} session={session} />;
     case 'schedules':

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { call, part } from '../api';
-import type { Group, Proto } from '../model';
+import { useLive } from '../live';
+import type { Group, Proto, Topic } from '../model';
 import { go, link } from '../route';
 import { Facts, Notice, Time } from '../ui/basics';
 import { Act, Dialog } from '../ui/dialog';
@@ -17,17 +18,20 @@ const labels = {
   durableLeases: 'Durable leases',
   filter: 'Filter',
   rate: 'Rate limit',
+  burst: 'Burst',
   concurrency: 'Concurrency limit',
   keyRate: 'Key rate limit',
+  keyBurst: 'Key burst',
   keyConcurrency: 'Key concurrency limit',
 };
 
 type Name = keyof typeof labels;
 
 const names = Object.keys(labels) as Name[];
-const wholeNumbers: Name[] = ['maxAttempts', 'concurrency', 'keyConcurrency'];
-const withoutDefault: Name[] = ['topics', 'filter', 'rate', 'concurrency', 'keyRate', 'keyConcurrency'];
+const wholeNumbers: Name[] = ['maxAttempts', 'burst', 'concurrency', 'keyBurst', 'keyConcurrency'];
+const withoutDefault: Name[] = ['topics', 'filter', 'rate', 'burst', 'concurrency', 'keyRate', 'keyBurst', 'keyConcurrency'];
 const unsetText = (name: Name) => (withoutDefault.includes(name) ? 'none' : 'default');
+const mostTopics = 8;
 const switchOptions = ['default', 'on', 'off'];
 const switchText = (value?: boolean | null) => (value === true ? 'on' : value === false ? 'off' : 'default');
 
@@ -41,8 +45,10 @@ const toText = (settings?: Proto<'GroupSettings'> | null): Record<Name, string> 
   durableLeases: switchText(settings?.durableLeases),
   filter: settings?.filter?.trim() ?? '',
   rate: settings?.rate ?? '',
+  burst: String(settings?.burst ?? ''),
   concurrency: String(settings?.concurrency ?? ''),
   keyRate: settings?.keyRate ?? '',
+  keyBurst: String(settings?.keyBurst ?? ''),
   keyConcurrency: String(settings?.keyConcurrency ?? ''),
 });
 
@@ -55,6 +61,8 @@ function parse(name: Name, text: string): unknown {
     case 'visibilityMs':
       return parseDuration(text);
     case 'maxAttempts':
+    case 'burst':
+    case 'keyBurst':
     case 'concurrency':
     case 'keyConcurrency':
       return /^\d+$/.test(text) ? Number(text) : undefined;
@@ -72,14 +80,41 @@ function parse(name: Name, text: string): unknown {
   }
 }
 
-/** The settings of a declared group. */
+/** Returns what applies in one topic where the group has no setting of its own. */
+function inherited(own: Group['settings'], { name, settings }: Topic): Partial<Record<Name, string>> {
+  const delays = own?.retryScheduleMs.length ?? 0;
+  const ofTopic = (value: string) => `${value} (from the topic)`;
+  const deadLetters = own?.deadLetter ?? (Boolean(own?.deadLetterTopic) || settings['deadLetter'] !== false);
+  return {
+    visibilityMs: ofTopic(exactDuration(Number(settings['visibilityMs']))),
+    maxAttempts: delays > 0 ? `${delays + 1} (from the retry schedule)` : ofTopic(String(settings['maxAttempts'])),
+    retryScheduleMs: ofTopic(`${String(settings['retryBackoffType'])} from ${exactDuration(Number(settings['retryBackoffMs']))}`),
+    deadLetter: own?.deadLetterTopic ? 'on' : ofTopic(deadLetters ? 'on' : 'off'),
+    deadLetterTopic: deadLetters ? `${name}.dlq` : 'none',
+    durableLeases: 'off',
+  };
+}
+
+/** The settings that are in effect. Each topic's own value is shown where the topics differ. */
 export function GroupSettings({ group }: { group: Group }) {
-  if (!group.settings) return null;
+  const all = [...new Set(group.partitions.map((partition) => partition.topic))];
+  const shown = all.slice(0, mostTopics);
+  const load = (topic: string, signal: AbortSignal) => call<Topic>(`v1/topics/${part(topic)}`, { signal }).catch(() => []);
+  const live = useLive(shown.join(), async (signal) => (await Promise.all(shown.map((topic) => load(topic, signal)))).flat(), 30_000);
+  const topics = live.data ?? [];
   const text = toText(group.settings);
-  const facts = names.map((name): [string, string] => [labels[name], text[name] || unsetText(name)]);
+  const effective = (name: Name): string => {
+    if (text[name] && text[name] !== 'default') return text[name];
+    if (name === 'topics') return all.join(', ') || 'none';
+    const values = topics.map((topic) => inherited(group.settings, topic)[name]);
+    if (values[0] === undefined) return withoutDefault.includes(name) ? 'none' : 'from each topic';
+    const others = all.length > topics.length ? ', and more topics' : '';
+    return (new Set(values).size === 1 ? values[0] : topics.map((topic, at) => `${topic.name}: ${values[at]}`).join(', ')) + others;
+  };
+  const facts = names.map((name): [string, string] => [labels[name], effective(name)]);
   return (
     <>
-      <h2>Settings</h2>
+      <h2>Effective settings</h2>
       <Facts facts={[...facts, ['Start position', group.startTimeMs === null ? group.start : <Time at={group.startTimeMs} />]]} />
     </>
   );
@@ -116,8 +151,10 @@ export function GroupDialog({ group, close }: { group?: Group; close: () => void
         {!group && select('order', 'Ordering', ['none', 'key'])}
         {input('filter', labels.filter, 'Such as headers.region in ["de", "fr"]')}
         {input('rate', labels.rate, 'Across all consumers, such as 100/s')}
+        {input('burst', labels.burst, 'Deliveries that the rate can save up')}
         {input('concurrency', labels.concurrency, 'In-flight messages across all consumers')}
         {input('keyRate', labels.keyRate, 'For each message key, such as 2/s')}
+        {input('keyBurst', labels.keyBurst, 'The same for each key')}
         {input('keyConcurrency', labels.keyConcurrency, 'In-flight messages for each key')}
       </div>
       {group && (

@@ -1,38 +1,58 @@
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { call, part } from '../api';
 import { describeLimit } from '../limits';
 import { count, duration, several } from '../format';
 import { useLive } from '../live';
 import type { Group, GroupPartition, Json, Lease, Proto, Session } from '../model';
-import { go, link } from '../route';
-import { Empty, Facts, Loaded, Notice, Said, Time } from '../ui/basics';
+import { go, link, type Route } from '../route';
+import { Empty, Facts, Loaded, Notice, Said, Tabs, Time } from '../ui/basics';
 import { Act } from '../ui/dialog';
 import { PlanDialog } from '../ui/plan';
 import { Table } from '../ui/table';
 import { Activity, ConsumerTable } from './consumers';
 import { GroupDialog, GroupSettings } from './group-settings';
 import { HistoryCharts } from './history';
+import { jobCount, Jobs } from './jobs';
 import { PurgeDialog } from './purge';
 import { ResetDialog } from './reset';
 
-export function GroupScreen({ name, session }: { name: string; session: Session }) {
+export function GroupScreen({ name, route, session }: { name: string; route: Route; session: Session }) {
   const path = `v1/groups/${part(name)}`;
+  const isJobs = route.path[2] === 'jobs';
+  return (
+    <>
+      <p class="up"><a href={link(['groups'])} data-back>Consumer groups</a></p>
+      <h1 tabIndex={-1}>{name}</h1>
+      <Tabs
+        label="Group"
+        items={[
+          { name: 'Overview', href: link(['groups', name]), isHere: !isJobs },
+          { name: 'Jobs', href: link(['groups', name, 'jobs']), isHere: isJobs },
+        ]}
+      />
+      {isJobs ? <Jobs group={name} path={path} route={route} session={session} /> : <Overview name={name} path={path} session={session} />}
+    </>
+  );
+}
+
+function Overview({ name, path, session }: { name: string; path: string; session: Session }) {
   const live = useLive(path, async (signal) => {
     const [group, activity] = await Promise.all([
       call<Group>(path, { signal }),
       call<Proto<'ListConsumersResponse'>>(`${path}/consumers`, { signal }),
     ]);
     const leases = group.partitions.some((partition) => partition.inFlight > 0) ? (await call<Json<'LeasesAnswer'>>(`${path}/leases`, { signal })).leases : [];
-    return { group, leases, ...activity };
+    // A cluster below format level 3 has no counts.
+    const jobs = group.type === 'shared' ? await call<Proto<'JobsCountResponse'>>(`${path}/jobs/counts`, { signal }).catch(() => undefined) : undefined;
+    return { group, leases, jobs: jobs?.counts, ...activity };
   });
   const [open, setOpen] = useState<'pause' | 'reset' | 'settings' | 'purge' | 'delete'>();
   const mayChange = session.console === 'write';
   return (
     <>
-      <p class="up"><a href={link(['groups'])} data-back>Consumer groups</a></p>
-      <h1 tabIndex={-1}>{name}</h1>
       <Loaded live={live}>
-        {({ group, leases, stats, consumers }) => {
+        {({ group, leases, jobs, stats, consumers }) => {
           const known = group.partitions.filter((partition) => !partition.error);
           const isPaused = group.state === 'paused';
           const topics = [...new Set(group.partitions.map((partition) => partition.topic))];
@@ -49,6 +69,10 @@ export function GroupScreen({ name, session }: { name: string; session: Session 
                   ],
                   ['Oldest unacknowledged', oldest(known)],
                   ['In flight', count(sum(known, (partition) => partition.inFlight))],
+                  ...(jobs ? (['retrying', 'dead'] as const) : []).map((state): [string, ComponentChildren] => [
+                    state === 'dead' ? 'Dead' : 'Retrying',
+                    <a href={link(['groups', name, 'jobs'], { state })} key={state}>{jobs && jobCount(jobs, state)}</a>,
+                  ]),
                   ['Type', group.type === 'shared' ? 'Shared' : 'Exclusive'],
                   ['Coordinator', group.coordinator ?? 'none'],
                 ]}

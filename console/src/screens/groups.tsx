@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import { address, call, part } from '../api';
 import { count, duration, several } from '../format';
 import { useLive } from '../live';
-import type { ClusterInfo, Group, GroupStats, Session } from '../model';
+import type { ClusterInfo, Group, GroupStats, Proto, Session } from '../model';
 import { changed, go, link, type Route } from '../route';
 import { Empty, Loaded, Search } from '../ui/basics';
 import { type Column, SaveRows, Table } from '../ui/table';
@@ -19,6 +19,7 @@ interface Behind {
   seconds: number;
   state: Group['state'];
   members: number;
+  retrying?: number;
 }
 
 type Listed = GroupStats & { behind?: Behind };
@@ -39,7 +40,10 @@ async function look(where: string, signal: AbortSignal): Promise<Page> {
 
 async function behindOf(name: string, signal: AbortSignal): Promise<Behind | undefined> {
   const group = await call<Group>(`v1/groups/${part(name)}`, { signal }).catch(() => undefined);
+  const hasJobs = group?.type === 'shared' && group.partitions.some((partition) => partition.lag > 0);
+  const jobs = hasJobs ? await call<Proto<'JobsCountResponse'>>(`v1/groups/${part(name)}/jobs/counts`, { signal }).catch(() => undefined) : undefined;
   return group && {
+    retrying: jobs?.counts?.retrying,
     seconds: Math.max(0, ...group.partitions.map((partition) => (partition.lag > 0 ? partition.lagSeconds : 0))),
     state: group.state,
     members: group.members.length,
@@ -51,6 +55,7 @@ const Unknown = () =>
 
 const columns: Column<Listed>[] = [
   { name: 'Name', cell: (group) => <a href={link(['groups', group.group])}>{group.group}</a>, plain: (group) => group.group, class: 'name' },
+  { name: 'Topics', cell: (group) => <span title={group.topics.join(', ')}>{group.topics.join(', ') || '–'}</span>, class: 'key', isExtra: true },
   {
     name: 'State',
     cell: (group) => <Activity of={group} isRebalancing={group.behind?.state === 'rebalancing'} />,
@@ -64,6 +69,11 @@ const columns: Column<Listed>[] = [
       {group.unavailablePartitions > 0 && <span class="muted"> (no response from {several(group.unavailablePartitions, 'partition')})</span>}
     </>,
     plain: (group) => group.lag,
+    isFigure: true,
+  },
+  {
+    name: 'Retrying',
+    cell: ({ group, behind }) => (behind?.retrying ? <a href={link(['groups', group, 'jobs'])}>{count(behind.retrying)}</a> : '–'),
     isFigure: true,
   },
   {

@@ -138,10 +138,10 @@ function Value({ message, view }: { message: Message; view: View }) {
   return lines ? <Coloured lines={lines} /> : <Plain text={text} />;
 }
 
-const Plain = ({ text }: { text: string }) => <pre class="value" tabIndex={0}>{visibleLines(text)}</pre>;
+export const Plain = ({ text }: { text: string }) => <pre class="value" tabIndex={0}>{visibleLines(text)}</pre>;
 
 /** Only the first lines have colours: thousands of coloured words make a browser slow. */
-const Coloured = ({ lines }: { lines: Token[][] }) => (
+export const Coloured = ({ lines }: { lines: Token[][] }) => (
   <pre class="value" tabIndex={0}>
     {lines.slice(0, colouredLines).map((line, i) => <span key={i}>{line.map((token, j) => (token.kind === 'mark' ? token.text : <span class={token.kind} key={j}>{visible(token.text)}</span>))}{'\n'}</span>)}
     {lines.slice(colouredLines).map((line) => line.map((token) => visible(token.text)).join('')).join('\n')}

@@ -7,6 +7,7 @@ import { Empty, FailureNotice, Notice, Said, Search, Time } from '../ui/basics';
 import { Act } from '../ui/dialog';
 import { Table } from '../ui/table';
 import { MessageDetail } from './message';
+import { typeColumn } from './message-type';
 import { idOf, saveMessages } from './saving';
 
 const previewBytes = 200;
@@ -76,6 +77,7 @@ export function Messages({ topic, route, session, total }: { topic: Topic; route
                   isFigure: true,
                 },
                 { name: 'Key', cell: (message) => <Said text={message.keyBase64 ?? message.key} />, class: 'key' },
+                ...typeColumn(found.messages),
                 { name: 'Size', cell: (message) => bytes(message.valueSize), isFigure: true, isExtra: true },
                 { name: 'Value', cell: (message) => <Preview message={message} />, class: 'preview' },
               ]}

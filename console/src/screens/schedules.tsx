@@ -4,12 +4,13 @@ import { count, duration } from '../format';
 import { useLive } from '../live';
 import type { Json, Message, Refine, Session } from '../model';
 import { link, type Route } from '../route';
-import { Empty, Field, Loaded, Said, Time } from '../ui/basics';
-import { Dialog } from '../ui/dialog';
+import { Empty, Field, Loaded, Said, State, Time } from '../ui/basics';
+import { Act, Dialog } from '../ui/dialog';
 import { PlanDialog, type Plannable, Planned } from '../ui/plan';
 import { Table } from '../ui/table';
+import { typeColumn } from './message-type';
 
-type Schedule = Refine<Json<'ScheduleAnswer'>, { nextRun: number | null; producer: string | null }>;
+type Schedule = Refine<Json<'ScheduleAnswer'>, { nextRun: number | null; lastRun: number | null; producer: string | null }>;
 
 type Delayed = Message & { deliverAt: number; producer: string | null };
 
@@ -29,6 +30,7 @@ function Overview({ session }: { session: Session }) {
     return { delays: delays.topics.filter((topic) => topic.pending > 0 || topic.delivered > 0), schedules: schedules.schedules };
   });
   const [ending, end] = useState<Schedule>();
+  const [controlled, control] = useState<{ schedule: Schedule; action: keyof typeof controls }>();
   return (
     <>
       <h1 tabIndex={-1}>Schedules</h1>
@@ -48,8 +50,8 @@ function Overview({ session }: { session: Session }) {
                   { name: 'Topic', cell: (topic) => <a href={link(['schedules', topic.topic])}>{topic.topic}</a>, class: 'name' },
                   { name: 'Pending', cell: (topic) => count(topic.pending), isFigure: true },
                   { name: 'Delivered', cell: (topic) => count(topic.delivered), isFigure: true, isExtra: true },
-                  { name: 'Typical delay', cell: (topic) => duration(topic.lateness.p50Ms), isFigure: true, isExtra: true },
-                  { name: 'Max delay', cell: (topic) => duration(topic.lateness.maxMs), isFigure: true },
+                  { name: 'Median lateness', cell: (topic) => duration(topic.lateness.p50Ms), isFigure: true, isExtra: true },
+                  { name: 'Max lateness', cell: (topic) => duration(topic.lateness.maxMs), isFigure: true },
                 ]}
               />
             )}
@@ -74,11 +76,25 @@ function Overview({ session }: { session: Session }) {
                     ),
                   },
                   { name: 'Time zone', cell: (schedule) => schedule.timeZone ?? '–', isExtra: true },
-                  { name: 'Next run', cell: (schedule) => (schedule.nextRun ? <Time at={schedule.nextRun} /> : 'never') },
+                  { name: 'Last run', cell: (schedule) => (schedule.lastRun ? <Time at={schedule.lastRun} /> : '–') },
+                  {
+                    name: 'Next run',
+                    cell: (schedule) => (schedule.paused ? <State mood="warn">Paused</State> : schedule.nextRun ? <Time at={schedule.nextRun} /> : 'never'),
+                  },
                   producer,
                   ...(session.console === 'write'
                     ? [
-                      { name: 'Action', cell: (schedule: Schedule) => <button type="button" onClick={() => end(schedule)}>Delete</button> },
+                      {
+                      name: 'Actions',
+                      cell: (schedule: Schedule) => (
+                        <>
+                          <button type="button" onClick={() => control({ schedule, action: 'run' })}>Run now</button>{' '}
+                          <button type="button" onClick={() => control({ schedule, action: schedule.paused ? 'resume' : 'pause' })}>{schedule.paused ? 'Resume' : 'Pause'}</button>{' '}
+                          <button type="button" onClick={() => end(schedule)}>Delete</button>
+                        </>
+                      ),
+                      class: 'unbroken',
+                    },
                     ]
                     : []),
                 ]}
@@ -87,6 +103,7 @@ function Overview({ session }: { session: Session }) {
           </>
         )}
       </Loaded>
+      {controlled && <Control {...controlled} close={() => { control(undefined); live.retry(); }} />}
       {ending && (
         <PlanDialog
           title={`Delete ${ending.name}`}
@@ -99,6 +116,27 @@ function Overview({ session }: { session: Session }) {
         </PlanDialog>
       )}
     </>
+  );
+}
+
+const controls = {
+  run: ['Run', 'The schedule publishes its message once, now. Its next run does not change.'],
+  pause: ['Pause', 'The schedule publishes nothing until you resume it.'],
+  resume: ['Resume', 'The schedule continues with its next occurrence. It skips the occurrences during the pause.'],
+} as const;
+
+function Control({ schedule, action, close }: { schedule: Schedule; action: keyof typeof controls; close: () => void }) {
+  const [verb, effect] = controls[action];
+  const [runId] = useState(() => crypto.getRandomValues(new Uint32Array(4)).join('-')); // a second click after a failure publishes no second message
+  const path = address(`v1/schedules/${part(schedule.topic)}/${part(schedule.name)}/${action}`, action === 'run' ? { runId } : {});
+  return (
+    <Dialog title={`${verb} ${schedule.name}`} close={close}>
+      <p>{effect}</p>
+      <div class="actions">
+        <button type="button" onClick={close}>Cancel</button>
+        <Act name={`${verb} schedule`} act={() => call(path, { method: 'POST', body: {} })} done={close} />
+      </div>
+    </Dialog>
   );
 }
 
@@ -120,6 +158,7 @@ function Waiting({ topic, session }: { topic: string; session: Session }) {
               columns={[
                 { name: 'Due', cell: (message) => <a href={link(['find'], { what: `${topic}/${message.partition}/${message.offset}` })}><Time at={message.deliverAt} /></a> },
                 { name: 'Key', cell: (message) => <Said text={message.key} />, class: 'key' },
+                  ...typeColumn(waiting.messages),
                 producer,
                 { name: 'Value', cell: (message) => <Said text={message.value?.slice(0, 200) ?? 'binary'} />, class: 'preview' },
                 ...(session.console === 'write'

@@ -6,6 +6,7 @@ import type { Browsed, Message, Session } from '../model';
 import { changed, link, type Route } from '../route';
 import { Empty, Loaded, Said, Time } from '../ui/basics';
 import { type Column, Table } from '../ui/table';
+import { typeColumn } from './message-type';
 import { DiscardDialog, RedriveDialog, Redrives } from './redrives';
 import { idOf } from './saving';
 
@@ -38,11 +39,12 @@ export function SingleLetters({ topic, route, session }: { topic: string; route:
       ]
       : []),
     { name: 'Time', cell: (letter) => <a href={link(['find'], { what: told(letter, 'goqueue-dlq-source') ?? `${topic}/${letter.partition}/${letter.offset}` })}><Time at={letter.timestamp} /></a> },
+    ...typeColumn(live.data?.messages ?? []),
     { name: 'Last error', cell: (letter) => <Said text={told(letter, 'goqueue-dlq-reason')} />, class: 'preview' },
     { name: 'Consumer group', cell: (letter) => <Said text={told(letter, 'goqueue-dlq-group')} />, isExtra: true },
     { name: 'Attempts', cell: (letter) => <Said text={told(letter, 'goqueue-dlq-attempts')} />, isFigure: true, isExtra: true },
     { name: 'Previous redrives', cell: (letter) => <Said text={told(letter, 'goqueue-redrives') ?? '0'} />, isFigure: true, isExtra: true },
-    { name: 'Value', cell: (letter) => <Said text={letter.valueBase64 ? 'binary' : letter.value} />, class: 'preview', isExtra: true },
+    { name: 'Value', cell: (letter) => <Said text={letter.valueBase64 ? 'binary' : letter.value} />, class: 'preview' },
   ];
   const Chosen = open === 'discard' ? DiscardDialog : RedriveDialog;
   return (

@@ -46,7 +46,7 @@ const open = async (place) => {
 };
 const see = (text) => page.getByText(text).first().waitFor();
 /** Screens that docs/console.md shows. */
-const inDocs = ['health', 'messages', 'find', 'redrive'];
+const inDocs = ['health', 'messages', 'find', 'redrive', 'jobs'];
 const pictures = process.env.CONSOLE_PICTURES && join(process.env.GOQUEUE_ROOT, process.env.CONSOLE_PICTURES);
 const shoot = async (name) => {
   if (!shots && !(pictures && inDocs.includes(name))) return;

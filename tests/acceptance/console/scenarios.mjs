@@ -4,6 +4,7 @@ import { access } from './access.mjs';
 import { badInput } from './bad-input.mjs';
 import { abandonGroup, monitoring } from './monitoring.mjs';
 import { plans } from './plans.mjs';
+import { jobs } from './jobs.mjs';
 import { queues } from './queues.mjs';
 import { redriveThrough, redrives } from './redrives.mjs';
 
@@ -373,6 +374,7 @@ export async function scenarios(kit) {
 
   await plans(kit);
   await queues(kit);
+  await jobs(kit);
   await monitoring(kit);
 
   await check('axe finds nothing serious on any page, light or dark, and a window of 375 pixels needs no scrolling to the side', async () => {

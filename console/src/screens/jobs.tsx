@@ -1,0 +1,299 @@
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { address, call } from '../api';
+import { bytes, count, duration, several } from '../format';
+import { describeLimit } from '../limits';
+import { useLive } from '../live';
+import type { Job, JobCounts, Proto, Session } from '../model';
+import { indentJson } from '../payload';
+import { changed, go, link, type Route } from '../route';
+import { Empty, Facts, Loaded, Said, Search, State, Time } from '../ui/basics';
+import { type Column, Table } from '../ui/table';
+import { type JobAction, JobActionDialog, type JobChoice, labels } from './job-actions';
+import { Coloured, Plain } from './message';
+import { DiscardDialog, RedriveDialog } from './redrives';
+
+const states = {
+  waiting: 'Waiting',
+  running: 'Running',
+  retrying: 'Retrying',
+  delayed: 'Delayed',
+  throttled: 'Throttled',
+  dead: 'Dead',
+};
+
+type Listed = keyof typeof states;
+
+const actionsOf: Record<Listed, JobAction[]> = {
+  waiting: ['dead-letter', 'cancel'],
+  running: ['cancel'],
+  retrying: ['retry', 'dead-letter', 'cancel'],
+  delayed: ['retry', 'cancel'],
+  throttled: ['dead-letter', 'cancel'],
+  dead: [],
+};
+
+const pageSize = 25;
+
+/** A dead job can have several dead letters. */
+const idOf = (job: Job) => `${job.topic}/${job.partition}/${job.offset}${job.deadLetter ? `/${job.deadLetter.offset}` : ''}`;
+
+/** Marks a count that is only a bound. */
+export function jobCount(counts: JobCounts, state: Listed): string {
+  const isAtMost = counts.isEstimate && counts[state] > 0 && (state === 'waiting' || state === 'throttled' || state === 'delayed');
+  return `${isAtMost ? '≤ ' : ''}${count(counts[state])}${state === 'dead' && counts.hasMoreDead ? '+' : ''}`;
+}
+
+const attempts = (job: Job) =>
+  (job.maxAttempts === null || job.state === 'dead' ? count(job.attempts) : `${job.attempts} of ${job.maxAttempts}`);
+
+const payload = (job: Job) => (job.message?.valueBase64 ? `binary, ${bytes(job.message.valueSize)}` : job.message?.value);
+
+const NextRun = ({ at }: { at: number | null }) =>
+  at === null
+    ? <>–</>
+    : <>{at > Date.now() ? `in ${duration(at - Date.now())}` : 'due'}<br /><span class="muted small"><Time at={at} /></span></>;
+
+const Progress = ({ job }: { job: Job }) => (job.cancelling ? <State mood="warn">Cancelling</State> : <Said text={job.progress} />);
+
+const Cause = ({ job }: { job: Job }) =>
+  job.scheduled ? <>Published with a delay</> : <>Snoozed{job.error && <>: <Said text={job.error.slice(0, 300)} /></>}</>;
+
+const lastError: Column<Job> = {
+  name: 'Last error',
+  cell: (job) => <Said text={job.error?.split('\n')[0]?.slice(0, 300)} />,
+  class: 'wrapped',
+};
+const attemptColumn: Column<Job> = { name: 'Attempts', cell: attempts, isFigure: true };
+const nextRun: Column<Job> = { name: 'Next run', cell: (job) => <NextRun at={job.nextRunMs} />, class: 'unbroken', isExtra: true };
+const published: Column<Job> = { name: 'Published', cell: (job) => job.message && <Time at={job.message.timestampMs} />, isExtra: true };
+
+const keyColumn: Column<Job> = {
+  name: 'Key',
+  cell: (job) => <Said text={job.message?.key ?? job.message?.keyBase64} />,
+  class: 'key',
+  isExtra: true,
+};
+const payloadColumn: Column<Job> = {
+  name: 'Payload',
+  cell: (job) => <Said text={payload(job)?.slice(0, 300)} />,
+  class: 'wrapped',
+  isExtra: true,
+};
+
+const columnsOf: Record<Listed, Column<Job>[]> = {
+  waiting: [published, { name: 'Priority', cell: (job) => job.message?.priority, isExtra: true }],
+  running: [
+    { ...attemptColumn, name: 'Attempt' },
+    { name: 'Worker', cell: (job) => <Said text={job.consumer} none="in a transaction" />, class: 'key' },
+    { name: 'Duration', cell: (job) => (job.runningMs === null ? 'unknown' : duration(job.runningMs)), isFigure: true },
+    { name: 'Progress', cell: (job) => <Progress job={job} />, class: 'wrapped' },
+  ],
+  retrying: [attemptColumn, nextRun, lastError],
+  delayed: [nextRun, { name: 'Cause', cell: (job) => <Cause job={job} />, class: 'wrapped' }],
+  throttled: [published, { name: 'Held back by', cell: (job) => describeLimit(job.throttledBy ?? 'a limit') }],
+  dead: [attemptColumn, { ...published, name: 'Dead-lettered' }, lastError],
+};
+
+/** The jobs of a shared group by state, with the actions on them. */
+export function Jobs({ group, path, route, session }: { group: string; path: string; route: Route; session: Session }) {
+  const topic = route.query.get('topic') ?? undefined;
+  const counts = useLive(`${path}/jobs/counts`, (signal) => call<Proto<'JobsCountResponse'>>(`${path}/jobs/counts`, { signal }));
+  const asked = route.query.get('state') ?? '';
+  const state = asked in states ? (asked as Listed) : 'retrying';
+  const filter = { key: route.query.get('key') ?? undefined, error: route.query.get('error') ?? undefined };
+  const show = (changes: Record<string, string | undefined>) => changed(route, { ...changes, after: undefined, job: undefined });
+  return (
+    <Loaded live={counts}>
+      {({ counts: total, byTopic }) => {
+        const shown = byTopic.find((one) => one.topic === topic)?.counts ?? total;
+        const topics = byTopic.map((one) => one.topic);
+        return (
+          <>
+            <nav class="states" aria-label="Job states">
+              {(Object.keys(states) as Listed[]).map((one) => (
+                <a href={show({ state: one, error: undefined })} aria-current={one === state ? 'page' : undefined} key={one}>
+                  <span>{states[one]}</span> <strong>{shown && jobCount(shown, one)}</strong>
+                </a>
+              ))}
+            </nav>
+            <div class="tools">
+              {topics.length > 1 && (
+                <select aria-label="Topic" value={topic ?? ''} onChange={(event) => go(show({ topic: event.currentTarget.value }))}>
+                  <option value="">All topics</option>
+                  {topics.map((one) => <option key={one}>{one}</option>)}
+                </select>
+              )}
+              <Search label="Key" value={filter.key ?? ''} onSearch={(key) => go(show({ key }))} />
+              {(state === 'retrying' || state === 'dead') && (
+                <Search label="Error contains" value={filter.error ?? ''} onSearch={(error) => go(show({ error }))} />
+              )}
+            </div>
+            <JobList
+              key={JSON.stringify([state, topic, filter, route.query.get('after')])}
+              {...{ group, path, route, session, state, topic, filter }}
+              topics={topic ? [topic] : topics}
+              refresh={counts.retry}
+            />
+          </>
+        );
+      }}
+    </Loaded>
+  );
+}
+
+interface ListProps {
+  group: string;
+  path: string;
+  route: Route;
+  session: Session;
+  state: Listed;
+  topic?: string;
+  /** The topics that the list covers. */
+  topics: string[];
+  filter: { key?: string; error?: string };
+  refresh: () => void;
+}
+
+function JobList({ group, path, route, session, state, topic, topics, filter, refresh }: ListProps) {
+  const after = route.query.get('after') ?? undefined;
+  const where = address(`${path}/jobs`, { state, topic, ...filter, pageSize, pageToken: after });
+  const live = useLive(where, (signal) => call<Proto<'JobsListResponse'>>(where, { signal }));
+  const [ticked, tick] = useState<string[]>([]);
+  const [open, setOpen] = useState<{ action: JobAction; choice: JobChoice }>();
+  const [letters, setLetters] = useState<{ isDiscard: boolean; jobs: Job[] }>();
+  const mayChange = session.console === 'write';
+  const close = () => {
+    setOpen(undefined);
+    setLetters(undefined);
+    tick([]);
+    live.retry();
+    refresh();
+  };
+  const buttons = (jobs: Job[], suffix = '') => {
+    const isDisabled = jobs.length === 0 || (state === 'dead' && new Set(jobs.map((job) => job.deadLetter?.topic)).size > 1);
+    const button = (name: string, isDangerous: boolean, act: () => void) => (
+      <button type="button" class={isDangerous ? 'danger' : undefined} disabled={isDisabled} onClick={act} key={name}>
+        {name}{suffix}
+      </button>
+    );
+    return state === 'dead'
+      ? [false, true].map((isDiscard) => button(isDiscard ? 'Discard' : 'Redrive', isDiscard, () => setLetters({ isDiscard, jobs })))
+      : actionsOf[state].map((action) => button(labels[action], action === 'cancel', () => setOpen({ action, choice: { jobs } })));
+  };
+  const all = { topics, selection: { state, ...filter } };
+  const Letters = letters?.isDiscard ? DiscardDialog : RedriveDialog;
+  const copies = letters?.jobs.flatMap((job) => job.deadLetter ?? []) ?? [];
+  const positions = copies.map(({ partition, offset }) => ({ partition, offset }));
+  return (
+    <>
+      <Loaded live={live}>
+        {({ jobs, nextPageToken }) => {
+          const chosen = jobs.filter((job) => ticked.includes(idOf(job)));
+          const detail = jobs.find((job) => idOf(job) === route.query.get('job'));
+          const toggle = (id: string) => tick(ticked.includes(id) ? ticked.filter((one) => one !== id) : [...ticked, id]);
+          const select: Column<Job> = {
+            name: 'Select',
+            cell: (job) => {
+              const id = idOf(job);
+              return <input type="checkbox" aria-label={`Job ${id}`} checked={ticked.includes(id)} onChange={() => toggle(id)} />;
+            },
+          };
+          const name: Column<Job> = {
+            name: 'Job',
+            cell: (job) => (
+              <>
+                <a href={changed(route, { job: idOf(job) })}>{topics.length > 1 && `${job.topic}/`}{job.partition}/{job.offset}</a>
+                {job.message?.type && <div class="small"><Said text={job.message.type} /></div>}
+              </>
+            ),
+            class: 'key',
+          };
+          const pages = (
+            <div class="pages">
+              <span>{several(jobs.length, 'job')} on this page</span>
+              {after && <a href={changed(route, { after: undefined, job: undefined })}>First page</a>}
+              {nextPageToken && <a href={changed(route, { after: nextPageToken, job: undefined })}>Next page</a>}
+            </div>
+          );
+          if (jobs.length === 0) {
+            const isFiltered = filter.key !== undefined || filter.error !== undefined;
+            const title = nextPageToken ? 'No matching jobs so far.' : `No ${isFiltered ? 'matching ' : ''}jobs are ${state}.`;
+            return <><Empty title={title} />{(after ?? nextPageToken) && pages}</>;
+          }
+          return (
+            <>
+              {mayChange && (
+                <div class="actions left after">
+                  <button type="button" class="quiet" onClick={() => tick(chosen.length < jobs.length ? jobs.map(idOf) : [])}>
+                    {chosen.length < jobs.length ? 'Select page' : 'Clear selection'}
+                  </button>
+                  {buttons(chosen, chosen.length > 0 ? ` (${chosen.length})` : '')}
+                  <span class="room" />
+                  {actionsOf[state].map((action) => (
+                    <button type="button" class="quiet" onClick={() => setOpen({ action, choice: all })} key={action}>
+                      {labels[action].replace(' now', '')} all
+                    </button>
+                  ))}
+                </div>
+              )}
+              <div class={detail ? 'split' : undefined}>
+                <div>
+                  <Table
+                    label={`${states[state]} jobs`}
+                    rows={jobs}
+                    rowKey={idOf}
+                    selected={detail && idOf(detail)}
+                    columns={[...(mayChange ? [select] : []), name, keyColumn, ...columnsOf[state], payloadColumn]}
+                  />
+                  {pages}
+                </div>
+                {detail && (
+                  <aside class="detail" aria-label="Job">
+                    <a class="up" href={changed(route, { job: undefined })} data-back>Close</a>
+                    <JobDetail job={detail} />
+                    {mayChange && <div class="actions left">{buttons([detail])}</div>}
+                  </aside>
+                )}
+              </div>
+            </>
+          );
+        }}
+      </Loaded>
+      {open && <JobActionDialog group={group} path={path} {...open} close={close} />}
+      {copies[0] && <Letters topic={copies[0].topic} letters={copies.length} only={positions} close={close} />}
+    </>
+  );
+}
+
+function JobDetail({ job }: { job: Job }) {
+  const { message } = job;
+  const position = `${job.topic}/${job.partition}/${job.offset}`;
+  const text = payload(job) ?? '';
+  const lines = indentJson(text);
+  const optional = (name: string, value: string | null | undefined): [string, ComponentChildren][] =>
+    (value ? [[name, <Said text={value} key={name} />]] : []);
+  return (
+    <>
+      <h2>Job {position}</h2>
+      <Facts
+        facts={[
+          [job.state === 'running' ? 'Attempt' : 'Attempts', attempts(job)],
+          ...(job.nextRunMs === null ? [] : [['Next run', <Time at={job.nextRunMs} key="next" />] as [string, ComponentChildren]]),
+          ...optional('Worker', job.consumer),
+          ...optional('Progress', job.progress),
+          ...optional('Type', message?.type),
+          ...optional('Key', message?.key ?? message?.keyBase64),
+          ...optional('Message ID', message?.messageId),
+        ]}
+      />
+      {job.error !== null && <><h2>Last error</h2><Plain text={job.error} /></>}
+      <h2>Payload</h2>
+      {!message ? <p class="muted">The message no longer exists.</p> : lines ? <Coloured lines={lines} /> : <Plain text={text} />}
+      <p>
+        <a href={link(['find'], { what: position })}>Message and delivery history</a>
+        {job.scheduled && <> · <a href={link(['schedules', job.topic])}>Reschedule for all groups</a></>}
+      </p>
+    </>
+  );
+}

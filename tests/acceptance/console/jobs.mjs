@@ -1,0 +1,81 @@
+// The Jobs tab of a group, and the controls of a schedule.
+export async function jobs({ check, open, see, shoot, publish, poll, until, topic, rest, page, axe, assert }) {
+  const button = (name) => page.getByRole('button', { name, exact: true });
+  const confirm = async (name) => {
+    await page.locator('dialog').getByRole('button', { name, exact: true }).click();
+    await page.locator('dialog').waitFor({ state: 'detached' });
+  };
+  const show = (state) => page.getByRole('navigation', { name: 'Job states' }).getByRole('link', { name: state }).click();
+  const settle = (verb, message, more) => rest('POST', `/v1/groups/senders/${verb}`, { receipts: [message.receipt], ...more });
+  const counts = async () => (await rest('GET', '/v1/groups/senders/jobs/counts')).counts;
+  const send = (i, more) => publish('newsletters', { key: `customer-${i}`, value: JSON.stringify({ to: `user${i}@example.org`, template: 'welcome' }), headers: { 'message-type': 'SendMail' }, ...more });
+  let running;
+
+  await check('the Jobs tab shows each state, with the error beside the payload', async () => {
+    await topic('newsletters');
+    for (let i = 0; i < 7; i++) await send(i);
+    await rest('PUT', '/v1/groups/senders', { settings: { topics: ['newsletters'], retryScheduleMs: [7_200_000], maxAttempts: 5, visibilityMs: 600_000, durableLeases: true } });
+    const leased = [];
+    while (leased.length < 7) leased.push(...(await poll('senders', 'newsletters', { consumer: 'mailer-1' })));
+    for (const message of leased.slice(0, 3)) await settle('nack', message, { reason: 'SmtpError: connection timed out\n    at send (mailer.js:17)' });
+    await settle('nack', leased[3], { reason: '<img src=x onerror=alert(1)> is no address' });
+    await settle('snooze', leased[4], { delayMs: 3_600_000, reason: '429 from the mail provider' });
+    await settle('reject', leased[5], { reason: 'no such mailbox' });
+    await settle('visibility', (running = leased[6]), { visibilityMs: 600_000, progress: '300 of 1200 recipients' });
+    await send(7);
+    await send(8, { delay: '1d' });
+
+    await open('groups/senders');
+    await page.getByRole('link', { name: /^Jobs/ }).click();
+    for (const text of ['<img src=x onerror=alert(1)> is no address', '1 of 5', 'SendMail', 'user0@example.org']) await see(text);
+    await shoot('jobs-retrying');
+    await page.getByRole('link', { name: '0/0', exact: true }).click();
+    await see('at send (mailer.js:17)');
+    await shoot('jobs');
+    await page.evaluate(axe);
+    assert.deepEqual((await page.evaluate(() => globalThis.axe.run())).violations.map((one) => `${one.id}: ${one.nodes[0].html}`), []);
+    for (const [state, text] of [['Running', '300 of 1200 recipients'], ['Delayed', '429 from the mail provider'], ['Waiting', 'user7@example.org'], ['Dead', 'no such mailbox']]) {
+      await show(state);
+      await see(text);
+      await shoot(`jobs-${state.toLowerCase()}`);
+    }
+  });
+
+  await check('jobs are retried, dead-lettered and cancelled after a preview', async () => {
+    await show('Retrying');
+    await page.getByLabel('Job newsletters/0/3').check();
+    await button('Dead-letter (1)').click();
+    await confirm('Dead-letter 1 job');
+    await page.getByLabel('Job newsletters/0/0').check();
+    await button('Retry now (1)').click();
+    await confirm('Retry 1 job');
+    assert.ok((await poll('senders', 'newsletters', { waitMs: 30_000 })).some((message) => message.offset === 0 && message.attempt === 2));
+    await button('Cancel all').click();
+    await see('2 jobs will be cancelled.');
+    await shoot('jobs-cancel');
+    await confirm('Cancel 2 jobs');
+    await see('No jobs are retrying.');
+    await show('Running');
+    await page.getByLabel(`Job newsletters/0/${running.offset}`).check();
+    await button('Cancel (1)').click();
+    await confirm('Cancel 1 job');
+    await see('Cancelling');
+    assert.equal((await counts()).dead, 2);
+  });
+
+  await check('a schedule is paused, run now and resumed', async () => {
+    const schedule = () => rest('GET', '/v1/schedules/newsletters/digest');
+    await rest('PUT', '/v1/schedules/newsletters/digest', { cron: '0 9 29 2 *', message: { value: 'digest' } });
+    await open('schedules/newsletters');
+    await button('Pause').click();
+    await confirm('Pause schedule');
+    await until('the schedule is paused', async () => (await schedule()).paused);
+    await button('Run now').click();
+    await confirm('Run schedule');
+    await until('the schedule has run', async () => (await schedule()).lastRun > 0);
+    await shoot('schedule-paused');
+    await button('Resume').click();
+    await confirm('Resume schedule');
+    await until('the schedule is resumed', async () => !(await schedule()).paused);
+  });
+}
