@@ -1,6 +1,6 @@
 """Runs the shell blocks of docs/*.md against a broker. Lines that begin with { are the answer to the command before them: the real one has to have the same fields.
 
-README.md, docs/getting-started.md and docs/jobs.md are run by the judge first-steps, docs/kafka.md by kafka, the C# of client.md and testing.md by packages, docs/cli.md is written by the program itself.
+README.md, docs/getting-started.md and docs/tutorial.md are run by the judge first-steps, docs/kafka.md by kafka, the C# of client.md and testing.md by packages, docs/cli.md is written by the program itself.
 """
 import json
 import os
@@ -21,7 +21,7 @@ ELSEWHERE = {
 }
 
 # Pages that other judges follow.
-FOLLOWED = {"cli", "client", "cluster", "getting-started", "jobs", "kafka", "runbook", "testing", "tiered-storage"}
+FOLLOWED = {"cli", "client", "cluster", "getting-started", "kafka", "runbook", "testing", "tiered-storage", "tutorial"}
 
 PREPARE = {
     "backup": """
