@@ -93,8 +93,10 @@ load_peer() { dotnet "$peer_load" "$1" "$port" "${@:2}" >"$scratch/result.json";
 publish_rabbitmq() { with_rabbitmq load_peer rabbitmq "$seconds" && peer_sample rabbitmq "$(cat "$scratch/result.json")"; }
 
 with_rabbitmq() {
-  local status=1
+  local status=1 epmd
   chmod 700 "$folder"
+  epmd -address 127.0.0.1 -port $((port + 2)) &
+  epmd=$!
   (
     export HOME=$folder RABBITMQ_NODENAME=bench@localhost RABBITMQ_NODE_IP_ADDRESS=127.0.0.1 RABBITMQ_NODE_PORT=$port RABBITMQ_DIST_PORT=$((port + 1)) RABBITMQ_MNESIA_BASE=$folder \
       RABBITMQ_LOG_BASE=$folder RABBITMQ_ENABLED_PLUGINS_FILE=$folder/plugins RABBITMQ_PID_FILE=$folder/pid ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$((port + 2)) RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='-kernel inet_dist_use_interface {127,0,0,1}'
@@ -103,6 +105,6 @@ with_rabbitmq() {
   peer=$!
   await_peer && sleep 2 && "$@" && status=0
   kill "$(cat "$folder/pid")" && wait "$peer"
-  ERL_EPMD_PORT=$((port + 2)) epmd -kill >"$scratch/epmd.log"
+  kill $epmd && wait $epmd
   return $status
 }

@@ -194,6 +194,11 @@ class Report:
             ),
         ])
 
+    def overload_warning(self) -> str:
+        if float(self.facts.get("load", 0)) <= int(self.facts["cores"]):
+            return ""
+        return "**Other programs overloaded the machine during this run.** The figures are too distorted to rank the systems.\n\n"
+
     def jobs_markdown(self) -> str:
         setup = [
             ["Machine", self.facts["machine"]],
@@ -206,6 +211,7 @@ class Report:
         if "failed" in self.facts:
             setup.append(["Failed or incomplete", self.facts["failed"]])
         return "".join([
+            self.overload_warning(),
             section("Setup of the job benchmarks", ["Item", "Value"], setup),
             self.by_system("Jobs on one node", "Workload", [(f"jobs.1.{name}", label) for name, label in JOB_COSTS]),
             self.by_system("Jobs on three nodes", "Workload", [(f"jobs.3.{name}", label) for name, label in JOB_COSTS]),
@@ -228,7 +234,7 @@ class Report:
             *([label, *(self.median(f"{name}.{one}") if self.has(f"{name}.{one}") else "" for one in systems)] for name, label in figures),
         ]
         conditions = f"The machine has {self.facts['machine']}. Its load average before the run was {self.facts.get('load', 'unknown')}."
-        return "".join(f"| {' | '.join(row)} |\n" for row in rows) + f"\n{conditions}\n\n"
+        return "".join(f"| {' | '.join(row)} |\n" for row in rows) + f"\n{conditions}\n\n" + self.overload_warning()
 
     def summary(self) -> str:
         """The headline figures for the README."""
