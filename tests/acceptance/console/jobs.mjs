@@ -28,10 +28,10 @@ export async function jobs({ check, open, see, shoot, publish, poll, until, topi
     await open('groups/senders');
     await page.getByRole('link', { name: /^Jobs/ }).click();
     for (const text of ['<img src=x onerror=alert(1)> is no address', '1 of 5', 'SendMail', 'user0@example.org']) await see(text);
-    await shoot('jobs-retrying');
+    await shoot('jobs');
     await page.getByRole('link', { name: '0/0', exact: true }).click();
     await see('at send (mailer.js:17)');
-    await shoot('jobs');
+    await shoot('job');
     await page.evaluate(axe);
     assert.deepEqual((await page.evaluate(() => globalThis.axe.run())).violations.map((one) => `${one.id}: ${one.nodes[0].html}`), []);
     for (const [state, text] of [['Running', '300 of 1200 recipients'], ['Delayed', '429 from the mail provider'], ['Waiting', 'user7@example.org'], ['Dead', 'no such mailbox']]) {
@@ -64,17 +64,18 @@ export async function jobs({ check, open, see, shoot, publish, poll, until, topi
   });
 
   await check('a schedule is paused, run now and resumed', async () => {
+    const control = (name) => page.getByRole('row', { name: /newsletters.*digest|digest.*newsletters/ }).getByRole('button', { name, exact: true }).click();
     const schedule = () => rest('GET', '/v1/schedules/newsletters/digest');
     await rest('PUT', '/v1/schedules/newsletters/digest', { cron: '0 9 29 2 *', message: { value: 'digest' } });
-    await open('schedules/newsletters');
-    await button('Pause').click();
+    await open('schedules');
+    await control('Pause');
     await confirm('Pause schedule');
     await until('the schedule is paused', async () => (await schedule()).paused);
-    await button('Run now').click();
+    await control('Run now');
     await confirm('Run schedule');
     await until('the schedule has run', async () => (await schedule()).lastRun > 0);
     await shoot('schedule-paused');
-    await button('Resume').click();
+    await control('Resume');
     await confirm('Resume schedule');
     await until('the schedule is resumed', async () => !(await schedule()).paused);
   });
