@@ -215,7 +215,11 @@ internal sealed class RandomState(TestBroker broker, Random random)
         {
             Selection = new JobSelection(Pick(JobState.Waiting, JobState.Retrying, JobState.Delayed), 2),
         };
-        await broker.WhileTimePassesAsync(() => broker.Api.Jobs.ApplyAsync(request, default).AsTask());
+
+        // An action waits for a settlement in the background. Time passes only then, because it also starts a throttled compaction.
+        Task applying = broker.Api.Jobs.ApplyAsync(request, default).AsTask();
+        await Task.WhenAny(applying, Task.Delay(TimeSpan.FromSeconds(10)));
+        await (applying.IsCompleted ? applying : broker.WhileTimePassesAsync(() => applying));
         if (Ok(await broker.Schedules.ListAsync(topic, default)) is [var schedule, ..])
         {
             Ok(await broker.Schedules.ControlAsync(topic, schedule.Name, Pick(ScheduleAction.Pause, ScheduleAction.Resume), null, default));
