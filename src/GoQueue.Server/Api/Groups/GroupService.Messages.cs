@@ -35,7 +35,7 @@ internal sealed partial class GroupService
             request.HasMember ? null : request.Topics,
             request.MaxMessages == 0 ? DefaultMessages : request.MaxMessages,
             request.MaxBytes == 0 ? DefaultBytes : request.MaxBytes,
-            TimeFields.DurationOf(request.WaitMs),
+            PollAcknowledgements.LimitWait(TimeFields.DurationOf(request.WaitMs), acks),
             request.HasVisibilityMs ? TimeFields.DurationOf(request.VisibilityMs) : null
         )
         {

@@ -12,6 +12,13 @@ internal sealed class PollAcknowledgements(MessageLeasing leasing, QuotaGate quo
     /// <summary>The response header with the number of acknowledged items. It is set only if all of them succeeded.</summary>
     public const string Header = "goqueue-acked";
 
+    /// <summary>A waiting poll keeps its acknowledgements in memory. With this many, they take less than the poll itself.</summary>
+    public const int MaxWhileWaiting = 64;
+
+    /// <summary>Returns the time that a poll with these acknowledgements may wait. An invalid time stays, so that it is rejected.</summary>
+    public static TimeSpan LimitWait(TimeSpan wait, IReadOnlyList<Receipt?> receipts) =>
+        receipts.Count > MaxWhileWaiting && wait.TotalMilliseconds is > 0 and <= MessageLeasing.MaxWaitMillis ? TimeSpan.Zero : wait;
+
     /// <summary>Returns whether the poll may go on. Otherwise it responds immediately, so that the client learns of the failure.</summary>
     public static bool AllSucceeded(IReadOnlyList<SettleOutcome> outcomes) => outcomes.All(static one => one.Error.Code == ErrorCode.None);
 

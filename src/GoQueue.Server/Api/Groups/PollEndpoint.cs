@@ -106,7 +106,7 @@ internal sealed class PollEndpoint(
                 : body.Topics?.Select(static name => name ?? string.Empty).ToArray(),
             body.Max ?? DefaultMessages,
             body.MaxBytes ?? DefaultBytes,
-            TimeSpan.FromMilliseconds(body.WaitMs ?? 0),
+            PollAcknowledgements.LimitWait(TimeSpan.FromMilliseconds(body.WaitMs ?? 0), acks),
             body.VisibilityMs is { } visibility ? TimeSpan.FromMilliseconds(visibility) : null
         )
         {

@@ -52,6 +52,51 @@ public sealed class PollAcknowledgementTests
         Assert.Equal((true, V1.ErrorCode.Unspecified), (response.AcceptsAcks, Assert.Single(response.AckResults).Error));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_poll_with_many_acknowledgements_does_not_wait(bool isRest)
+    {
+        await using SecureNode node = await StartAsync();
+        string messages = string.Join(',', Enumerable.Repeat("""{"value":"x"}""", 65));
+        await node.SendAsync(node.AdminKey, "POST", "/v1/topics/empty/batch", $$"""{"messages":[{{messages}}]}""");
+        RestAnswer leased = await node.SendAsync(node.AdminKey, "POST", Poll, """{"topic":"empty","max":65}""");
+        string[] receipts =
+        [
+            .. leased.Json.GetProperty("messages").EnumerateArray().Select(static one => one.GetProperty("receipt").GetString()!),
+        ];
+        Assert.Equal(65, receipts.Length);
+        using GrpcWireClient grpc = new(new Uri($"http://{node.Node.Host.Addresses.Grpc}"));
+        V1.GroupsPollRequest request = new()
+        {
+            Group = "workers",
+            Topics = { "empty" },
+            WaitMs = 30_000,
+            AckReceipts = { receipts },
+        };
+        string body = System.Text.Json.JsonSerializer.Serialize(
+            new
+            {
+                topic = "empty",
+                waitMs = 30_000,
+                ackReceipts = receipts,
+            }
+        );
+
+        Task<int> results = isRest ? OverRestAsync() : OverGrpcAsync();
+
+        Assert.Equal(65, await results.WaitAsync(TimeSpan.FromSeconds(25)));
+
+        async Task<int> OverRestAsync() =>
+            (await node.SendAsync(node.AdminKey, "POST", Poll, body)).Json.GetProperty("ackResults").GetArrayLength();
+
+        async Task<int> OverGrpcAsync()
+        {
+            GrpcAnswer response = await grpc.CallAsync(GrpcPoll, request, ("authorization", $"Bearer {node.AdminKey}"));
+            return V1.GroupsPollResponse.Parser.ParseFrom(Assert.Single(response.Messages)).AckResults.Count;
+        }
+    }
+
     [Fact]
     public async Task A_waiting_gRPC_poll_confirms_its_acknowledgements_in_the_headers()
     {
