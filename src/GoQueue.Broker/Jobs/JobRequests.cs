@@ -54,16 +54,43 @@ internal sealed class JobRequests(
             return (await FindTopicAsync(found, topic, cancellationToken)).TryGet(out TopicImage? one, out error) ? new[] { one } : error;
         }
 
-        return (await Groups.GroupTopics.FindAsync(groups, () => metadata.Image, group, cancellationToken)).TryGet(
-            out string[]? names,
-            out error
+        if (
+            !(await Groups.GroupTopics.FindAsync(groups, () => metadata.Image, group, cancellationToken)).TryGet(
+                out string[]? names,
+                out error
+            )
         )
-            ? TopicPattern
+        {
+            return error;
+        }
+
+        // The names include every topic with a leader that did not respond, such as one that is being created or deleted.
+        List<TopicImage> topics = [];
+        foreach (
+            TopicImage candidate in TopicPattern
                 .Find(metadata.Image, names)
                 .DistinctBy(static one => one.Id)
                 .OrderBy(static one => one.Name, StringComparer.Ordinal)
-                .ToArray()
-            : error;
+        )
+        {
+            Result<TopicImage> checkedTopic = await FindTopicAsync(found, candidate.Name, cancellationToken);
+            if (checkedTopic.Error.Code == ErrorCode.NotLeader)
+            {
+                await CountAsync(group, candidate, countsDead: false, cancellationToken); // waits for the leaders
+                checkedTopic = await FindTopicAsync(found, candidate.Name, cancellationToken);
+            }
+
+            if (checkedTopic.IsOk)
+            {
+                topics.Add(checkedTopic.Value);
+            }
+            else if (checkedTopic.Error.Code != ErrorCode.PreconditionFailed && metadata.Image.TryGetTopic(candidate.Id, out _))
+            {
+                return checkedTopic.Error;
+            }
+        }
+
+        return topics;
     }
 
     public async ValueTask<Result<JobCounts>> CountAsync(
