@@ -72,8 +72,7 @@ public readonly record struct DeliveryRate(int Messages, int PeriodMillis)
 
     /// <summary>A period is a duration whose number can be omitted.</summary>
     private static long? ParsePeriod(string text) =>
-        DurationParser.TryParseWholeMillis(text is [>= '0' and <= '9', ..] ? text : "1" + text, out TimeSpan period)
-        && text is not ['.', ..]
+        DurationParser.TryParseWholeMillis(text is [(>= '0' and <= '9') or '.', ..] ? text : "1" + text, out TimeSpan period)
             ? (long)period.TotalMilliseconds
             : null;
 }

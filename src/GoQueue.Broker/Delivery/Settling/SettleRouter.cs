@@ -26,7 +26,7 @@ internal sealed class SettleRouter(GroupMembership membership, IPartitionRoutes 
             if (request.Receipts[i] is not { } receipt)
             {
                 outcomes[i] = new SettleOutcome(
-                    new Error(ErrorCode.UnknownReceipt, "the receipt is malformed: send the receipt from the poll response unchanged"),
+                    new Error(ErrorCode.UnknownReceipt, "the receipt is malformed, or its topic was deleted; send receipts unchanged"),
                     UnixMillis.None
                 );
                 continue;

@@ -180,7 +180,7 @@ internal sealed partial class GroupService
             TopicPartition id = new(topic, new PartitionIndex(partition.Partition));
             receipts.AddRange(
                 partition.Leases.Select(lease =>
-                    isPartition && lease is { FirstOffset: >= 0, Count: > 0 }
+                    isPartition && lease is { FirstOffset: >= 0 and <= long.MaxValue - int.MaxValue, Count: > 0 }
                         ? new Receipt(id, new Offset(lease.FirstOffset), lease.Count, lease.Delivery)
                         : (Receipt?)null
                 )

@@ -58,6 +58,7 @@ public sealed class ListLimitTests
         await PostAsync("/v1/topics", "name", "\"t\"", "partitions");
         await PostAsync("/v1/groups/g/ack", "receipts", list, "receipts exceeds the limit of 10000 ");
         await PostAsync("/v1/groups/g/poll", "topics", list, "topics exceeds the limit of 10000 ");
+        await PostAsync("/v1/groups", "settings", $"{{\"topics\":{list}}}", "topics exceeds the limit of 10000 ");
         await PostAsync("/v1/admin/reassignments", "moves", JsonList($"{{\"to\":{JsonList("\"n\"", 1000)}}}", 1000), "in total");
         await PostAsync("/schemas/subjects/s/versions", "references", list, "references exceeds");
         await PostAsync("/v1/topics/t/publish", "headers", keys, "more than 256 headers");

@@ -64,6 +64,7 @@ public sealed class GroupFilterTests
     [InlineData(" 100 / Sec ", "100/s")]
     [InlineData("0.5/s", "1/2s")]
     [InlineData("5/120s", "5/2m")]
+    [InlineData("5/.5h", "5/30m")]
     [InlineData("0/s", "greater than zero")]
     [InlineData("100", "a period")]
     [InlineData("1,000/s", "separators")]

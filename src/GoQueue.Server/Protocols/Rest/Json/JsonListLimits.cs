@@ -19,7 +19,7 @@ internal static class JsonListLimits
         {
             Utf8JsonReader reader = new(body);
             int total = 0;
-            return reader.Read() ? CheckValue(ref reader, "the body"u8, ref total) : null;
+            return reader.Read() ? CheckValue(ref reader, "the body"u8, isField: false, ref total) : null;
         }
         catch (JsonException)
         {
@@ -27,14 +27,16 @@ internal static class JsonListLimits
         }
     }
 
-    private static Error? CheckValue(ref Utf8JsonReader reader, scoped ReadOnlySpan<byte> name, ref int total)
+    /// <param name="isField">Whether the name is a field of the request or of its settings, and not part of a user's value.</param>
+    private static Error? CheckValue(ref Utf8JsonReader reader, scoped ReadOnlySpan<byte> name, bool isField, ref int total)
     {
         if (reader.TokenType is not (JsonTokenType.StartArray or JsonTokenType.StartObject))
         {
             return null;
         }
 
-        int limit = reader.CurrentDepth == 1 ? ListLimits.Of(Decode(name)) : ListLimits.MaxEntries;
+        bool hasFields = reader.CurrentDepth == 0 || (isField && name.SequenceEqual("settings"u8));
+        int limit = isField ? ListLimits.Of(Decode(name)) : ListLimits.MaxEntries;
         for (int count = 1; reader.Read() && reader.TokenType is not (JsonTokenType.EndArray or JsonTokenType.EndObject); count++)
         {
             if (count > limit || ++total > ListLimits.MaxTotalEntries)
@@ -49,7 +51,7 @@ internal static class JsonListLimits
                 reader.Read();
             }
 
-            if (CheckValue(ref reader, entryName, ref total) is { } error)
+            if (CheckValue(ref reader, entryName, hasFields, ref total) is { } error)
             {
                 return error;
             }
