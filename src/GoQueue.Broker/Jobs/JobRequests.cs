@@ -242,10 +242,10 @@ internal sealed class JobRequests(
         return request.MessageIds.Select(static id => RecordId.Check(id)).FirstOrDefault(static error => error is not null);
     }
 
-    private static async Task<TResult[]> EachAsync<T, TResult>(IReadOnlyList<T> items, Func<T, Task<TResult>> run)
+    private static async Task<TResult[]> EachAsync<T, TResult>(T[] items, Func<T, Task<TResult>> run)
     {
-        TResult[] results = new TResult[items.Count];
-        foreach (int[] some in Enumerable.Range(0, items.Count).Chunk(MaxConcurrentRequests))
+        TResult[] results = new TResult[items.Length];
+        foreach (int[] some in Enumerable.Range(0, items.Length).Chunk(MaxConcurrentRequests))
         {
             await TaskWaiting.AllAsync(some.Select(async i => results[i] = await run(items[i])));
         }

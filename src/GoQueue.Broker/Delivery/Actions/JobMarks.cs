@@ -35,8 +35,8 @@ internal sealed class JobMarks
     public bool Affects(Offset first, Offset end) =>
         first < end
         && (
-            Within(claimed, first, end).Any()
-            || Within(cancelling, first, end).Any()
+            Within(claimed, first, end).Count > 0
+            || Within(cancelling, first, end).Count > 0
             || committed?.CountUnsettledOffsets(new OffsetRange(first, end)) < end - first
         );
 
