@@ -91,7 +91,7 @@ internal sealed class GroupCalls
 
         try
         {
-            await inFlightSlots.WaitAsync(cancellationToken);
+            await inFlightSlots.EnterAsync(cancellationToken);
             try
             {
                 Result<SharedBuffer> reply = await peers.CallAsync(

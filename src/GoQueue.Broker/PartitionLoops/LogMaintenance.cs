@@ -55,7 +55,7 @@ internal sealed partial class LogMaintenance(
         bool isEntered = false;
         try
         {
-            await compacting.WaitAsync(stop.Token);
+            await compacting.EnterAsync(stop.Token);
             isEntered = true;
             cleaner.Options = PartitionLoopOptions.ToCleanerOptions(topic);
             await RunPassAsync(bytesPerSecond, stop.Token);

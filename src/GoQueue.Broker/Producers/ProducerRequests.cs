@@ -16,7 +16,7 @@ internal sealed class ProducerRequests(IMetadataLog metadata) : IProducerRequest
 
     public async ValueTask<Result<ProducerIdentity>> InitProducerAsync(CancellationToken cancellationToken)
     {
-        await gate.WaitAsync(cancellationToken);
+        await gate.EnterAsync(cancellationToken);
         try
         {
             if (next == end)

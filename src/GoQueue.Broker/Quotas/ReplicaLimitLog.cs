@@ -73,7 +73,7 @@ internal sealed class ReplicaLimitLog(IMetadataLog log, SharedResource limit) : 
                 return await log.ProposeAsync(command, cancellationToken);
             }
 
-            await nearLimit.WaitAsync(cancellationToken);
+            await nearLimit.EnterAsync(cancellationToken);
             try
             {
                 return await ProposeNearLimitAsync(command);

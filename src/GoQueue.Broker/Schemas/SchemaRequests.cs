@@ -62,7 +62,7 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
         }
 
         SemaphoreSlim turns = weight > SchemaWeight.Heavy ? heavyRequests : mediumRequests;
-        await turns.WaitAsync(cancellationToken);
+        await turns.EnterAsync(cancellationToken);
         try
         {
             return await run();

@@ -85,7 +85,7 @@ internal sealed class RepairCalls(
 
     private async Task<bool> RepairFromKeptLogsAsync(Request request, CancellationToken cancellationToken)
     {
-        await keptLogs.WaitAsync(cancellationToken);
+        await keptLogs.EnterAsync(cancellationToken);
         try
         {
             foreach (ILogDirectory kept in await environment.Readers.RunAsync(() => partitions.ListKeptLogs(request.Partition)))

@@ -28,7 +28,7 @@ internal sealed class DeadLetterTopicQuotas(BrokerEnvironment environment)
             return await metadata.ProposeAsync(command, cancellationToken);
         }
 
-        await gate.WaitAsync(cancellationToken);
+        await gate.EnterAsync(cancellationToken);
         try
         {
             Error? error = await environment.CatchUpAsync(cancellationToken)
