@@ -541,7 +541,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
 
         // Concurrent first requests load identical state; only one result is kept.
         found.Leases.StartCounting((consumer, change) => services.Consumers.Add(group, consumer, change));
-        found.Leases.SuspectsCounted = (consumer, change) => services.Poison.Held.Add(group, consumer, change);
+        found.Leases.Counts.SuspectsCounted = (consumer, change) => services.Poison.Held.Add(group, consumer, change);
         // no parent check once the group has started
         GroupDelivery fresh = new(group, found.Leases, found.Cursor, partition, leadership, services)
         {

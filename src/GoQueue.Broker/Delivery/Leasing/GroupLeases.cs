@@ -30,18 +30,16 @@ internal sealed partial class GroupLeases
     private readonly PriorityQueue<MessageRun, (int Rank, Offset First)> suspects = new(); // ready for an isolated attempt
     private readonly PriorityQueue<MessageRun, TimeSpan> rejected = new(); // awaiting dead-lettering, by retry time
     private readonly EndedDeliveries ended = new();
-    private readonly int[] inFlightIn = new int[5]; // by lane
-    private readonly OffsetRange[] settledAhead; // never trimmed: a lane may scan below the other lanes' positions
+    private readonly SettledRanges settledAhead;
     private Offset committed = Offset.Zero; // filters out runs that a poll was reading when a commit passed them
 
     /// <param name="next">Everything before it is settled.</param>
     /// <param name="settledAhead">Settled ranges above that offset, in order.</param>
     public GroupLeases(Offset next, int epoch, IEnumerable<OffsetRange> settledAhead)
     {
-        Next = next;
         Epoch = epoch;
-        this.settledAhead = [.. settledAhead];
-        SkipSettled();
+        this.settledAhead = new SettledRanges([.. settledAhead]);
+        Next = this.settledAhead.Skip(next);
     }
 
     public BackoffQueue Backoffs { get; } = new();
@@ -53,13 +51,9 @@ internal sealed partial class GroupLeases
     public int Epoch { get; private set; }
 
     /// <summary>Messages that are leased now.</summary>
-    public int InFlight { get; private set; }
+    public int InFlight => Counts.Total;
 
-    /// <summary>Called with each change in a consumer's leased message count.</summary>
-    public Action<string, int>? Counted { get; set; }
-
-    /// <summary>Like <see cref="Counted"/>, for suspected poison messages.</summary>
-    public Action<string, int>? SuspectsCounted { get; set; }
+    public LeaseCounts Counts { get; } = new();
 
     /// <summary>The earliest scheduled lease expiry, or null. That lease may already have ended.</summary>
     public TimeSpan? NextExpiry => expiries.TryPeek(out _, out TimeSpan at) ? at : null;
@@ -115,9 +109,9 @@ internal sealed partial class GroupLeases
     public IReadOnlyList<Lease> Of(long delivery) => deliveries.GetValueOrDefault(delivery) ?? [];
 
     /// <summary>The offset above which no message has been settled, leased or queued since this state was loaded.</summary>
-    public Offset ScannedEnd => settledAhead is [.., var last] ? Offset.Max(Next, last.End) : Next;
+    public Offset ScannedEnd => Offset.Max(Next, settledAhead.End);
 
-    public int InFlightIn(PriorityLane lane) => inFlightIn[(int)lane];
+    public int InFlightIn(PriorityLane lane) => Counts.In(lane);
 
     /// <summary>Queues messages for redelivery, or for dead-lettering if they were rejected.</summary>
     public void Wait(in MessageRun run, TimeSpan until)
@@ -223,39 +217,17 @@ internal sealed partial class GroupLeases
     }
 
     /// <summary>Advances the scan position. Unsettled messages below it must be leased or queued.</summary>
-    public void PassTo(Offset next)
-    {
-        Next = Offset.Max(Next, next);
-        SkipSettled();
-    }
+    public void PassTo(Offset next) => Next = settledAhead.Skip(Offset.Max(Next, next));
 
     /// <summary>Returns the first settled range that ends after the position, or null. Scans skip these ranges.</summary>
-    public OffsetRange? SettledFrom(Offset position)
-    {
-        int low = 0;
-        int high = settledAhead.Length;
-        while (low < high)
-        {
-            int middle = (low + high) / 2;
-            if (settledAhead[middle].End > position)
-            {
-                high = middle;
-            }
-            else
-            {
-                low = middle + 1;
-            }
-        }
-
-        return low < settledAhead.Length ? settledAhead[low] : null;
-    }
+    public OffsetRange? SettledFrom(Offset position) => settledAhead.From(position);
 
     public Lease Add(long delivery, in MessageRun run, string consumer, TimeSpan expiresAt)
     {
         Lease lease = new(delivery, run.First, run.Count, run.History.Delivered(), consumer);
         ref List<Lease>? parts = ref CollectionsMarshal.GetValueRefOrAddDefault(deliveries, delivery, out _);
         (parts ??= []).Add(lease);
-        Count(lease, lease.Count);
+        Counts.Add(lease, lease.Count);
         Schedule(lease, expiresAt);
         for (int i = 0; IsOrdered && i < run.Count; i++)
         {
@@ -399,26 +371,10 @@ internal sealed partial class GroupLeases
     }
 
     /// <summary>Starts reporting changes to the consumer counts, beginning with the leases that were restored.</summary>
-    public void StartCounting(Action<string, int> counted)
-    {
-        Counted = counted;
-        foreach (Lease lease in deliveries.Values.SelectMany(static parts => parts))
-        {
-            counted(lease.Consumer, lease.Count);
-        }
-    }
+    public void StartCounting(Action<string, int> counted) => Counts.Start(counted, deliveries.Values.SelectMany(static parts => parts));
 
     /// <summary>Removes these leases from the consumer counts after a leader change or offset reset.</summary>
-    public void Abandon()
-    {
-        foreach (Lease lease in deliveries.Values.SelectMany(static parts => parts))
-        {
-            Report(lease, -lease.Count);
-        }
-
-        Counted = null;
-        SuspectsCounted = null;
-    }
+    public void Abandon() => Counts.Abandon(deliveries.Values.SelectMany(static parts => parts));
 
     private void Enqueue(in MessageRun run, TimeSpan until)
     {
@@ -435,7 +391,7 @@ internal sealed partial class GroupLeases
         Keys?.Ended(lease.First, count);
         List<Lease> parts = deliveries[lease.Delivery];
         parts.Remove(lease);
-        Count(lease, -count);
+        Counts.Add(lease, -count);
         End(lease.Delivery, parts, isTakenBack: true);
     }
 
@@ -443,7 +399,7 @@ internal sealed partial class GroupLeases
     {
         int behind = (int)(lease.End - (first + count));
         Keys?.Ended(first, count);
-        Count(lease, -count);
+        Counts.Add(lease, -count);
         if (first == lease.First)
         {
             lease.First = first + count;
@@ -491,31 +447,6 @@ internal sealed partial class GroupLeases
         if (expiresAt < TimeSpan.MaxValue)
         {
             expiries.Enqueue(lease, expiresAt);
-        }
-    }
-
-    private void Count(Lease lease, int change)
-    {
-        InFlight += change;
-        inFlightIn[(int)lease.History.Lane] += change;
-        Invariant.Check(inFlightIn[(int)lease.History.Lane] >= 0, "a lease ends at most once", InFlight, change);
-        Report(lease, change);
-    }
-
-    private void Report(Lease lease, int change)
-    {
-        Counted?.Invoke(lease.Consumer, change);
-        if (lease.History.IsSuspect)
-        {
-            SuspectsCounted?.Invoke(lease.Consumer, change);
-        }
-    }
-
-    private void SkipSettled()
-    {
-        while (SettledFrom(Next) is { } range && range.First <= Next)
-        {
-            Next = range.End;
         }
     }
 }

@@ -25,7 +25,10 @@ public sealed class GroupLeasesTests
     public void Q4_a_receipt_is_good_for_one_delivery()
     {
         int counted = 0;
-        GroupLeases leases = new(Offset.Zero, 0, []) { Counted = (consumer, change) => counted += consumer == "a" ? change : 0 };
+        GroupLeases leases = new(Offset.Zero, 0, [])
+        {
+            Counts = { Counted = (consumer, change) => counted += consumer == "a" ? change : 0 },
+        };
         leases.Add(7, Run(0, 10), "a", Soon);
 
         Assert.Equal(Run(3, 2) with { History = new DeliveryAttempts(1, 0) }, leases.Take(7, new Offset(3), 2, TimeSpan.Zero).Value);
