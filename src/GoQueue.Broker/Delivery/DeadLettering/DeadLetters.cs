@@ -90,6 +90,13 @@ internal sealed class DeadLetters(
     {
         TopicPartition to = PartitionFor(source.Partition, target);
         MessageRun run = messages.Run;
+        if (source.StableEnd < run.End)
+        {
+            // A new leader sees rejections in the log before it knows the high watermark. An empty read would wrongly suggest that the
+            // messages were deleted.
+            return new Error(ErrorCode.OffsetNotAvailable, $"partition {source.Partition} cannot be read up to offset {run.End} yet");
+        }
+
         Origin origin = new(
             topic.Name,
             source.Partition.Partition,
@@ -101,13 +108,6 @@ internal sealed class DeadLetters(
         {
             KeepsAttemptLimit = metadata.Image.Level >= FormatLevel.Three,
         };
-        if (source.StableEnd < run.End)
-        {
-            // A new leader sees rejections in the log before it knows the high watermark. An empty read would wrongly suggest that the
-            // messages were deleted.
-            return new Error(ErrorCode.OffsetNotAvailable, $"partition {source.Partition} cannot be read up to offset {run.End} yet");
-        }
-
         if (await DeadLetterOrigins.RecordAsync(metadata, topic, target) is { Code: not ErrorCode.None } unrecorded)
         {
             return unrecorded;
