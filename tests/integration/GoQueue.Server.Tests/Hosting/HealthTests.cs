@@ -45,7 +45,11 @@ public sealed class HealthTests
         using HttpResponseMessage early = await client.GetAsync(new Uri("/v1/topics", UriKind.Relative));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, early.StatusCode);
         Assert.NotNull(early.Headers.RetryAfter);
-        Assert.Contains("\"title\":\"The node is starting or", await early.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains(
+            "\"title\":\"The node is starting, stopping or isolated",
+            await early.Content.ReadAsStringAsync(),
+            StringComparison.Ordinal
+        );
 
         recovered.SetResult();
         await starting;
