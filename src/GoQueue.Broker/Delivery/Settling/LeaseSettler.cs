@@ -336,6 +336,11 @@ internal sealed class LeaseSettler(
             for (int i = 0; i < operation.Receipts.Count; i++)
             {
                 Receipt receipt = operation.Receipts[i];
+                if (operation.Settlement != Settlement.Withdraw)
+                {
+                    state.Confirm(receipt.Delivery); // the receipt proves the delivery, so the lease has its real expiry again
+                }
+
                 string consumer = leases.ConsumerOf(receipt.Delivery);
                 Lease? extended = operation.Settlement == Settlement.Extend ? leases.Find(receipt.Delivery, receipt.First) : null;
                 if (!leases.Take(receipt.Delivery, receipt.First, receipt.Count, now).TryGet(out MessageRun run, out Error error))
