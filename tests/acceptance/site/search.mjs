@@ -28,7 +28,7 @@ const firstResults = {
   'exactly once': 'transactions',
   acls: 'security',
   upgrading: 'upgrades',
-  idempot: 'producing',
+  idempot: 'jobs',
 
   // Other topics.
   cron: 'delays',
@@ -43,8 +43,8 @@ const firstResults = {
   python: 'clients/python/README',
   'retry policy': 'queues',
   'graceful shutdown': 'workers',
-  'long running job': 'queues',
-  'idempotent consumer': 'queues',
+  'long running job': 'jobs',
+  'idempotent consumer': 'jobs',
   'hardware requirements': 'production',
 
   // Questions and synonyms.
