@@ -54,7 +54,7 @@ export class LeasedMessage extends Message {
     return this.interruption.signal;
   }
 
-  /** Whether an operator has cancelled the job. The consumer learns of it with the next lease renewal. Any settlement ends the job for good. */
+  /** Whether an operator has cancelled the job. The consumer learns of it with the next lease renewal. Any settlement ends the job permanently. */
   get isCancelled(): boolean {
     return this.interruption.cancellation !== undefined;
   }

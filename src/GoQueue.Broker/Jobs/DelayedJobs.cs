@@ -145,7 +145,8 @@ internal sealed class DelayedJobs(DelayedDeliveryLoop loop, BrokerEnvironment en
             {
                 return new Error(
                     ErrorCode.QuotaExceeded,
-                    $"a group can cancel at most {DelayedPurge.MaxSkipped} pending delayed messages of a partition: purge the group, or cancel the messages for all groups"
+                    $"a group can cancel at most {DelayedPurge.MaxSkipped} pending delayed messages of a partition: "
+                        + "purge the group, or cancel the messages for all groups"
                 );
             }
 

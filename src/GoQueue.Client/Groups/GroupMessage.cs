@@ -40,7 +40,7 @@ public sealed class GroupMessage : ConsumedMessage
 
     /// <summary>
     /// Whether an operator has cancelled the job. The consumer learns of it with the next lease renewal, and
-    /// <see cref="GoQueueGroupConsumer.RunAsync"/> then cancels the handler's token. Any settlement ends the job for good.
+    /// <see cref="GoQueueGroupConsumer.RunAsync"/> then cancels the handler's token. Any settlement ends the job permanently.
     /// </summary>
     public bool IsCancelled => lease?.IsCancelled(Offset) == true;
 

@@ -9,6 +9,6 @@ public enum FailureKind
     /// <summary>A consumer postponed the messages without using an attempt.</summary>
     Snoozed = 1,
 
-    /// <summary>The messages were cancelled during their lease. They are never delivered again, and are settled when the lease ends.</summary>
+    /// <summary>The messages were cancelled during their lease. They are never redelivered, and are settled when the lease ends.</summary>
     Cancelled = 2,
 }
