@@ -96,7 +96,7 @@ public sealed class DamagedReplicaTests
         cluster.Network.Cut(node.Id);
         await node.StartAsync();
         await node.StopAsync();
-        cluster.Network.Mend(node.Id);
+        cluster.Network.Heal(node.Id);
         await node.StartAsync();
 
         await Eventually.TrueAsync(() => Partitions(node).Exists(cluster.Partition + ".damaged"), "the replica is rebuilt");

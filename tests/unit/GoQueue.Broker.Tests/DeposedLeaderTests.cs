@@ -37,7 +37,7 @@ public sealed class DeposedLeaderTests
         {
             await Eventually.TrueAsync(() => old.Metadata.Reads > 0, "it asks the quorum before it refuses");
             Assert.False(publish.IsCompleted);
-            old.Metadata.Mend();
+            old.Metadata.Heal();
         }
 
         Assert.Equal(ErrorCode.NotLeader, (await publish).Error.Code);
@@ -69,7 +69,7 @@ public sealed class DeposedLeaderTests
         {
             await Eventually.TrueAsync(() => old.Metadata.Reads > reads, "it asks the quorum before it answers");
             Assert.False(asked.IsCompleted);
-            old.Metadata.Mend();
+            old.Metadata.Heal();
         }
 
         Assert.Equal(ErrorCode.NotLeader, (await asked).Error.Code);
@@ -90,7 +90,7 @@ public sealed class DeposedLeaderTests
             .. Enumerable.Range(0, 200).Select(_ => cluster.Leader.PublishAsync(Batches.From(Producer, 0, 9, "gap"))),
         ];
         await Eventually.TrueAsync(() => metadata.Reads > before, "it asks the quorum before it refuses");
-        metadata.Mend();
+        metadata.Heal();
         Assert.All(await Task.WhenAll(gaps), receipt => Assert.Equal(ErrorCode.OutOfOrderSequence, receipt.Error.Code));
         using FetchResult beyond = await FetchAsync(cluster, cluster.Leader, 9);
         Assert.Equal(ErrorCode.OffsetOutOfRange, beyond.Error.Code);

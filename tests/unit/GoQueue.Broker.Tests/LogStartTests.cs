@@ -80,7 +80,7 @@ public sealed class LogStartTests
                 CancellationToken.None
             );
         Assert.Equal((ErrorCode.None, Offset.None), (read.Error.Code, read.LogStartOffset));
-        cluster.Network.Mend(new NodeId("n3"));
+        cluster.Network.Heal(new NodeId("n3"));
         await Eventually.TrueAsync(
             () => cluster["n2"].Offsets(cluster.Partition) is { IsOk: true } range && range.Value.LogStart == promised,
             "all have promised it"

@@ -43,7 +43,7 @@ public sealed class ReplicationTests
         cluster.Network.Cut(new NodeId("n3"));
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of("b"), Acks.Leader)).IsOk);
         Assert.Equal([cluster.Partition], cluster.Leader.Broker.Watched.Select(partition => partition.Partition));
-        cluster.Network.Mend(new NodeId("n3"));
+        cluster.Network.Heal(new NodeId("n3"));
         await Eventually.TrueAsync(() => cluster.Leader.Broker.Watched.Count == 0, "its followers are level again");
     }
 
@@ -132,7 +132,7 @@ public sealed class ReplicationTests
         ClusterNode next = cluster.Leader;
         await Eventually.TrueAsync(() => next.Offsets(cluster.Partition).IsOk, "the next leader leads"); // n1 may hear of it first
         Assert.True((await next.PublishAsync(Batches.Of("b"))).IsOk);
-        cluster.Network.Mend(new NodeId("n1"));
+        cluster.Network.Heal(new NodeId("n1"));
         await cluster.DecideAsync(new AlterBrokerCommand(new NodeId("n1"), cluster.BrokerOf(new NodeId("n1")).Epoch, BrokerChange.Unfence));
         await cluster.InSyncAsync("n1", "n2", "n3");
         await cluster.ElectAsync("n1");
@@ -180,7 +180,7 @@ public sealed class ReplicationTests
         Assert.True(waited.IsOk);
         Assert.Equal(2, waited.Replicas);
         Assert.Equal(2, cluster.Image.InSync.Count);
-        cluster.Network.Mend(new NodeId("n3"));
+        cluster.Network.Heal(new NodeId("n3"));
         await cluster.InSyncAsync("n1", "n2", "n3");
         Assert.Equal(3, (await cluster.Leader.PublishAsync(Batches.Of("c"))).Replicas);
     }
@@ -392,7 +392,7 @@ public sealed class ReplicationTests
         LeaderEpoch oldEpoch = cluster.Image.LeaderEpoch;
         await cluster["n1"].StopAsync();
         await cluster["n2"].StopAsync();
-        cluster.Network.Mend(new NodeId("n3"));
+        cluster.Network.Heal(new NodeId("n3"));
         await cluster.DecideAsync(new AlterBrokerCommand(new NodeId("n3"), cluster.BrokerOf(new NodeId("n3")).Epoch, BrokerChange.Unfence));
         await cluster.ElectAsync("n3", ElectionKind.Unclean);
         await Eventually.TrueAsync(() => cluster["n3"].PublishAsync(Batches.Of("x", "y", "z"), Acks.Leader).Result.IsOk, "n3 leads");

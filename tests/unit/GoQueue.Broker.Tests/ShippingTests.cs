@@ -58,7 +58,7 @@ public sealed class ShippingTests
         Task starting = cluster["n3"].StartAsync();
         await isCut.Task.WaitAsync(TimeSpan.FromSeconds(60));
         int asked = peers.CallsOf(PeerMessageKind.SegmentFetch);
-        cluster.Network.Mend(new NodeId("n3"));
+        cluster.Network.Heal(new NodeId("n3"));
         await starting;
         await cluster.InSyncAsync("n1", "n2", "n3");
 

@@ -123,7 +123,7 @@ public sealed class StrayReplicaTests
         }
 
         Assert.True(partitions.Exists(Last(cluster)), "what it knows may be old");
-        node.Metadata.Mend();
+        node.Metadata.Heal();
         await Eventually.TrueAsync(() => !partitions.Exists(Last(cluster)), "now it is certain");
     }
 

@@ -99,7 +99,7 @@ public sealed class StuckReplicaTests
         Assert.True((await next.PublishAsync(Batches.Of("b"))).IsOk);
         deposed.Disk.Capacity = 1;
         long before = deposed.Disk.Operations;
-        cluster.Network.Mend(deposed.Id);
+        cluster.Network.Heal(deposed.Id);
         await cluster.DecideAsync(new AlterBrokerCommand(deposed.Id, cluster.BrokerOf(deposed.Id).Epoch, BrokerChange.Unfence));
         await Eventually.TrueAsync(() => deposed.Disk.Operations > before + 20, "it tries to cut its log, more than once");
         PartitionLoop loop = deposed.Broker.Replicas.Single();

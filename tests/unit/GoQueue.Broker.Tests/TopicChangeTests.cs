@@ -49,7 +49,7 @@ public sealed class TopicChangeTests
             .AsTask();
         Assert.False(deleting.IsCompleted);
         Assert.False(changing.IsCompleted);
-        behind.Metadata.Mend();
+        behind.Metadata.Heal();
 
         Assert.True((await deleting).IsOk);
         Assert.Equal(ErrorCode.UnknownTopic, (await changing).Error.Code);
@@ -70,7 +70,7 @@ public sealed class TopicChangeTests
             .Broker.Api.Topics.AlterAsync("orders", new() { RetentionBytes = 1 << 21 }, now.Version, CancellationToken.None)
             .AsTask();
         Assert.False(changing.IsCompleted);
-        behind.Metadata.Mend();
+        behind.Metadata.Heal();
 
         Assert.Equal(1 << 21, (await changing).Value.Settings.RetentionBytes);
     }

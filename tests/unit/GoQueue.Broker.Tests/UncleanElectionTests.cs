@@ -22,7 +22,7 @@ public sealed class UncleanElectionTests
         Assert.True((await cluster.Leader.PublishAsync(Batches.Of("b"))).IsOk);
         await cluster["n1"].StopAsync();
         await cluster["n2"].StopAsync();
-        cluster.Network.Mend(new NodeId("n3"));
+        cluster.Network.Heal(new NodeId("n3"));
         await cluster.DecideAsync(new AlterBrokerCommand(new NodeId("n3"), cluster.BrokerOf(new NodeId("n3")).Epoch, BrokerChange.Unfence));
         await cluster.ElectAsync("n3", ElectionKind.Unclean);
         Assert.Null(Assert.Single(cluster.Metadata.Image.Events).AtRisk); // who could tell is not there

@@ -65,7 +65,7 @@ public sealed class DelayedFailoverTests
             () => Assert.Single(cluster["n3"].Broker.Replicas).LeadingEpoch != LeaderEpoch.None,
             "one without the record leads"
         );
-        cluster.Network.Mend(new NodeId("n3"));
+        cluster.Network.Heal(new NodeId("n3"));
         await Eventually.TrueAsync(() => cluster["n3"].Offsets(cluster.Partition).IsOk, "it knows what is committed");
 
         Assert.Equal(ErrorCode.NotLeader, (await repeated).Error.Code);

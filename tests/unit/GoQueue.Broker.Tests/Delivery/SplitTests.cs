@@ -102,8 +102,8 @@ public sealed class SplitTests
             StringComparison.Ordinal
         );
 
-        cluster.Network.Mend(new NodeId("n2"));
-        cluster.Network.Mend(new NodeId("n3"));
+        cluster.Network.Heal(new NodeId("n2"));
+        cluster.Network.Heal(new NodeId("n3"));
         await Eventually.TrueAsync(async () => (await PublishAsync()).IsOk, "the added partition takes messages");
         Assert.Equal(new Offset(1), cluster.Metadata.Image.Topics.Single().Partitions[1].Origin!.Value.End);
 

@@ -12,7 +12,7 @@ namespace GoQueue.Broker.Tests.Fixtures;
 internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuorum
 {
     private volatile MetadataImage? frozen;
-    private TaskCompletionSource mended = Done();
+    private TaskCompletionSource healed = Done();
     private int reads;
 
     /// <summary>Linearizable reads asked for so far.</summary>
@@ -26,14 +26,14 @@ internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuo
 
     public void Cut()
     {
-        mended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        healed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         frozen = log.Image;
     }
 
-    public void Mend()
+    public void Heal()
     {
         frozen = null;
-        mended.TrySetResult();
+        healed.TrySetResult();
     }
 
     public async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) =>
@@ -43,7 +43,7 @@ internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuo
     {
         while (true)
         {
-            await mended.Task.UnlessCancelledAsync(cancellationToken);
+            await healed.Task.UnlessCancelledAsync(cancellationToken);
             await log.WaitForChangeAsync(seenVersion, cancellationToken);
             if (frozen is null)
             {
@@ -55,7 +55,7 @@ internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuo
     public async ValueTask<Result<long>> ReadIndexAsync(CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref reads);
-        await mended.Task.UnlessCancelledAsync(cancellationToken);
+        await healed.Task.UnlessCancelledAsync(cancellationToken);
         return await Quorum.ReadIndexAsync(cancellationToken);
     }
 

@@ -31,7 +31,7 @@ internal sealed class MemoryNetwork
         }
     }
 
-    public void Mend(NodeId node) => isCut[node] = false;
+    public void Heal(NodeId node) => isCut[node] = false;
 
     public MemoryPeers? Reach(NodeId from, NodeId to) => !isCut[from] && isCut.TryGetValue(to, out bool cut) && !cut ? nodes[to] : null;
 }

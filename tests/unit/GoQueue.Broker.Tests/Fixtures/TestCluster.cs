@@ -284,7 +284,7 @@ internal sealed class ClusterNode(TestCluster cluster, NodeId id, MemoryPeers pe
             },
         };
         node = await BrokerNode.OpenAsync(cluster.Configure(options), environment, Disk.Root, Metadata);
-        cluster.Network.Mend(Id);
+        cluster.Network.Heal(Id);
         if (!registers)
         {
             return;

@@ -82,7 +82,7 @@ public sealed class MessageIdFailoverTests
         StoredMessage again = (await cluster.Leader.PublishAsync(Batches.WithIds("b=2"))).Find(0);
 
         Assert.False(again.IsDuplicate);
-        cluster.Network.Mend(new NodeId(old));
+        cluster.Network.Heal(new NodeId(old));
         Assert.NotEqual(ErrorCode.None, (await lost).Error.Code);
         await cluster[old].CrashAsync();
         await cluster[old].StartAsync();

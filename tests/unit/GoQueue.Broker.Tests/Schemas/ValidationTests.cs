@@ -181,7 +181,7 @@ public sealed class ValidationTests
         int reads = cluster.Leader.Metadata.Reads;
         Task<PublishReceipt> publishing = cluster.Leader.PublishAsync(Framed(id, "{}"));
         await Testing.Eventually.TrueAsync(() => cluster.Leader.Metadata.Reads > reads, "the leader starts to catch up");
-        cluster.Leader.Metadata.Mend();
+        cluster.Leader.Metadata.Heal();
 
         Assert.Equal(default, (await publishing.WaitAsync(TimeSpan.FromMinutes(1))).Error);
     }

@@ -33,7 +33,7 @@ public sealed class AbortedReplicaTests
         Assert.True((await transactions.EndAsync(after, isCommit: false, default)).IsOk);
         Assert.True((await next.PublishAsync(Batches.Of("visible"))).IsOk);
 
-        cluster.Network.Mend(new NodeId("n1"));
+        cluster.Network.Heal(new NodeId("n1"));
         await cluster.DecideAsync(new AlterBrokerCommand(new NodeId("n1"), cluster.BrokerOf(new NodeId("n1")).Epoch, BrokerChange.Unfence));
         await cluster.InSyncAsync("n1", "n2", "n3");
         await cluster.ElectAsync("n1");
