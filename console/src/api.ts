@@ -20,12 +20,12 @@ export interface CallOptions {
   method?: string;
   body?: unknown;
   signal?: AbortSignal;
-  /** Milliseconds until the call is given up: no page waits for ever. */
-  patience?: number;
+  /** The request timeout, so that no page waits indefinitely. */
+  timeoutMs?: number;
 }
 
 const credentialKey = 'goqueue-credential';
-const usualPatience = 15_000;
+const defaultTimeoutMs = 15_000;
 const refusedListeners = new Set<() => void>();
 
 /** An API key or a token, kept until the tab is closed. */
@@ -60,7 +60,7 @@ export const exact = (_: string, value: unknown, from?: { source?: string }): un
 export async function send(path: string, options: CallOptions = {}): Promise<Response> {
   const method = options.method ?? 'GET';
   const giveUp = new AbortController();
-  const timer = setTimeout(() => giveUp.abort(), options.patience ?? usualPatience);
+  const timer = setTimeout(() => giveUp.abort(), options.timeoutMs ?? defaultTimeoutMs);
   options.signal?.addEventListener('abort', () => giveUp.abort(), { once: true });
   const headers: Record<string, string> = {};
   if (credential.get()) headers['authorization'] = `Bearer ${credential.get()}`;
@@ -77,7 +77,7 @@ export async function send(path: string, options: CallOptions = {}): Promise<Res
       code: 'NO_ANSWER',
       title: 'The node is not responding.',
       detail: giveUp.signal.aborted
-        ? `No response within ${(options.patience ?? usualPatience) / 1000} s.`
+        ? `No response within ${(options.timeoutMs ?? defaultTimeoutMs) / 1000} s.`
         : 'The connection failed. The node may be stopped or unreachable.',
       retriable: true,
     });
@@ -105,7 +105,7 @@ async function problemOf(response: Response): Promise<Problem> {
 
 /** Saves what is at an address as a file. A link alone would not say who is asking. */
 export async function download(path: string, name: string): Promise<void> {
-  save(await (await send(path, { patience: 120_000 })).blob(), name);
+  save(await (await send(path, { timeoutMs: 120_000 })).blob(), name);
 }
 
 export function save(content: Blob, name: string): void {

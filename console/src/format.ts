@@ -62,3 +62,7 @@ export function visible(text: string): string {
 
 /** The same for text that has lines. */
 export const visibleLines = (text: string): string => text.split(/\r?\n/).map((line) => line.split('\t').map(visible).join('\t')).join('\n');
+
+/** At most `maxLength` UTF-16 code units, without splitting a surrogate pair. */
+export const truncate = (text: string, maxLength: number) =>
+  text.slice(0, (text.codePointAt(maxLength - 1) ?? 0) > 0xffff ? maxLength - 1 : maxLength);

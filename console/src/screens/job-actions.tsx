@@ -36,7 +36,7 @@ async function applyTo(path: string, jobs: Job[], more: object, signal?: AbortSi
     const all = jobs.filter((job) => job.topic === topic).map(({ partition, offset }) => ({ partition, offset }));
     for (let first = 0; first < all.length; first += mostPerRequest) {
       const body = { topic, positions: all.slice(first, first + mostPerRequest), ...more };
-      results.push(...(await call<Response>(path, { method: 'POST', body, signal, patience: 60_000 })).results);
+      results.push(...(await call<Response>(path, { method: 'POST', body, signal, timeoutMs: 60_000 })).results);
     }
   }
   return results;
@@ -50,7 +50,7 @@ async function preview(path: string, choice: JobChoice, signal: AbortSignal): Pr
     do {
       if (results.length >= mostPreviewed) return { results, hasMore: true };
       const body = { topic, selection: { ...choice.selection, pageToken }, dryRun: true };
-      const page: Response = await call<Response>(path, { method: 'POST', body, signal, patience: 60_000 });
+      const page: Response = await call<Response>(path, { method: 'POST', body, signal, timeoutMs: 60_000 });
       results.push(...page.results);
       pageToken = page.nextPageToken;
     } while (pageToken);

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { address, call } from '../api';
-import { bytes, count, duration, several } from '../format';
+import { bytes, count, duration, several, truncate } from '../format';
 import { describeLimit } from '../limits';
 import { useLive } from '../live';
 import type { Job, JobCounts, Proto, Session } from '../model';
@@ -9,7 +9,7 @@ import { indentJson } from '../payload';
 import { changed, go, link, type Route } from '../route';
 import { Empty, Facts, Loaded, Said, Search, State, Time } from '../ui/basics';
 import { type Column, Table } from '../ui/table';
-import { type JobAction, JobActionDialog, type JobChoice, labels } from './job-actions';
+import { type JobAction, JobActionDialog, labels } from './job-actions';
 import { Coloured, Plain } from './message';
 import { DiscardDialog, RedriveDialog } from './redrives';
 
@@ -28,7 +28,7 @@ const actionsOf: Record<Listed, JobAction[]> = {
   waiting: ['dead-letter', 'cancel'],
   running: ['cancel'],
   retrying: ['retry', 'dead-letter', 'cancel'],
-  delayed: ['retry', 'cancel'],
+  delayed: ['retry', 'dead-letter', 'cancel'],
   throttled: ['dead-letter', 'cancel'],
   dead: [],
 };
@@ -38,16 +38,18 @@ const pageSize = 25;
 /** A dead job can have several dead letters. */
 const idOf = (job: Job) => `${job.topic}/${job.partition}/${job.offset}${job.deadLetter ? `/${job.deadLetter.offset}` : ''}`;
 
-/** Marks a count that is only a bound. */
+/** Marks a count that is an estimate or a lower bound. */
 export function jobCount(counts: JobCounts, state: Listed): string {
-  const isAtMost = counts.isEstimate && counts[state] > 0 && (state === 'waiting' || state === 'throttled' || state === 'delayed');
-  return `${isAtMost ? '≤ ' : ''}${count(counts[state])}${state === 'dead' && counts.hasMoreDead ? '+' : ''}`;
+  const isEstimate = counts.isEstimate && counts[state] > 0 && (state === 'waiting' || state === 'throttled' || state === 'delayed');
+  return `${isEstimate ? '~' : ''}${count(counts[state])}${state === 'dead' && counts.hasMoreDead ? '+' : ''}`;
 }
 
 const attempts = (job: Job) =>
   (job.maxAttempts === null || job.state === 'dead' ? count(job.attempts) : `${job.attempts} of ${job.maxAttempts}`);
 
 const payload = (job: Job) => (job.message?.valueBase64 ? `binary, ${bytes(job.message.valueSize)}` : job.message?.value);
+
+const excerpt = (text: string | null | undefined) => text && truncate(text, 300);
 
 const NextRun = ({ at }: { at: number | null }) =>
   at === null
@@ -57,11 +59,11 @@ const NextRun = ({ at }: { at: number | null }) =>
 const Progress = ({ job }: { job: Job }) => (job.cancelling ? <State mood="warn">Cancelling</State> : <Said text={job.progress} />);
 
 const Cause = ({ job }: { job: Job }) =>
-  job.scheduled ? <>Published with a delay</> : <>Snoozed{job.error && <>: <Said text={job.error.slice(0, 300)} /></>}</>;
+  job.scheduled ? <>Published with a delay</> : <>Snoozed{job.error && <>: <Said text={excerpt(job.error)} /></>}</>;
 
 const lastError: Column<Job> = {
   name: 'Last error',
-  cell: (job) => <Said text={job.error?.split('\n')[0]?.slice(0, 300)} />,
+  cell: (job) => <Said text={excerpt(job.error?.split('\n')[0])} />,
   class: 'wrapped',
 };
 const attemptColumn: Column<Job> = { name: 'Attempts', cell: attempts, isFigure: true };
@@ -76,7 +78,7 @@ const keyColumn: Column<Job> = {
 };
 const payloadColumn: Column<Job> = {
   name: 'Payload',
-  cell: (job) => <Said text={payload(job)?.slice(0, 300)} />,
+  cell: (job) => <Said text={excerpt(payload(job))} />,
   class: 'wrapped',
   isExtra: true,
 };
@@ -130,7 +132,7 @@ export function Jobs({ group, path, route, session }: { group: string; path: str
               )}
             </div>
             <JobList
-              key={JSON.stringify([state, topic, filter, route.query.get('after')])}
+              key={JSON.stringify([state, topic])}
               {...{ group, path, route, session, state, topic, filter }}
               topics={topic ? [topic] : topics}
               refresh={counts.retry}
@@ -159,13 +161,16 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
   const after = route.query.get('after') ?? undefined;
   const where = address(`${path}/jobs`, { state, topic, ...filter, pageSize, pageToken: after });
   const live = useLive(where, (signal) => call<Proto<'JobsListResponse'>>(where, { signal }));
-  const [ticked, tick] = useState<string[]>([]);
-  const [open, setOpen] = useState<{ action: JobAction; choice: JobChoice }>();
-  const [letters, setLetters] = useState<{ isDiscard: boolean; jobs: Job[] }>();
+  const [selection, setSelection] = useState({ where, ids: [] as string[] });
+  const ticked = selection.where === where ? selection.ids : [];
+  const tick = (ids: string[]) => setSelection({ where, ids });
+  // Without jobs, the action applies to all jobs that match the current filter.
+  const [open, setOpen] = useState<{ action: JobAction; jobs?: Job[] }>();
+  const [redrive, setRedrive] = useState<{ isDiscard: boolean; jobs: Job[] }>();
   const mayChange = session.console === 'write';
   const close = () => {
     setOpen(undefined);
-    setLetters(undefined);
+    setRedrive(undefined);
     tick([]);
     live.retry();
     refresh();
@@ -178,18 +183,36 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
       </button>
     );
     return state === 'dead'
-      ? [false, true].map((isDiscard) => button(isDiscard ? 'Discard' : 'Redrive', isDiscard, () => setLetters({ isDiscard, jobs })))
-      : actionsOf[state].map((action) => button(labels[action], action === 'cancel', () => setOpen({ action, choice: { jobs } })));
+      ? [false, true].map((isDiscard) => button(isDiscard ? 'Discard' : 'Redrive', isDiscard, () => setRedrive({ isDiscard, jobs })))
+      : actionsOf[state].map((action) => button(labels[action], action === 'cancel', () => setOpen({ action, jobs })));
   };
   const all = { topics, selection: { state, ...filter } };
-  const Letters = letters?.isDiscard ? DiscardDialog : RedriveDialog;
-  const copies = letters?.jobs.flatMap((job) => job.deadLetter ?? []) ?? [];
+  const DeadJobsDialog = redrive?.isDiscard ? DiscardDialog : RedriveDialog;
+  const copies = redrive?.jobs.flatMap((job) => job.deadLetter ?? []) ?? [];
   const positions = copies.map(({ partition, offset }) => ({ partition, offset }));
+  const listed = live.data?.jobs ?? [];
+  const chosen = listed.filter((job) => ticked.includes(idOf(job)));
+  const canSelect = listed.length === 0 || chosen.length < listed.length;
+  // A click on a button also applies a filter that was just typed, so the buttons must stay while that filter's list loads.
+  const hasActions = mayChange && (live.data ? listed.length > 0 || Object.values(filter).some(Boolean) : !live.failure);
   return (
     <>
+      {hasActions && (
+        <div class="actions left after">
+          <button type="button" class="quiet" disabled={listed.length === 0} onClick={() => tick(canSelect ? listed.map(idOf) : [])}>
+            {canSelect ? 'Select page' : 'Clear selection'}
+          </button>
+          {buttons(chosen, chosen.length > 0 ? ` (${chosen.length})` : '')}
+          <span class="room" />
+          {actionsOf[state].map((action) => (
+            <button type="button" class="quiet" onClick={() => setOpen({ action })} key={action}>
+              {labels[action].replace(' now', '')} all
+            </button>
+          ))}
+        </div>
+      )}
       <Loaded live={live}>
         {({ jobs, nextPageToken }) => {
-          const chosen = jobs.filter((job) => ticked.includes(idOf(job)));
           const detail = jobs.find((job) => idOf(job) === route.query.get('job'));
           const toggle = (id: string) => tick(ticked.includes(id) ? ticked.filter((one) => one !== id) : [...ticked, id]);
           const select: Column<Job> = {
@@ -223,20 +246,6 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
           }
           return (
             <>
-              {mayChange && (
-                <div class="actions left after">
-                  <button type="button" class="quiet" onClick={() => tick(chosen.length < jobs.length ? jobs.map(idOf) : [])}>
-                    {chosen.length < jobs.length ? 'Select page' : 'Clear selection'}
-                  </button>
-                  {buttons(chosen, chosen.length > 0 ? ` (${chosen.length})` : '')}
-                  <span class="room" />
-                  {actionsOf[state].map((action) => (
-                    <button type="button" class="quiet" onClick={() => setOpen({ action, choice: all })} key={action}>
-                      {labels[action].replace(' now', '')} all
-                    </button>
-                  ))}
-                </div>
-              )}
               <div class={detail ? 'split' : undefined}>
                 <div>
                   <Table
@@ -260,8 +269,10 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
           );
         }}
       </Loaded>
-      {open && <JobActionDialog group={group} path={path} {...open} close={close} />}
-      {copies[0] && <Letters topic={copies[0].topic} letters={copies.length} only={positions} close={close} />}
+      {open && (
+        <JobActionDialog key={where} {...{ group, path, close }} action={open.action} choice={open.jobs ? { jobs: open.jobs } : all} />
+      )}
+      {copies[0] && <DeadJobsDialog topic={copies[0].topic} messageCount={copies.length} only={positions} close={close} />}
     </>
   );
 }

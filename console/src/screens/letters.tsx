@@ -49,7 +49,7 @@ const sourceOf = (topic: string) => topic.replace(/\.dlq$/, '');
 function Reasons({ topic, isExact, session }: { topic: string; isExact: boolean; session: Session }) {
   const path = `v1/dead-letters/${part(topic)}?similar=${!isExact}`;
   const live = useLive(path, (signal) => call<LetterReasons>(path, { signal }));
-  const [chosen, choose] = useState<{ reason?: LetterReason; letters: number; ends: number[]; isDiscard?: boolean }>();
+  const [chosen, choose] = useState<{ reason?: LetterReason; messageCount: number; ends: number[]; isDiscard?: boolean }>();
   const [begun, setBegun] = useState(0);
   const Chosen = chosen?.isDiscard ? DiscardDialog : RedriveDialog;
   return (
@@ -90,8 +90,8 @@ function Reasons({ topic, isExact, session }: { topic: string; isExact: boolean;
             { name: 'Last', cell: (reason) => <Time at={reason.lastMs} />, plain: (reason) => new Date(reason.lastMs), plainName: 'Last (UTC)', isExtra: true },
             ...(session.console === 'write' ? [{ name: 'Action', cell: (reason: LetterReason) => reason.group !== '' && (
               <span class="chips">
-                <button type="button" onClick={() => choose({ reason, letters: reason.letters, ends })}>Redrive {count(reason.letters)}</button>
-                <button type="button" class="danger" onClick={() => choose({ reason, letters: reason.letters, ends, isDiscard: true })}>Discard {count(reason.letters)}</button>
+                <button type="button" onClick={() => choose({ reason, messageCount: reason.letters, ends })}>Redrive {count(reason.letters)}</button>
+                <button type="button" class="danger" onClick={() => choose({ reason, messageCount: reason.letters, ends, isDiscard: true })}>Discard {count(reason.letters)}</button>
               </span>
             ) }] : []),
           ];
@@ -100,7 +100,7 @@ function Reasons({ topic, isExact, session }: { topic: string; isExact: boolean;
               <div class="title">
                 <h1 tabIndex={-1}>Dead letters from {sourceOf(topic)}</h1>
                 <span class="muted">{several(all, 'message')}{left > 0 && ' or more'}</span>
-                {session.console === 'write' && all > 0 && <button type="button" class="main" onClick={() => choose({ letters: all, ends })}>Redrive all {count(all)}</button>}
+                {session.console === 'write' && all > 0 && <button type="button" class="main" onClick={() => choose({ messageCount: all, ends })}>Redrive all {count(all)}</button>}
               </div>
               {left > 0 && <Notice mood="calm" title={`${count(left)} offsets have not been scanned yet.`}>
                 There are too many dead letters for one scan. The oldest ones are shown.

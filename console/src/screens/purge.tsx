@@ -14,7 +14,7 @@ export function PurgeDialog({ topics, group, close }: { topics: string[]; group?
   const name = group ?? topic;
   const purge = (options: object, signal?: AbortSignal) => call<Purge>(
     `v1/${group ? 'groups' : 'topics'}/${part(name)}/purge`,
-    { method: 'POST', body: group ? { topic, ...options } : options, signal, patience: 60_000 },
+    { method: 'POST', body: group ? { topic, ...options } : options, signal, timeoutMs: 60_000 },
   );
   const plan = useLive(topic, (signal) => purge({ dryRun: true }, signal), 0);
   const planned = plan.data?.partitions ?? [];

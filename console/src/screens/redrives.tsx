@@ -61,7 +61,7 @@ const Actions = ({ redrive, done }: { redrive: Redrive; done: () => void }) => {
 interface Choice {
   topic: string;
   reason?: LetterReason;
-  letters: number;
+  messageCount: number;
   ends?: number[];
   only?: { partition: number; offset: number }[];
   close: () => void;
@@ -74,12 +74,12 @@ const filterOf = ({ pattern, reason, group, source }: LetterReason) =>
 const anyNumber = 1000;
 
 /** Ends letters for good, as planned by the cluster. */
-export function DiscardDialog({ topic, reason, letters, ends, only, close }: Choice) {
+export function DiscardDialog({ topic, reason, messageCount, ends, only, close }: Choice) {
   const [typed, setTyped] = useState('');
   const source = topic.replace(/\.dlq$/, '');
   const plan = useLive('discard', (signal) => call<Redrive>('v1/redrives', { method: 'POST', body: { topic, ends, letters: only, discard: true, ...(reason && filterOf(reason)) }, signal }), 0);
   return (
-    <Dialog title={`Discard ${several(letters, 'message')}`} close={close}>
+    <Dialog title={`Discard ${several(messageCount, 'message')}`} close={close}>
       {reason && <p>Dead-lettered by <Said text={reason.group} /> with reason: <Said text={reason.pattern ?? reason.reason} /></p>}
       <Loaded live={plan}>
         {({ letters }) =>
@@ -93,14 +93,14 @@ export function DiscardDialog({ topic, reason, letters, ends, only, close }: Cho
       </Field>
       <div class="actions">
         <button type="button" onClick={close}>Cancel</button>
-        <Act name={`Discard ${several(plan.data?.letters ?? letters, 'message')}`} isDangerous isReady={typed === source && (plan.data?.letters ?? 0) > 0} act={() => call(`v1/redrives/${plan.data?.id}/start`, { method: 'POST', body: {} })} done={close} />
+        <Act name={`Discard ${several(plan.data?.letters ?? messageCount, 'message')}`} isDangerous isReady={typed === source && (plan.data?.letters ?? 0) > 0} act={() => call(`v1/redrives/${plan.data?.id}/start`, { method: 'POST', body: {} })} done={close} />
       </div>
     </Dialog>
   );
 }
 
 /** First the plan of the cluster, then exactly that. */
-export function RedriveDialog({ topic, reason, letters, ends, only, close }: Choice) {
+export function RedriveDialog({ topic, reason, messageCount, ends, only, close }: Choice) {
   const source = reason?.source ?? topic.replace(/\.dlq$/, '');
   const [to, setTo] = useState('');
   const [rate, setRate] = useState('100');
@@ -115,7 +115,7 @@ export function RedriveDialog({ topic, reason, letters, ends, only, close }: Cho
     setPlan(undefined);
   };
   return (
-    <Dialog title={`Redrive ${several(letters, 'message')}`} close={close}>
+    <Dialog title={`Redrive ${several(messageCount, 'message')}`} close={close}>
       {reason && <p>Dead-lettered by <Said text={reason.group} /> with reason: <Said text={reason.pattern ?? reason.reason} /></p>}
       <p class="muted">Dead letters that arrive later are not affected.</p>
       <Field label="Deliver to">

@@ -99,7 +99,7 @@ export function ResetDialog({ group, close }: { group: Group; close: () => void 
           ? <Act
             name={what ? `Reset: ${what}` : 'No changes'}
             isReady={what !== ''}
-            act={() => call(path, { method: 'POST', body: { topic, planned: plan }, patience: 60_000 })}
+            act={() => call(path, { method: 'POST', body: { topic, planned: plan }, timeoutMs: 60_000 })}
             done={close}
           />
           : <Act name="Preview changes" isReady={isAsked && topic !== ''} act={ask} />}

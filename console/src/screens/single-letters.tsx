@@ -78,7 +78,7 @@ export function SingleLetters({ topic, route, session }: { topic: string; route:
         )}
       </Loaded>
       <Redrives topic={topic} session={session} key={begun} />
-      {open && <Chosen topic={topic} letters={chosen.length} only={chosen.map(({ partition, offset }) => ({ partition, offset }))} close={() => { setOpen(undefined); setBegun(begun + 1); }} />}
+      {open && <Chosen topic={topic} messageCount={chosen.length} only={chosen.map(({ partition, offset }) => ({ partition, offset }))} close={() => { setOpen(undefined); setBegun(begun + 1); }} />}
     </>
   );
 }

@@ -35,7 +35,7 @@ export function Planned<T>({ act, name, isDangerous, written, close, done = clos
   const [typed, setTyped] = useState('');
   const method = act.method ?? 'POST';
   const ask = <A,>(query: Record<string, string | boolean>, signal?: AbortSignal) =>
-    call<A>(address(act.path, { ...act.query, ...query }), { method, body: method === 'DELETE' ? undefined : (act.body ?? {}), signal, patience: 60_000 });
+    call<A>(address(act.path, { ...act.query, ...query }), { method, body: method === 'DELETE' ? undefined : (act.body ?? {}), signal, timeoutMs: 60_000 });
   const plan = useLive(JSON.stringify(act), (signal) => ask<Plan>({ dryRun: true }, signal), 0);
   const run = async () => {
     try {

@@ -41,6 +41,22 @@ export async function jobs({ check, open, see, shoot, publish, poll, until, topi
     }
   });
 
+  await check('the first click applies a typed filter, a snoozed job can be dead-lettered, and the tabs do not scroll', async () => {
+    const preview = async (name, text) => {
+      await button(name).click({ delay: 100 });
+      await see(text);
+      await confirm('Close');
+    };
+    await show('Retrying');
+    await see('user0@example.org');
+    await page.getByLabel('Error contains').pressSequentially('SmtpError');
+    await preview('Cancel all', '3 jobs will be cancelled.');
+    await show('Delayed');
+    await see('429 from the mail provider');
+    await preview('Dead-letter all', '1 job will be dead-lettered.');
+    assert.equal(await page.locator('.tabs').evaluate((tabs) => tabs.scrollHeight - tabs.clientHeight), 0);
+  });
+
   await check('jobs are retried, dead-lettered and cancelled after a preview', async () => {
     await show('Retrying');
     await page.getByLabel('Job newsletters/0/3').check();
