@@ -1,5 +1,6 @@
 import asyncio
 import threading
+import time
 
 import pytest
 from goqueue import AsyncClient, GoQueueError, OutgoingMessage, Snooze
@@ -83,6 +84,21 @@ def test_cancelling_a_job_cancels_its_task(url, client, topic):
 
     asyncio.run(main())
     assert client.get_job(topic, topic, message_id="m").state == "cancelled"
+
+
+def test_a_job_that_is_cancelled_while_it_waits_for_its_key_does_not_start(client, topic):
+    client.publish_batch(topic, [OutgoingMessage(text, key="k", message_id=text) for text in "abc"])
+    seen = []
+
+    def handle(message):
+        seen.append(message.text)
+        if message.text == "a":
+            time.sleep(1.1)
+            client.cancel_jobs(topic, topic, message_ids=["b"])
+
+    with running(client, topic, handle, keep_key_order=True, visibility=600):
+        until(lambda: "c" in seen)
+    assert seen == ["a", "c"]
 
 
 def test_a_paused_schedule_runs_on_request(client, topic):

@@ -77,6 +77,16 @@ def test_waits_for_its_topic(client, name, caplog):
         assert until(lambda: seen)[0].text == "a"
 
 
+def test_continues_with_its_other_topics_while_one_is_missing(client, topic):
+    later, seen = f"{topic}-later", []
+    with running(client, [later, topic], seen.append, group=topic):
+        client.publish(topic, "a")
+        until(lambda: seen)
+        client.create_topic(later)
+        client.publish(later, "b")
+        until(lambda: len(seen) == 2)
+
+
 def test_a_retry_beyond_the_longest_delay_is_an_error():
     assert Retry(7 * 86400).delay == 7 * 86400
     with pytest.raises(ValueError, match="at most 7 days"):

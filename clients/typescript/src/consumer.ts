@@ -7,6 +7,7 @@ import { GoQueueError } from './errors';
 import { findGroup } from './groups';
 import { InvalidPayloadError } from './json';
 import { keyOf, LeasedMessage, Leases, type CarriedAcks, type SettleResult, type WireLeased } from './leases';
+import { MissingTopics, topicCheckInterval } from './missing-topics';
 import { checkNumbers, withDefaults } from './options';
 import { PrefetchQueue } from './prefetch';
 import { ReleaseWindow } from './release-window';
@@ -56,7 +57,7 @@ export interface ConsumerOptions {
   stopTimeout?: number;
   /** Shown to operators. The broker limits the leases of each name. Default: a unique name. */
   name?: string;
-  /** Whether the consumer waits for a missing topic instead of failing with UNKNOWN_TOPIC. Default false. */
+  /** Whether the consumer waits for a missing topic instead of failing with UNKNOWN_TOPIC. It continues with its other topics. Default false. */
   waitForTopics?: boolean;
 }
 
@@ -79,6 +80,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   readonly #lastPoll = new AbortController();
   readonly #ready: PrefetchQueue;
   readonly #unknownTypes: UnknownTypes;
+  readonly #missingTopics: MissingTopics;
   readonly #releaseWindow = new ReleaseWindow();
   readonly #defaultName = `${hostname()}-${process.pid}-${randomUUID().slice(0, 4)}`;
   #wake: (() => void) | undefined;
@@ -105,6 +107,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     this.#isOrdered = this.#options.keepKeyOrder;
     this.#ready = new PrefetchQueue(this.#options.maxInFlight, (messages) => this.#leases.release(messages));
     this.#unknownTypes = new UnknownTypes(this.#options.unknownTypeTimeout, (text) => connection.warn(text));
+    this.#missingTopics = new MissingTopics(connection, [this.#options.topics].flat());
     this.#leases = new Leases(connection, this.#options.group, this.#options.visibility, this.#options.renewFor, () => this.#wake?.());
   }
 
@@ -153,6 +156,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   async *[Symbol.asyncIterator](): AsyncGenerator<LeasedMessage, void, undefined> {
     while (!this.#stopping.signal.aborted) {
       const message = this.#ready.take()?.[0];
+      if (message && this.#leases.needsCheck(message)) await this.#leases.checkWaiting();
       if (!message) await this.#poll();
       else if (this.#leases.start(message)) yield message;
     }
@@ -196,6 +200,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   /** A message that fails or is lost releases the rest of its chain, so those messages do not start. */
   async #handleInOrder(handler: Handler, chain: LeasedMessage[], current: Set<LeasedMessage>, onError: RunOptions['onError']): Promise<void> {
     for (const message of chain) {
+      if (this.#leases.needsCheck(message)) await this.#leases.checkWaiting();
       if (this.#stopping.signal.aborted) return this.#leases.release(chain.slice(chain.indexOf(message)));
       if (!this.#leases.start(message)) continue;
       current.add(message);
@@ -264,7 +269,8 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
 
   /** @param running The handlers of `run`. The messages of one key then form one entry of the queue, so that one slot processes them in order. */
   async #poll(running?: ReadonlySet<unknown>): Promise<void> {
-    const { group, topics, concurrency, maxInFlight, visibility, start, keepKeyOrder, name } = this.#options;
+    const { group, concurrency, maxInFlight, visibility, start, keepKeyOrder, name } = this.#options;
+    if (this.#missingTopics.isCheckDue) await this.#missingTopics.check(this.#stopping.signal);
     if (this.#acceptsAcks && running && running.size > 0) await this.#leases.gatherAcks();
     if (this.#stopping.signal.aborted) return;
     const room = maxInFlight - this.#leases.count + (this.#acceptsAcks ? this.#leases.carriableCount : 0);
@@ -274,8 +280,9 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
 
     const demand = this.#ready.demand(concurrency - (running?.size ?? 0), concurrency);
     const maxMessages = Math.min(demand.messages, room);
+    const wait = this.#missingTopics.hasAny ? topicCheckInterval : 20_000;
     const request = {
-      group, topics: [topics].flat(), maxMessages, maxBytes: maxBytesOf(maxMessages), waitMs: demand.waits ? 20_000 : 0,
+      group, topics: this.#missingTopics.polled, maxMessages, maxBytes: maxBytesOf(maxMessages), waitMs: demand.waits ? wait : 0,
       consumer: name || this.#defaultName,
       start: start === 'latest' ? 'GROUP_START_LATEST' : 'GROUP_START_EARLIEST',
       order: keepKeyOrder ? 'GROUP_ORDER_KEY' : 'GROUP_ORDER_UNSPECIFIED',
@@ -296,6 +303,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       if (this.#options.waitForTopics && error instanceof GoQueueError && error.code === 'UNKNOWN_TOPIC') {
         if (!this.#awaitsTopic) this.#connection.warn(`the consumer of group ${group} is waiting for its topic: ${error.message}`);
         this.#awaitsTopic = true;
+        await this.#missingTopics.check(signal);
         return sleep(500);
       }
 

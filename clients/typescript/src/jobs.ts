@@ -2,8 +2,11 @@ import type { Connection } from './connection';
 import { GoQueueError } from './errors';
 import type { Priority } from './messages';
 
-/** `unknown`: no job has the position or the id. `finished`: the group never receives the job again, for whatever reason. */
-export type JobState = 'waiting' | 'running' | 'retrying' | 'delayed' | 'throttled' | 'dead' | 'cancelled' | 'finished' | 'unknown';
+/**
+ * `finished`: acknowledged or skipped. `failed`: failed permanently, and not in the dead-letter queue. `settled`: has ended, but the broker no
+ * longer knows how. `unknown`: no job has the position or the id.
+ */
+export type JobState = 'waiting' | 'running' | 'retrying' | 'delayed' | 'throttled' | 'dead' | 'cancelled' | 'finished' | 'failed' | 'settled' | 'unknown';
 
 export interface JobPosition {
   partition: number;
@@ -54,7 +57,7 @@ export interface JobMessage {
 }
 
 export interface JobCounts extends Record<'waiting' | 'running' | 'retrying' | 'delayed' | 'throttled' | 'dead', number> {
-  /** Whether the waiting, delayed or throttled count is an upper bound, because the filter has not seen every message. */
+  /** Whether the waiting, delayed or throttled count is an estimate, because the broker has not examined every message. */
   isEstimate: boolean;
   /** Whether the dead count is a lower bound. */
   hasMoreDead: boolean;

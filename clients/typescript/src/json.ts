@@ -2,6 +2,7 @@ import type { Handler } from './consumer';
 import type { LeasedMessage } from './leases';
 import type { Message, OutgoingMessage } from './messages';
 import { maxTypeLength, typeHeader, UnknownMessageTypeError } from './unknown-types';
+import { truncate } from './text';
 
 /** A message value could not be decoded. `Consumer.run` dead-letters the message without further attempts. */
 export class InvalidPayloadError extends Error {
@@ -81,7 +82,7 @@ export function route(...handlers: TypedHandler[]): Handler {
 }
 
 function unknownType(type: string, known: (string | undefined)[]): Error {
-  return new UnknownMessageTypeError(`Unknown message type '${type.slice(0, maxTypeLength)}'; the group handles ${known.join(', ')}`);
+  return new UnknownMessageTypeError(`Unknown message type '${truncate(type, maxTypeLength)}'; the group handles ${known.join(', ')}`);
 }
 
 /** A time without an offset is read as UTC. JavaScript would read it in this machine's time zone. */

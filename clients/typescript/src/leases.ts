@@ -4,6 +4,7 @@ import type { Connection } from './connection';
 import { errorOf, GoQueueError } from './errors';
 import { Interruption } from './interruption';
 import { Message } from './messages';
+import { truncate } from './text';
 import { within } from './time';
 
 export interface WireLeased {
@@ -77,23 +78,23 @@ export class LeasedMessage extends Message {
   /** Reports a failure. The message is redelivered after a backoff, and dead-lettered after the topic's maximum number of attempts. */
   nack(options: NackOptions = {}): Promise<void> {
     const delayMs = options.delay === undefined ? {} : { delayMs: Math.round(options.delay) };
-    return this.#leases.settle(this, 'Nack', { ...delayMs, reason: (options.reason ?? '').slice(0, 1000) });
+    return this.#leases.settle(this, 'Nack', { ...delayMs, reason: truncate(options.reason ?? '', maxReasonLength) });
   }
 
   /** Postpones the message by `delay` ms, at most 7 days, without using an attempt, for example after an HTTP 429 response. */
   snooze(delay: number, reason?: string): Promise<void> {
     if (!(delay >= 0 && delay <= maxSnooze)) return Promise.reject(new RangeError(`delay is ${delay}; it must be from 0 to ${maxSnooze}`));
-    return this.#leases.settle(this, 'Snooze', { delayMs: Math.round(delay), reason: reason?.slice(0, 1000) });
+    return this.#leases.settle(this, 'Snooze', { delayMs: Math.round(delay), reason: reason && truncate(reason, maxReasonLength) });
   }
 
   /** Sets the text that operators see with the running job, truncated to 256 characters. The consumer sends the latest text about once a second. */
   reportProgress(progress: string): void {
-    this.#leases.setProgress(this, String(progress).slice(0, 256));
+    this.#leases.setProgress(this, truncate(String(progress), 256));
   }
 
   /** Reports a permanent failure. The message is dead-lettered immediately. */
   reject(reason = ''): Promise<void> {
-    return this.#leases.settle(this, 'Reject', { reason: reason.slice(0, 1000) });
+    return this.#leases.settle(this, 'Reject', { reason: truncate(reason, maxReasonLength) });
   }
 
   /** @internal A transaction has settled it, or given it back. */
@@ -116,6 +117,8 @@ interface Held {
   /** These times are by `performance.now`. */
   renewUntil: number;
   expiresAt: number;
+  /** When the consumer last asked the broker whether the job is cancelled. */
+  checkedAt: number;
   isStarted: boolean;
   /** The lease is no longer renewed, and a renewal that overlaps the settlement does not count as a loss. */
   isSettling: boolean;
@@ -146,7 +149,10 @@ export interface CarriedAcks {
 }
 
 const maxReceipts = 10_000;
+const maxReasonLength = 1000;
 const checkInterval = 250;
+/** A job starts without a check for its cancellation for this long, so quick jobs need no additional request. */
+const maxUncheckedTime = 1000;
 const maxSnooze = 7 * 86_400_000;
 /** Each report takes a request, so the jobs take turns. */
 const maxReportsPerSecond = 50;
@@ -156,6 +162,9 @@ const lastRenewalTimeout = 2000;
 const maxReleaseWait = 1000;
 
 const isLoss = (error: unknown) => error instanceof GoQueueError && (error.code === 'LEASE_EXPIRED' || error.code === 'UNKNOWN_RECEIPT');
+
+const isUnchecked = (held: Held, now: number) =>
+  now - held.checkedAt >= maxUncheckedTime && !held.isStarted && !held.isSettling && now < held.renewUntil && now < held.expiresAt;
 
 /** What one consumer has leased: renews it, and settles it. */
 export class Leases {
@@ -169,6 +178,7 @@ export class Leases {
   readonly #timer = setInterval(() => this.#check(), checkInterval).unref();
   #acks: Ack[] = [];
   #gathering: Promise<void> | undefined;
+  #checking: Promise<void> | undefined;
   #delayTimer: NodeJS.Timeout | undefined;
   #isAcking = false;
   #isRenewing = false;
@@ -209,7 +219,7 @@ export class Leases {
     const now = performance.now();
     const lastOfKey = new Map<string, Held>();
     return leased.map((one) => {
-      const held: Held = { renewUntil: now + this.renewFor, expiresAt: now + this.visibility, isStarted: false, isSettling: false };
+      const held: Held = { renewUntil: now + this.renewFor, expiresAt: now + this.visibility, checkedAt: now, isStarted: false, isSettling: false };
       const message = new LeasedMessage(this, one);
       this.#held.set(message, held);
       const key = isOrdered ? keyOf(message) : undefined;
@@ -221,6 +231,17 @@ export class Leases {
 
       return message;
     });
+  }
+
+  /** Whether the message has waited so long that `checkWaiting` must precede its start. */
+  needsCheck(message: LeasedMessage): boolean {
+    const held = this.#held.get(message);
+    return held !== undefined && isUnchecked(held, performance.now());
+  }
+
+  /** Renews the leases of the messages that have waited, so that the jobs that were cancelled meanwhile do not start. */
+  checkWaiting(): Promise<void> {
+    return (this.#checking ??= this.#checkWaiting().finally(() => (this.#checking = undefined)));
   }
 
   /** Marks a message as delivered to the application. Returns false if it was cancelled or released, or its lease was lost. */
@@ -473,6 +494,14 @@ export class Leases {
     this.#nextReportAt = now + 1000;
   }
 
+  /** Without a response, the jobs start as long as their leases last. */
+  async #checkWaiting(): Promise<void> {
+    const now = performance.now();
+    const due = [...this.#held].filter(([, held]) => isUnchecked(held, now)).slice(0, maxReceipts);
+    if (due.length > 0) await this.#extend(due, now, lastRenewalTimeout);
+    due.forEach(([, held]) => (held.checkedAt = performance.now()));
+  }
+
   async #renew(expiringBefore: number): Promise<void> {
     if (this.#isRenewing) return;
     const sentAt = performance.now();
@@ -480,11 +509,14 @@ export class Leases {
     if (due.length === 0) return;
 
     this.#isRenewing = true;
+    await this.#extend(due, sentAt, Math.max(lastRenewalTimeout, Math.min(...due.map(([, held]) => held.expiresAt)) - sentAt));
+    this.#isRenewing = false;
+  }
+
+  async #extend(due: [LeasedMessage, Held][], sentAt: number, timeout: number): Promise<void> {
     const { visibility } = this;
-    const timeout = Math.max(lastRenewalTimeout, Math.min(...due.map(([, held]) => held.expiresAt)) - sentAt);
     const errors = await this.#call('SetVisibility', due.map(([message]) => message), { visibilityMs: visibility }, Math.ceil(timeout))
       .catch((error: Error) => due.map(() => error));
-    this.#isRenewing = false;
     due.forEach(([message, held], i) => {
       const error = errors[i];
       if (!error) held.expiresAt = sentAt + visibility;

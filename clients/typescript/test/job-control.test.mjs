@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fresh, until, useClient } from '../build/fixture.js';
 import { JobCancelledError } from '../dist/index.js';
 
@@ -56,13 +57,13 @@ test('a cancelled job keeps its key until its handler stops', async (t) => {
   const { topic, group, jobs, errors } = await working(t, { keyConcurrency: 1, visibility: 8000 }, [{ key: 'k', value: 'a' }, { key: 'k', value: 'b' }], async (message) => {
     seen.push(message.text);
     if (message.text === 'b') return;
-    message.reportProgress('3 of 12');
+    message.reportProgress(`p${'😀'.repeat(300)}`);
     await once(message.signal, 'abort');
     seen.push(message.signal.reason instanceof JobCancelledError && message.isCancelled);
     await finished;
     message.signal.throwIfAborted();
   });
-  await until(async () => (await list(group, 'running'))[0]?.progress === '3 of 12', 'the progress is shown');
+  await until(async () => (await list(group, 'running'))[0]?.progress === `p${'😀'.repeat(127)}`, 'the progress is shown');
   const [cancelled] = await jobs.cancel(group, topic, { state: 'running' });
   await until(() => seen.length === 2, 'the signal is aborted');
   const job = await jobs.get(group, topic, cancelled.job);
@@ -70,6 +71,39 @@ test('a cancelled job keeps its key until its handler stops', async (t) => {
   finish();
   await until(() => seen.length === 3, 'the next job of the key has run');
   assert.deepEqual([seen[2], errors], ['b', []]);
+});
+
+test('a job that is cancelled while it waits for its key does not start', async (t) => {
+  const [topic, group, seen] = [await broker.topic(), fresh('group'), []];
+  await broker.client.producer().sendBatch(topic, ['a', 'b', 'c'].map((value) => ({ key: 'k', value, messageId: value })));
+  const consumer = broker.client.consumer({ group, topics: topic, keepKeyOrder: true, visibility: 600_000 });
+  const running = consumer.run(async (message) => {
+    seen.push(message.text);
+    if (message.text !== 'a') return;
+    await broker.client.jobs.cancel(group, topic, { messageIds: ['b'] });
+    await sleep(1100);
+  });
+  t.after(() => (consumer.stop(), running));
+  await until(() => seen.includes('c'), 'the last job has run');
+  assert.deepEqual(seen, ['a', 'c']);
+});
+
+test('a truncated error does not end with half a character', async (t) => {
+  const { group } = await working(t, {}, [{ value: 'a' }], (message) => message.snooze(3_600_000, `e${'😀'.repeat(600)}`));
+  await until(async () => (await list(group, 'delayed')).length === 1, 'the job is snoozed');
+  assert.equal((await list(group, 'delayed'))[0].error, `e${'😀'.repeat(499)}`);
+});
+
+test('a consumer that waits for a missing topic continues with its other topics', async (t) => {
+  const [topic, later, seen] = [await broker.topic(), fresh('later'), []];
+  const consumer = broker.client.consumer({ group: fresh('group'), topics: [later, topic], waitForTopics: true });
+  const running = consumer.run((message) => void seen.push(message.text));
+  t.after(() => (consumer.stop(), running));
+  await broker.client.producer().send(topic, { value: 'a' });
+  await until(() => seen.length === 1, 'the existing topic is consumed');
+  await broker.client.admin.createTopicIfNotExists(later, { partitions: 1 });
+  await broker.client.producer().send(later, { value: 'b' });
+  await until(() => seen.length === 2, 'the new topic is consumed');
 });
 
 test('a paused schedule runs on request', async () => {

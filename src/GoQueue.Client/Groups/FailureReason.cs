@@ -1,3 +1,5 @@
+using GoQueue.Core.Text;
+
 namespace GoQueue.Client.Groups;
 
 /// <summary>Formats a handler's exception as the reason of a nack or a dead letter.</summary>
@@ -20,5 +22,5 @@ internal static class FailureReason
 
     private static string Summarize(Exception exception) =>
         $"{exception.GetType().Name}: "
-        + (exception.Message.Length > MaxMessageLength ? exception.Message[..MaxMessageLength] + "..." : exception.Message);
+        + (exception.Message.Length > MaxMessageLength ? BoundedText.Cut(exception.Message, MaxMessageLength) + "..." : exception.Message);
 }

@@ -53,6 +53,7 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
         {
             while (await source.NextAsync(cancellationToken).ConfigureAwait(false) is { } message)
             {
+                await CancellationCheck.RunAsync(context, message, cancellationToken).ConfigureAwait(false);
                 if (!source.TryBegin(message))
                 {
                     continue;

@@ -1,5 +1,6 @@
 using GoQueue.Client.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Client;
 
@@ -132,7 +133,7 @@ public sealed class GroupMessage : ConsumedMessage
     public void ReportProgress(string progress)
     {
         ArgumentNullException.ThrowIfNull(progress);
-        Progress = progress[..Math.Min(progress.Length, ProgressReports.MaxLength)];
+        Progress = BoundedText.Cut(progress, ProgressReports.MaxLength);
         if (lease is not null && Interlocked.Exchange(ref hasNewProgress, 1) == 0)
         {
             lease.Progress.Add(this);

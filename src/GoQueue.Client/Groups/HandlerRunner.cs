@@ -124,6 +124,8 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
                     break;
                 }
 
+                await CancellationCheck.RunAsync(context, message, stop).ConfigureAwait(false);
+
                 // When stopping, skip unstarted messages; they are released.
                 if (
                     !stop.IsCancellationRequested

@@ -21,6 +21,7 @@ internal sealed class LeaseRun
     private ulong[]? cancelled; // allocated on first use
     private int left = 1; // the initial 1 keeps the run registered while it is being filled
     private long expiresAt;
+    private long checkedAt;
 
     /// <param name="now">Ticks of the client's clock.</param>
     /// <param name="expiresAt">The expiry time in ticks of the client's clock, or <see cref="Never"/>.</param>
@@ -32,7 +33,7 @@ internal sealed class LeaseRun
         Partition = partition;
         Batcher = batcher;
         TopicId = topicId;
-        ReceivedAt = now;
+        ReceivedAt = checkedAt = now;
         open = new ulong[(lease.Count + 63) / 64];
         handedOut = new ulong[open.Length];
         extended = new ulong[open.Length];
@@ -63,6 +64,13 @@ internal sealed class LeaseRun
 
     /// <summary>When the lease expires unless it is renewed.</summary>
     public long ExpiresAt => Interlocked.Read(ref expiresAt);
+
+    /// <summary>When the consumer last asked the broker whether jobs of this run are cancelled.</summary>
+    public long CheckedAt
+    {
+        get => Interlocked.Read(ref checkedAt);
+        set => Interlocked.Exchange(ref checkedAt, value);
+    }
 
     public bool IsOpen(long offset) => (Volatile.Read(ref open[(int)(offset - First) >> 6]) & BitOf(offset)) != 0;
 
@@ -205,7 +213,7 @@ internal sealed class LeaseRun
     }
 
     /// <summary>Renews the leases of the unsettled messages.</summary>
-    public void Renew(TimeSpan visibility) => Batcher.Add(SettlementOperation.Renew(visibility), this, First, lease.Count);
+    public SettleBatch Renew(TimeSpan visibility) => Batcher.Add(SettlementOperation.Renew(visibility), this, First, lease.Count);
 
     /// <summary>Extends one message's lease and excludes it from automatic renewal.</summary>
     public void Extend(long offset, TimeSpan visibility, string? progress = null)

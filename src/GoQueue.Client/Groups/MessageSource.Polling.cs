@@ -20,7 +20,7 @@ internal sealed partial class MessageSource
             Group = context.Options.Group,
             MaxMessages = waits ? Math.Min(messages, small) : messages,
             MaxBytes = bytes,
-            WaitMs = waits ? (int)Wait.TotalMilliseconds : 0,
+            WaitMs = waits ? (int)(missing.HasAny ? MissingTopics.CheckInterval : Wait).TotalMilliseconds : 0,
             Start = GroupMapping.ToWire(context.Options.Start),
             Order = GroupMapping.OrderOf(context.Options),
             Format = SubscribeFormat.Batches,
@@ -33,7 +33,7 @@ internal sealed partial class MessageSource
 
         if (membership is null)
         {
-            request.Topics.Add(context.Options.Topics);
+            request.Topics.Add(missing.Polled);
         }
         else
         {

@@ -29,6 +29,7 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
     private static readonly TimeSpan ReaderCheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly PrefetchQueue queue = new(context);
+    private readonly MissingTopics missing = new(context);
     private readonly TaskCompletionSource prepared = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource cutting = new();
     private readonly List<IDisposable> watches = [];
@@ -129,6 +130,7 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
 
                 try
                 {
+                    await missing.RecheckAsync(cutting.Token).ConfigureAwait(false);
                     await PollAsync(messages, bytes).ConfigureAwait(false);
                     failures = 0;
                 }
@@ -154,6 +156,10 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         if (membership is not null && failure.Code is ErrorCode.UnknownMember or ErrorCode.FencedMember)
         {
             membership.HeartbeatNow(); // the heartbeat refreshes the membership
+        }
+        else if (missing.Tolerates(failure))
+        {
+            await missing.FindAsync(cutting.Token).ConfigureAwait(false);
         }
         else if (context.ShouldRetry(failure))
         {
@@ -183,6 +189,10 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
                 try
                 {
                     await context.Catalog.GetAsync(topic).WaitAsync(cutting.Token).ConfigureAwait(false);
+                }
+                catch (GoQueueException failure) when (missing.Tolerates(failure))
+                {
+                    break; // The first poll fails, and the next ones omit the topic.
                 }
                 catch (GoQueueException failure) when (context.ShouldRetry(failure))
                 {

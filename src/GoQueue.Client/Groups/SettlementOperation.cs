@@ -1,3 +1,5 @@
+using GoQueue.Core.Text;
+
 namespace GoQueue.Client.Groups;
 
 /// <summary>The ways to settle a message.</summary>
@@ -55,5 +57,5 @@ internal readonly record struct SettlementOperation(Settlement Settlement, long?
 
     public static SettlementOperation Renew(TimeSpan visibility) => new(Settlement.Renew, (long)Math.Ceiling(visibility.TotalMilliseconds));
 
-    private static string? Short(string? reason) => reason?.Length > MaxReason ? reason[..MaxReason] : reason;
+    private static string? Short(string? reason) => reason is null ? null : BoundedText.Cut(reason, MaxReason);
 }

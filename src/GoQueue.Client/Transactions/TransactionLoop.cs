@@ -25,9 +25,11 @@ internal sealed class TransactionLoop(
         {
             while (!stop.IsCancellationRequested && await source.NextAsync(stop).ConfigureAwait(false) is { } first)
             {
+                await CancellationCheck.RunAsync(context, first, stop).ConfigureAwait(false);
                 List<GroupMessage> batch = source.TryBegin(first) ? [first] : [];
                 while (batch.Count < maxMessages && source.TryNext(out GroupMessage? another))
                 {
+                    await CancellationCheck.RunAsync(context, another, stop).ConfigureAwait(false);
                     if (source.TryBegin(another))
                     {
                         batch.Add(another);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using GoQueue.Client;
+using GoQueue.Core.Text;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.Hosting;
@@ -177,7 +178,7 @@ internal sealed class MessageDispatcher(
         }
         else if (handler is null && type is not null && !options.IgnoreUnknownTypes)
         {
-            LeaveOrDeadLetter(type[..Math.Min(type.Length, MaxReportedTypeLength)], context);
+            LeaveOrDeadLetter(BoundedText.Cut(type, MaxReportedTypeLength), context);
         }
 
         return handler;

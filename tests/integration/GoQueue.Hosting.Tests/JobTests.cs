@@ -1,3 +1,4 @@
+using System.Text;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
 using GoQueue.Testing;
@@ -96,6 +97,100 @@ public sealed class JobTests : HostTest
 
         await HandledAsync(1);
         Assert.Equal([false], Handled);
+    }
+
+    [Fact]
+    public async Task A_job_that_is_cancelled_while_it_waits_for_its_key_does_not_start()
+    {
+        await Broker.Client.Admin.CreateTopicAsync("orders", 1);
+        await using GoQueueProducer producer = Broker.Client.CreateProducer();
+        foreach (string id in (string[])["a", "b", "c"])
+        {
+            await producer.SendAsync("orders", new ProducerMessage("k"u8.ToArray(), Encoding.UTF8.GetBytes(id)) { MessageId = id });
+        }
+
+        GroupConsumerOptions options = new()
+        {
+            Group = "billing",
+            Topics = ["orders"],
+            KeepKeyOrder = true,
+            Concurrency = 3,
+            Visibility = TimeSpan.FromMinutes(10),
+        };
+        await WhileRunningAsync(
+            options,
+            async _ =>
+            {
+                if (Handled.Count == 1)
+                {
+                    await Broker.Client.Jobs.CancelAsync(JobTarget.WithIds("billing", "orders", "b"));
+                    await Task.Delay(TimeSpan.FromSeconds(1.1)); // a job that has waited less starts without a check
+                }
+            },
+            () => Eventually.TrueAsync(() => Handled.Contains("c"), "the last job has run")
+        );
+
+        Assert.Equal(["a", "c"], Handled);
+    }
+
+    [Fact]
+    public async Task A_worker_continues_with_its_other_topic_while_one_is_deleted()
+    {
+        await Broker.Client.Admin.CreateTopicAsync("orders", 1);
+        await Broker.Client.Admin.CreateTopicAsync("refunds", 1);
+        await WhileRunningAsync(
+            new GroupConsumerOptions { Group = "billing", Topics = ["refunds", "orders"] },
+            static _ => Task.CompletedTask,
+            async () =>
+            {
+                await PublishAndAwaitAsync("orders", "before");
+                await Broker.Client.Admin.DeleteTopicAsync("refunds");
+                await PublishAndAwaitAsync("orders", "during");
+                await PublishAndAwaitAsync("orders", "after the poll that was waiting");
+                await Broker.Client.Admin.CreateTopicAsync("refunds", 1);
+                await PublishAndAwaitAsync("refunds", "re-created");
+            }
+        );
+
+        async Task PublishAndAwaitAsync(string topic, string value)
+        {
+            await using GoQueueProducer producer = Broker.Client.CreateProducer();
+            await producer.SendAsync(topic, new ProducerMessage(null, Encoding.UTF8.GetBytes(value)));
+            await Eventually.TrueAsync(() => Handled.Contains(value), $"'{value}' is handled");
+        }
+    }
+
+    [Fact]
+    public void Truncated_progress_does_not_end_with_half_a_character()
+    {
+        GroupMessage message = GoQueueModelFactory.GroupMessage("orders", new ProducerMessage(null, null));
+
+        message.ReportProgress("p" + string.Concat(Enumerable.Repeat("😀", 300)));
+
+        Assert.Equal("p" + string.Concat(Enumerable.Repeat("😀", 127)), message.Progress);
+    }
+
+    private async Task WhileRunningAsync(GroupConsumerOptions options, Func<GroupMessage, Task> handle, Func<Task> test)
+    {
+        using CancellationTokenSource stop = new();
+        await using GoQueueGroupConsumer consumer = Broker.Client.CreateGroupConsumer(options);
+        Task running = consumer.RunAsync(
+            (message, _) =>
+            {
+                Handled.Enqueue(message.ValueText!);
+                return handle(message);
+            },
+            stop.Token
+        );
+        try
+        {
+            await test();
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await running;
+        }
     }
 
     private Task FirstIsAsync(Func<Job, bool> condition) =>

@@ -4,6 +4,7 @@ import asyncio
 import time
 import traceback
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from typing import Any
 
 from ._errors import GoQueueError, Reject, Retry, Snooze
@@ -21,6 +22,8 @@ _MAX_LEASE_SECONDS = 12 * 3600
 _LAST_RENEWAL_SECONDS = 2
 _MAX_REASON_CHARACTERS = 16_000
 _PROGRESS_SECONDS = 1
+# A job starts without a check for its cancellation for this long, so quick jobs need no additional request.
+_MAX_UNCHECKED_SECONDS = 1
 
 
 class Delivery:
@@ -32,6 +35,7 @@ class Delivery:
         self.message = message
         self._lease_seconds = min(max(lease_seconds, _MIN_LEASE_SECONDS), _MAX_LEASE_SECONDS)
         self._handling: asyncio.Task[None] | None = None
+        self._received_at = time.monotonic()
         self._renewing = asyncio.create_task(self._renew(time.monotonic() + self._lease_seconds))
 
     @property
@@ -40,6 +44,15 @@ class Delivery:
 
     def stop_renewing(self) -> None:
         self._renewing.cancel()
+
+    async def check_cancellation(self) -> None:
+        """Renews the lease of a job that has waited, so that a job that was cancelled meanwhile does not start."""
+        if time.monotonic() - self._received_at < _MAX_UNCHECKED_SECONDS or self.is_lost:
+            return
+        with suppress(Exception):  # Without a response, the job starts. The regular renewal detects a lost lease.
+            renewal = self._settler.renew(self.message.receipt, millis("visibility", self._lease_seconds), None)
+            if await asyncio.wait_for(renewal, _LAST_RENEWAL_SECONDS):
+                self._cancel_job()
 
     async def process(
         self,

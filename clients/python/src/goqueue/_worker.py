@@ -77,8 +77,8 @@ class WorkerOptions:
         self.unknown_type_timeout = seconds("unknown_type_timeout", unknown_type_timeout)
         self.keep_key_order = keep_key_order
         self.name = name
+        self.topics = [topics] if isinstance(topics, str) else list(topics)
         self.poll_body = fields(
-            topics=[topics] if isinstance(topics, str) else list(topics),
             wait_ms=_POLL_SECONDS * 1000,
             visibility_ms=millis("visibility", visibility),
             start=start,
@@ -104,7 +104,8 @@ class AsyncWorker:
         On the main thread, SIGTERM also stops the worker, unless the application handles that signal.
 
         The worker acknowledges a message when its handler returns. If the handler raises an exception, the broker redelivers the message.
-        The worker waits while the broker is down or a topic does not exist. Other errors, such as a wrong API key, raise GoQueueError.
+        The worker waits while the broker is down. While a topic does not exist, the worker continues with its other topics.
+        Other errors, such as a wrong API key, raise GoQueueError.
         """
         work = asyncio.create_task(self._work(handler))
         with drain_on_sigterm(self.stop):
@@ -149,6 +150,8 @@ class _Run:
         self._is_ordered = options.keep_key_order
         self._has_polled = False
         self._awaits_topic = False
+        self._missing_topics: set[str] = set()
+        self._topics_checked_at = 0.0
         self._extra_demand = 0
         self._was_quick = True
         self._attempt_seconds = FIRST_ATTEMPT_SECONDS
@@ -237,7 +240,10 @@ class _Run:
                 await self._release(receipts)
 
         try:
-            while chain and not self._is_stopping() and not chain[0].is_lost:
+            while chain:
+                await chain[0].check_cancellation()
+                if self._is_stopping() or chain[0].is_lost:
+                    break
                 delivery = chain.popleft()
                 if not await delivery.process(self._run_handler, self._options.handler_timeout, self._abandon, release_rest, not chain):
                     break
@@ -254,7 +260,10 @@ class _Run:
     async def _poll(self) -> list[Delivery]:
         group = self._options.group
         wanted = self._options.concurrency - len(self._running) + self._extra_demand + self._settler.take_released_count()
-        body = self._options.poll_body | {"consumer": self._name, "max": min(wanted, _MAX_POLL_MESSAGES)}
+        if self._missing_topics and time.monotonic() - self._topics_checked_at >= _POLL_SECONDS:
+            await self._check_topics(list(self._missing_topics))
+        topics = [topic for topic in self._options.topics if topic not in self._missing_topics] or self._options.topics
+        body = self._options.poll_body | {"topics": topics, "consumer": self._name, "max": min(wanted, _MAX_POLL_MESSAGES)}
         started_at = time.monotonic()
         try:
             if not self._has_polled and not self._is_ordered:
@@ -265,6 +274,8 @@ class _Run:
                 if not self._awaits_topic:
                     log.warning("The worker of group %s is waiting for its topic: %s", group, error.detail)
                 self._awaits_topic = True
+                if len(self._options.topics) > 1:
+                    await self._check_topics([topic for topic in self._options.topics if "*" not in topic])
             elif not error.retriable:
                 log.error("The worker of group %s is stopping: %s", group, error)
                 raise
@@ -303,6 +314,19 @@ class _Run:
             raise
         self._settler.complete_acks(acks, response.get("ackResults") or [])
         return response
+
+    async def _check_topics(self, topics: list[str]) -> None:
+        """The broker rejects a poll that names a missing topic, so the worker polls the others and keeps looking for the missing ones."""
+        for topic in topics:
+            try:
+                await self._call("GET", path("topics", topic))
+                self._missing_topics.discard(topic)
+            except GoQueueError as error:
+                if error.code == "UNKNOWN_TOPIC":
+                    self._missing_topics.add(topic)
+                elif not error.retriable:
+                    self._missing_topics.discard(topic)  # The next poll decides.
+        self._topics_checked_at = time.monotonic()
 
     async def _group_is_ordered(self) -> bool:
         """A worker must keep the key order of an ordered group even if its own options do not request it."""

@@ -9,7 +9,7 @@ from .._messages import Priority
 from .._session import Operation, Session, fields, path
 from .._time import to_datetime
 
-JobState = Literal["waiting", "running", "retrying", "delayed", "throttled", "dead", "cancelled", "finished", "unknown"]
+JobState = Literal["waiting", "running", "retrying", "delayed", "throttled", "dead", "cancelled", "finished", "failed", "settled", "unknown"]
 Position = tuple[int, int]
 
 
@@ -35,7 +35,8 @@ class Job:
     partition: int
     offset: int
     state: JobState
-    """A finished job is never delivered to the group again, for whatever reason. An unknown one does not exist."""
+    """A finished job was acknowledged or skipped. A failed one has failed permanently and is not in the dead-letter queue.
+    A settled one has ended, but the broker no longer knows how. An unknown one does not exist."""
     attempts: int
     """The failed attempts; for a running job, the number of the current attempt."""
     max_attempts: int | None
@@ -69,7 +70,7 @@ class JobCounts:
     throttled: int
     dead: int
     is_estimate: bool
-    """Whether waiting, delayed or throttled is an upper bound, because the filter has not seen every message."""
+    """Whether waiting, delayed or throttled is an estimate, because the broker has not examined every message."""
     has_more_dead: bool
     """Whether dead is a lower bound."""
 
