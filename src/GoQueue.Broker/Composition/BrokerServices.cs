@@ -78,7 +78,14 @@ internal sealed class BrokerServices
             Groups = groups,
             Purges = new PurgeRequests(environment, metadata, Leader.Routes, Leader.Positions),
             GroupAdmin = new GroupDeclarations(environment, metadata, Leader.Routes, SessionTime),
-            Jobs = new JobRequests(metadata, Membership, groups, Leader.Routes, Leader.DeliveryServices),
+            Jobs = new JobRequests(
+                metadata,
+                Membership,
+                groups,
+                Leader.Routes,
+                Leader.DeliveryServices,
+                new DeadJobs(environment, metadata, Leader.Routes)
+            ),
             Redrives = redrives,
             Delayed = new DelayedRequests(metadata, Leader.Routes, Leader.Clock),
             Schedules = new ScheduleRequests(Leader.Routes, new FormatGate(metadata, environment.Peers), Leader.Clock),

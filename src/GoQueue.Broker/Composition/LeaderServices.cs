@@ -1,5 +1,6 @@
 using GoQueue.Broker.Backups;
 using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Delayed.Recurring;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.DeadLettering;
@@ -57,8 +58,10 @@ internal sealed class LeaderServices
         movedIds.AddOperations(Operations);
         ScheduleTable schedules = new(corrected, Due, schemas, OverQuota, movedIds);
         schedules.AddOperations(Operations);
+        Due.Mover = new ScheduleMover(metadata, partitions, schedules.Recurring, () => Routes!, corrected.Time);
         new PurgeTable(Deliveries, new DelayedPurges(schedules, corrected, replica), metadata, environment.Time).AddOperations(Operations);
         new JobTable(Deliveries, DeliveryServices, new DelayedJobs(Due, corrected)).AddOperations(Operations);
+        DeadJobs.AddOperation(Operations, metadata);
         new BacklogTable(metadata, Deliveries, environment.Time).AddOperations(Operations);
 
         TransactionStorageQuota quota = new(OverQuota, Coordinator, environment);

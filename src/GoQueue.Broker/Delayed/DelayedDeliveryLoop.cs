@@ -45,6 +45,9 @@ internal sealed class DelayedDeliveryLoop(
     /// <summary>Completes when <see cref="Now"/> is known, or never will be.</summary>
     public Task Begun => begun.Task;
 
+    /// <summary>Set before the loop starts. The mover depends on the loop.</summary>
+    public ScheduleMover? Mover { get; set; }
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         try
@@ -80,6 +83,7 @@ internal sealed class DelayedDeliveryLoop(
                     Log.ClockJumped(environment.Logger, jump, DueClock.Confirmation);
                 }
 
+                Mover?.Tick(cancellationToken);
                 long sleep = Math.Min(Poll(now).Value - now.Value, (long)LongestSleep.TotalMilliseconds);
                 await SleepAsync(looked, TimeSpan.FromMilliseconds(Math.Max(1, sleep)), cancellationToken);
             }
@@ -90,6 +94,7 @@ internal sealed class DelayedDeliveryLoop(
         }
 
         await TaskWaiting.AllAsync(Known().Select(static partition => partition.StopAsync()));
+        await (Mover?.Running ?? Task.CompletedTask);
     }
 
     /// <summary>Notifies the scheduler of a new due time. Thread-safe.</summary>

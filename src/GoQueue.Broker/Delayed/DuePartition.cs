@@ -221,7 +221,7 @@ internal sealed class DuePartition(
         foreach (RecurringSchedule schedule in recurring.IsOk ? recurring.Value.Values : [])
         {
             Recurrence recurrence = Recurrence.Of(ScheduleRules.Read(schedule.Rule.Span), out bool isZoneKnown);
-            if (isZoneKnown && !schedule.IsPaused && recurrence.Next(soon) is { } next && next < schedule.DueAt)
+            if (isZoneKnown && schedule.HasPendingRun && recurrence.Next(soon) is { } next && next < schedule.DueAt)
             {
                 PublishReceipt receipt = await partition.AppendStateAsync(
                     ScheduleRecords.RunRewound(schedule, next, UnixMillis.From(environment.Time)),

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Broker.Delayed;
 
@@ -17,8 +18,7 @@ internal static class ProducerHeader
     public const int MaxBytes = MaxChars * 4;
 
     /// <summary>Encodes the name as UTF-8; null yields an empty array.</summary>
-    public static byte[] Encode(string? name) =>
-        Encoding.UTF8.GetBytes(name is { Length: > MaxChars } ? name[..MaxChars] : name ?? string.Empty);
+    public static byte[] Encode(string? name) => Encoding.UTF8.GetBytes(BoundedText.Cut(name ?? string.Empty, MaxChars));
 
     /// <summary>Replaces each batch by one with the header.</summary>
     /// <param name="producer">If empty, the batches are unchanged.</param>

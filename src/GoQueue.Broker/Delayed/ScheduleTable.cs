@@ -32,6 +32,8 @@ internal sealed class ScheduleTable(
 
     private readonly RecurringTable recurring = new(environment, loop, schemas, full);
 
+    public RecurringTable Recurring => recurring;
+
     private UnixMillis Now => UnixMillis.From(environment.Time);
 
     public void AddOperations(OperationTable operations)

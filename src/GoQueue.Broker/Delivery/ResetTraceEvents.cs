@@ -1,6 +1,7 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
+using GoQueue.Core.Text;
 
 namespace GoQueue.Broker.Delivery;
 
@@ -19,7 +20,7 @@ internal static class ResetTraceEvents
         {
             IsForced = true,
             Group = group,
-            By = by is { Length: > MaxNameLength } ? by[..MaxNameLength] : by,
+            By = by is null ? null : BoundedText.Cut(by, MaxNameLength),
         };
         Offset from = Offset.Max(before.Start, default);
         if (to < from)

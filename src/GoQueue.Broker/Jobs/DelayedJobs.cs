@@ -25,7 +25,7 @@ internal sealed class DelayedJobs(DelayedDeliveryLoop loop, BrokerEnvironment en
     public async ValueTask<Result<(long Count, bool IsEstimate)>> CountAsync(PartitionLoop partition, GroupCursor cursor, JobReader reader)
     {
         Result<long> pending = await partition.InspectAsync(static state =>
-            state.Schedule.Count - state.Schedule.Recurring.Values.Count(static schedule => !schedule.IsPaused)
+            state.Schedule.Count - state.Schedule.Recurring.Values.Count(static schedule => schedule.HasPendingRun)
         );
         if (!pending.TryGet(out long count, out Error error))
         {

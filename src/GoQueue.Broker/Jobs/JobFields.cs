@@ -12,6 +12,9 @@ internal static class JobFields
 {
     private const int MaxTextBytes = 16 << 10;
 
+    public static Error Unexpected(TopicPartition partition) =>
+        new(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request about jobs");
+
     public static void WriteOptional(this IBufferWriter<byte> to, string? text)
     {
         to.WriteBoolean(text is not null);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using GoQueue.Broker.Delivery.Actions;
+using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
@@ -17,6 +18,12 @@ internal sealed record JobOperation(
     IReadOnlyList<IdHash> Ids
 )
 {
+    /// <summary>Bounds a response, because several jobs can have one id.</summary>
+    public const int MaxResults = 2 * JobSelection.MaxPage;
+
+    /// <summary>Whether the leader also searches the log for the ids, and not only the deduplication index.</summary>
+    public bool SearchesLog { get; init; }
+
     public static JobOperation? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
@@ -40,8 +47,9 @@ internal sealed record JobOperation(
             ids[i] = new IdHash(from.ReadUInt32(), from.ReadInt64());
         }
 
+        bool searchesLog = from.ReadBoolean();
         bool isValid = from.IsAtEnd && Enum.IsDefined(command.Action) && command.Reason is not null && !ids.Contains(IdHash.OfNext);
-        return isValid ? new JobOperation(group, command, isDryRun, offsets, ids) : null;
+        return isValid ? new JobOperation(group, command, isDryRun, offsets, ids) { SearchesLog = searchesLog } : null;
     }
 
     /// <param name="results">Each with the index of its offset or id in the request. An unknown id has no result.</param>
@@ -55,12 +63,13 @@ internal sealed record JobOperation(
             to.WriteJob(result.Job);
             to.WriteBoolean(result.IsChanged);
             to.WriteOptional(result.Detail);
+            to.WriteInt32((int)result.Error.Code);
         }
 
         return OperationReply.Of(to.WrittenMemory);
     }
 
-    public PartitionOperation ToOperation()
+    public PartitionOperation ToOperation(OperationKind kind)
     {
         ArrayBufferWriter<byte> to = new(256);
         to.WriteGuid(Group.Value);
@@ -82,18 +91,35 @@ internal sealed record JobOperation(
             to.WriteInt64(id.Low);
         }
 
-        return new PartitionOperation(OperationKind.ChangeJobs, to.WrittenMemory) { IsIdempotent = true, WaitsForOpening = true };
+        to.WriteBoolean(SearchesLog);
+        return new PartitionOperation(kind, to.WrittenMemory) { IsIdempotent = true, WaitsForOpening = true };
+    }
+
+    /// <summary>Sends the request to a partition leader. Every offset has a result, in the order of the request.</summary>
+    public async Task<Result<(int Index, JobResult Result)[]>> SendAsync(
+        IPartitionRoutes routes,
+        TopicPartition partition,
+        OperationKind kind,
+        CancellationToken cancellationToken
+    )
+    {
+        using OperationReply reply = await routes.OperateAsync(partition, ToOperation(kind), cancellationToken);
+        return reply.Error.Code != ErrorCode.None ? reply.Error
+            : ReadReply(reply.Body.Span) is { } results && results.Length >= Offsets.Count ? results
+            : JobFields.Unexpected(partition);
     }
 
     /// <summary>Returns null if the response is malformed.</summary>
-    public (int Index, JobResult Result)[]? ReadReply(ReadOnlySpan<byte> body)
+    private (int Index, JobResult Result)[]? ReadReply(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
         int count = Offsets.Count + Ids.Count;
-        (int Index, JobResult Result)[] results = new (int, JobResult)[from.ReadCount(1, count)];
+        (int Index, JobResult Result)[] results = new (int, JobResult)[from.ReadCount(1, MaxResults)];
         for (int i = 0; i < results.Length; i++)
         {
-            results[i] = (from.ReadInt32(), new JobResult(from.ReadJob(), from.ReadBoolean(), from.ReadOptional()));
+            (int index, JobResult result) = (from.ReadInt32(), new JobResult(from.ReadJob(), from.ReadBoolean(), from.ReadOptional()));
+            ErrorCode code = (ErrorCode)from.ReadInt32();
+            results[i] = (index, code == ErrorCode.None ? result : result with { Error = new Error(code, result.Detail ?? string.Empty) });
         }
 
         return from.IsAtEnd && results.All(one => (uint)one.Index < count) ? results : null;

@@ -4,6 +4,7 @@ using GoQueue.Broker.Delivery.Polling;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
@@ -12,13 +13,17 @@ using GoQueue.Metadata.Groups.Filters;
 namespace GoQueue.Broker.Jobs;
 
 /// <summary>Reads the messages of jobs for one request. It hides what the group would not receive. Not thread-safe.</summary>
-internal sealed class JobReader(GroupView partition, GroupId group, DeliveryServices services)
+internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliveryServices services)
 {
-    private readonly GroupFilter? filter = FilterScope.FilterOf(services.Image, group, partition.Partition.Topic) is { } text
+    private readonly GroupView partition = new(log, group, services);
+
+    private readonly GroupView unisolated = new(log, group, services) { IgnoresIsolation = true };
+
+    private readonly GroupFilter? filter = FilterScope.FilterOf(services.Image, group, log.Partition.Topic) is { } text
         ? GroupFilter.Parse(text).Value
         : null;
 
-    private readonly int maxFailures = services.MaxFailuresOf(partition, group);
+    private readonly int maxFailures = services.MaxFailuresOf(log, group);
 
     private readonly UnixMillis now = UnixMillis.From(services.Time);
 
@@ -27,8 +32,14 @@ internal sealed class JobReader(GroupView partition, GroupId group, DeliveryServ
 
     public bool HasFilter => filter is not null;
 
-    /// <summary>The offsets that were requested and hold a state record.</summary>
+    /// <summary>Whether scans continue after an open transaction, where the group cannot receive the messages yet.</summary>
+    public bool PassesTransactions { get; init; } = true;
+
+    /// <summary>The offsets that the last scan requested, and that hold a state record.</summary>
     public HashSet<Offset> StateRecords { get; } = [];
+
+    /// <summary>The offsets that the last scan requested, and that hold a message of an open transaction.</summary>
+    public HashSet<Offset> Uncommitted { get; } = [];
 
     /// <summary>Copies the beginning of a record.</summary>
     public static JobMessage ToMessage(in Record record, PriorityLane lane)
@@ -88,7 +99,11 @@ internal sealed class JobReader(GroupView partition, GroupId group, DeliveryServ
     /// <returns>The offset at which the scan ended early, or None.</returns>
     public async ValueTask<Result<Offset>> ScanAsync(Offset from, Func<Offset, Offset> skip, long maxBytes, Visitor visit)
     {
-        Offset end = partition.StableEnd;
+        StateRecords.Clear();
+        Uncommitted.Clear();
+        Offset stableEnd = partition.StableEnd;
+        Offset end = PassesTransactions && !services.SettingsOf(group).ReadUncommitted ? partition.HighWatermark : stableEnd;
+        UnstableLog? unstable = null;
         for (from = skip(Offset.Max(from, partition.LogStart)); from < end; from = skip(Offset.Max(from, partition.LogStart)))
         {
             if (maxBytes <= 0)
@@ -96,7 +111,16 @@ internal sealed class JobReader(GroupView partition, GroupId group, DeliveryServ
                 return from;
             }
 
-            using FetchResult read = await partition.ReadAsync(from, GroupReader.SmallestRead);
+            if (
+                from >= stableEnd
+                && unstable is null
+                && !(await partition.InspectAsync(state => new UnstableLog(state, stableEnd))).TryGet(out unstable, out Error error)
+            )
+            {
+                return error;
+            }
+
+            using FetchResult read = await (unstable is null ? partition : unisolated).ReadAsync(from, GroupReader.SmallestRead);
             if (read.Error.Code == ErrorCode.OffsetOutOfRange && partition.LogStart > from)
             {
                 continue;
@@ -109,7 +133,7 @@ internal sealed class JobReader(GroupView partition, GroupId group, DeliveryServ
 
             foreach (BufferSlice slice in read.Slices)
             {
-                if (Visit(slice.Span, from, skip, visit) is { IsNone: false } stopped)
+                if (Visit(slice.Span, new OffsetRange(from, end), unstable, skip, visit) is { IsNone: false } stopped)
                 {
                     return stopped;
                 }
@@ -135,19 +159,28 @@ internal sealed class JobReader(GroupView partition, GroupId group, DeliveryServ
         return bytes[..length].ToArray();
     }
 
-    private Offset Visit(ReadOnlySpan<byte> batches, Offset from, Func<Offset, Offset> skip, Visitor visit)
+    private Offset Visit(ReadOnlySpan<byte> batches, OffsetRange range, UnstableLog? unstable, Func<Offset, Offset> skip, Visitor visit)
     {
-        Offset wanted = from;
+        Offset wanted = range.First;
         foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches))
         {
             RecordBatchHeader header = new(batch);
-            wanted = wanted < header.BaseOffset ? skip(header.BaseOffset) : wanted;
-            for (; header.IsControl && wanted < header.NextOffset; wanted = skip(wanted.Next))
+            if (header.BaseOffset >= range.End)
             {
-                StateRecords.Add(wanted);
+                break;
             }
 
-            if (wanted >= header.NextOffset)
+            wanted = wanted < header.BaseOffset ? skip(header.BaseOffset) : wanted;
+            HashSet<Offset>? hidden =
+                header.IsControl ? StateRecords
+                : unstable?.IsOpen(header) is true ? Uncommitted
+                : null;
+            for (; hidden is not null && wanted < header.NextOffset; wanted = skip(wanted.Next))
+            {
+                hidden.Add(wanted);
+            }
+
+            if (wanted >= header.NextOffset || unstable?.IsAborted(header) is true)
             {
                 continue;
             }

@@ -25,7 +25,8 @@ internal sealed class JobRequests(
     GroupMembership membership,
     IGroupRequests groups,
     IPartitionRoutes routes,
-    DeliveryServices services
+    DeliveryServices services,
+    DeadJobs dead
 ) : IJobRequests
 {
     private const int MaxConcurrentRequests = 64;
@@ -449,29 +450,68 @@ internal sealed class JobRequests(
             async one =>
             {
                 TopicPartition partition = new(topic.Id, one.partition);
-                Result<(int Index, JobResult Result)[]> applied = await ApplyAsync(
+                JobOperation own = operation with { Offsets = [.. one.indexes.Select(i => positions[i].Offset)] };
+                Result<(int Index, JobResult Result)[]> applied = await own.SendAsync(
+                    routes,
                     partition,
-                    operation with
-                    {
-                        Offsets = [.. one.indexes.Select(i => positions[i].Offset)],
-                    },
+                    OperationKind.ChangeJobs,
                     cancellationToken
                 );
                 foreach ((int i, int position) in one.indexes.Index())
                 {
                     results[position] = applied.IsOk
                         ? applied.Value[i].Result
-                        : Failed(new Job(partition, positions[position].Offset, JobState.Unknown), applied.Error);
+                        : JobOutcomes.Failed(new Job(partition, positions[position].Offset, JobState.Unknown), applied.Error);
                 }
 
                 return applied.IsOk;
             }
         );
-        return results;
+        return await dead.CheckAsync(results, cancellationToken);
+    }
+
+    /// <summary>Searches the logs only for the ids that lead to no pending job in the deduplication indexes.</summary>
+    private async Task<JobResult[]> ApplyAsync(
+        TopicImage topic,
+        JobOperation operation,
+        IReadOnlyList<string> ids,
+        CancellationToken cancellationToken
+    )
+    {
+        JobResult[][] found = await ApplyEverywhereAsync(topic, operation, ids, cancellationToken);
+        int[] open = [.. Enumerable.Range(0, ids.Count).Where(i => JobOutcomes.NeedsSearch(found[i]))];
+        JobResult[][] searched =
+            open.Length == 0
+                ? []
+                : await ApplyEverywhereAsync(
+                    topic,
+                    operation with
+                    {
+                        SearchesLog = true,
+                    },
+                    Array.ConvertAll(open, i => ids[i]),
+                    cancellationToken
+                );
+        foreach ((int at, int i) in open.Index())
+        {
+            found[i] = searched[at];
+        }
+
+        int[] owners = [.. found.SelectMany(static (results, index) => results.Select(_ => index))];
+        ILookup<int, JobResult> current = (await dead.CheckAsync([.. found.SelectMany(static results => results)], cancellationToken))
+            .Index()
+            .ToLookup(one => owners[one.Index], static one => one.Item);
+        return
+        [
+            .. ids.SelectMany(
+                (id, index) => JobOutcomes.OfId([.. current[index]], topic.Id).Select(result => result with { MessageId = id })
+            ),
+        ];
     }
 
     /// <summary>Asks every partition, because the key of the message, which the request lacks, has chosen one.</summary>
-    private async Task<JobResult[]> ApplyAsync(
+    /// <returns>The results of each id. They include an error if a partition has not responded.</returns>
+    private async Task<JobResult[][]> ApplyEverywhereAsync(
         TopicImage topic,
         JobOperation operation,
         IReadOnlyList<string> ids,
@@ -480,33 +520,20 @@ internal sealed class JobRequests(
     {
         operation = operation with { Ids = [.. ids.Select(static id => IdHash.Of(Encoding.UTF8.GetBytes(id)))] };
         Result<(int Index, JobResult Result)[]>[] replies = await EachAsync([.. topic.PartitionIds()], partition =>
-            ApplyAsync(partition, operation, cancellationToken)
+            operation.SendAsync(routes, partition, OperationKind.ChangeJobs, cancellationToken)
         );
         ILookup<int, JobResult> found = replies
             .Where(static reply => reply.IsOk)
             .SelectMany(static reply => reply.Value)
             .ToLookup(static one => one.Index, static one => one.Result);
-        Job nowhere = new(new TopicPartition(topic.Id, new PartitionIndex(-1)), Offset.None, JobState.Unknown);
-        Error error = replies.Where(static reply => !reply.IsOk).Select(static reply => reply.Error).FirstOrDefault();
-        JobResult missing =
-            error.Code == ErrorCode.None
-                ? new(nowhere, false, "no message with this id was published within the topic's deduplication window")
-                : Failed(nowhere, error);
-        return [.. ids.SelectMany((id, index) => found[index].DefaultIfEmpty(missing).Select(result => result with { MessageId = id }))];
-    }
-
-    private static JobResult Failed(Job job, Error error) => new(job, false, error.Detail) { Error = error };
-
-    private async Task<Result<(int Index, JobResult Result)[]>> ApplyAsync(
-        TopicPartition partition,
-        JobOperation operation,
-        CancellationToken cancellationToken
-    )
-    {
-        using OperationReply reply = await routes.OperateAsync(partition, operation.ToOperation(), cancellationToken);
-        return reply.Error.Code != ErrorCode.None ? reply.Error
-            : operation.ReadReply(reply.Body.Span) is { } results && results.Length >= operation.Offsets.Count ? results
-            : Unexpected(partition);
+        JobResult[] failures =
+        [
+            .. replies
+                .Where(static reply => !reply.IsOk)
+                .Take(1)
+                .Select(reply => JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), reply.Error)),
+        ];
+        return [.. Enumerable.Range(0, ids.Count).Select(index => found[index].Concat(failures).ToArray())];
     }
 
     private async Task<Result<T>> SendAsync<T>(
@@ -520,9 +547,6 @@ internal sealed class JobRequests(
         using OperationReply reply = await routes.OperateAsync(partition, operation, cancellationToken);
         return reply.Error.Code != ErrorCode.None ? reply.Error
             : parse(reply.Body.Span) is { } parsed ? parsed
-            : Unexpected(partition);
+            : JobFields.Unexpected(partition);
     }
-
-    private static Error Unexpected(TopicPartition partition) =>
-        new(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request about jobs");
 }

@@ -13,7 +13,9 @@ using GoQueue.Core.Records;
 using GoQueue.Core.Text;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
+using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Transactions;
 
 namespace GoQueue.Broker.Jobs;
 
@@ -23,8 +25,23 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
     /// <summary>Bounds the log that one request scans.</summary>
     private const int MaxScanBytes = 4 << 20;
 
-    /// <summary>Bounds the search for a delayed message that has become due.</summary>
-    private const int MaxSearchBytes = 256 << 20;
+    /// <summary>Bounds the log that a count scans. The console repeats counts for every partition.</summary>
+    private const int MaxCountBytes = 1 << 20;
+
+    /// <summary>How long a request waits for the transactions that hold its jobs. The response to a commit can precede its marker.</summary>
+    private static readonly TimeSpan TransactionWait = TimeSpan.FromSeconds(1);
+
+    private static readonly Error NotCommitted = new(
+        ErrorCode.OffsetNotAvailable,
+        "the message belongs to an open transaction; retry when the transaction has ended"
+    );
+
+    private static readonly Error AfterTransaction = new(
+        ErrorCode.OffsetNotAvailable,
+        "an earlier transaction in the partition is open; cancel the job, or retry when the transaction has ended"
+    );
+
+    private readonly JobResolver resolver = new(services.Time);
 
     public void AddOperations(OperationTable operations)
     {
@@ -62,7 +79,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
 
     private async Task<OperationReply> CountAsync(PartitionLoop partition, JobQuery query)
     {
-        JobReader reader = ReaderOf(partition, query.Group);
+        JobReader reader = ReaderOf(partition, query);
         if (query.Selection.State == JobState.Dead)
         {
             long dead = 0;
@@ -94,12 +111,44 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         {
             IsEstimate = scheduled.IsEstimate,
         };
+        if (!await NeedsScanAsync(partition, jobs))
+        {
+            return JobQuery.Reply(counts, found.Backlog, jobs.IsThrottled);
+        }
+
+        (long ready, long throttled) = (0, 0);
+        Result<Offset> unscanned = await reader.ScanAsync(Offset.Zero, jobs.NextReady, MaxCountBytes, (in record, in _) =>
+        {
+            JobState state = jobs.Describe(record).State;
+            (ready, throttled) = (ready + (state == JobState.Waiting ? 1 : 0), throttled + (state == JobState.Throttled ? 1 : 0));
+            return true;
+        });
+        if (unscanned is { IsOk: true, Value.IsNone: true })
+        {
+            return JobQuery.Reply(counts with { Waiting = ready, Throttled = throttled }, 0, isThrottled: false);
+        }
+
+        throttled = Math.Max(throttled, parked);
+        counts = counts with { Waiting = Math.Max(ready, waiting + parked - throttled), Throttled = throttled, IsEstimate = true };
         return JobQuery.Reply(counts, found.Backlog, jobs.IsThrottled);
     }
 
+    /// <summary>
+    /// Returns whether the backlog alone cannot tell the waiting and the throttled jobs. That is so with per-key limits, with messages after
+    /// an open transaction, and with committed transactions, which may be redrives for other groups.
+    /// </summary>
+    private static async Task<bool> NeedsScanAsync(PartitionLoop partition, JobSnapshot jobs) =>
+        jobs.KeyLimits is not null
+        || partition.StableEnd < partition.HighWatermark
+        || await partition.InspectAsync(state =>
+            new GroupBacklog(state, jobs.Cursor).First(partition.LogStart, state.Transactions.EndOfCommitted)
+            < state.Transactions.EndOfCommitted
+        )
+            is not { IsOk: true, Value: false };
+
     private async Task<OperationReply> ListAsync(PartitionLoop partition, JobQuery query)
     {
-        JobReader reader = ReaderOf(partition, query.Group);
+        JobReader reader = ReaderOf(partition, query);
         JobPageBuilder page = new(query, reader);
         JobState state = query.Selection.State;
         JobSnapshot? jobs = null;
@@ -121,9 +170,9 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         Result<Offset> scanned =
             jobs is null ? await ScanDeadAsync(partition, query, reader, page.Offer)
             : !query.From.DueAt.IsNone || (state == JobState.Waiting && jobs.IsThrottled) ? Offset.None
-            : state == JobState.Waiting || (state == JobState.Throttled && jobs.IsThrottled)
+            : state == JobState.Waiting || (state == JobState.Throttled && (jobs.IsThrottled || jobs.KeyLimits is not null))
                 ? await reader.ScanAsync(query.From.Offset, jobs.NextReady, MaxScanBytes, (in record, in batch) =>
-                    page.Offer(jobs.Describe(record.Offset), record, batch.Lane)
+                    page.Offer(jobs.Describe(record), record, batch.Lane)
                 )
             : await ListCandidatesAsync(jobs, query, reader, page);
         if (!scanned.TryGet(out Offset rest, out Error error))
@@ -162,7 +211,9 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         {
             // A job keeps running after its message has expired or was compacted.
             HashSet<Offset> listed = [.. page.Jobs.Select(static job => job.Offset)];
-            page.Jobs.AddRange(offsets.Where(offset => (rest.IsNone || offset < rest) && !listed.Contains(offset)).Select(jobs.Describe));
+            page.Jobs.AddRange(
+                offsets.Where(offset => (rest.IsNone || offset < rest) && !listed.Contains(offset)).Select(offset => jobs.Describe(offset))
+            );
             page.Jobs.Sort(static (one, other) => one.Offset.CompareTo(other.Offset));
         }
 
@@ -208,43 +259,118 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         JobCommand command = operation.Command;
-        JobReader reader = ReaderOf(partition, operation.Group);
-        if (!(await ResolveAsync(partition, operation, reader)).TryGet(out List<(int Index, Offset Offset)>? targets, out Error error))
+        JobReader reader = new(partition, operation.Group, services);
+        if (
+            !(await resolver.ResolveAsync(partition, operation, some => DescribeAsync(partition, operation, reader, some))).TryGet(
+                out ResolvedJobs? resolved,
+                out Error error
+            )
+        )
         {
             return OperationReply.Refused(error);
         }
 
-        List<Offset> offsets = [.. targets.Select(static target => target.Offset).Distinct().Order()];
-        if (!(await DescribeAsync(partition, operation, reader, offsets)).TryGet(out Dictionary<Offset, Job>? jobs, out error))
+        List<Offset> offsets = [.. resolved.Targets.Select(static target => target.Offset).Distinct().Order()];
+        Result<DescribedJobs> described = await DescribeAsync(partition, operation, reader, offsets);
+        if (described.IsOk && Blocked(partition, operation, described.Value).Count > 0)
+        {
+            await AwaitTransactionsAsync(partition, leadership);
+            described = await DescribeAsync(partition, operation, reader, offsets);
+        }
+
+        if (!described.TryGet(out DescribedJobs? found, out error))
         {
             return OperationReply.Refused(error);
+        }
+
+        if (resolved.Delayed.Exists(offset => found.Jobs[offset].State == JobState.Unknown))
+        {
+            return OperationReply.Refused(JobResolver.BecameDue);
         }
 
         UnixMillis now = UnixMillis.From(services.Time);
+        Dictionary<Offset, Error> blocked = Blocked(partition, operation, found);
+        Dictionary<Offset, Job> jobs = found.Jobs.Where(one => !blocked.ContainsKey(one.Key)).ToDictionary();
         Dictionary<Offset, string?> details = jobs.ToDictionary(static one => one.Key, one => command.WhyNot(one.Value, now));
         if (command.Action != JobAction.None && !operation.IsDryRun && jobs.Count > 0)
         {
             error = await ApplyAsync(partition, leadership, operation, reader, jobs, details);
-            if (error.Code != ErrorCode.None || !(await DescribeAsync(partition, operation, reader, offsets)).TryGet(out jobs, out error))
+            if (error.Code != ErrorCode.None || !(await DescribeAsync(partition, operation, reader, offsets)).TryGet(out found, out error))
             {
                 return OperationReply.Refused(error);
             }
         }
 
         // A job that is named twice is changed once.
-        HashSet<Offset> changed = [.. offsets.Where(offset => command.Action != JobAction.None && details[offset] is null)];
-        return JobOperation.Reply([
-            .. targets.Select(target =>
+        HashSet<Offset> changed = [.. jobs.Keys.Where(offset => command.Action != JobAction.None && details[offset] is null)];
+        List<(int Index, JobResult Result)> results = [];
+        foreach ((int index, Offset offset) in resolved.Targets)
+        {
+            Job job = found.Jobs[offset];
+            results.Add(
                 (
-                    target.Index,
-                    new JobResult(
-                        jobs[target.Offset],
-                        changed.Remove(target.Offset),
-                        command.Action == JobAction.None ? null : details[target.Offset]
-                    )
+                    index,
+                    blocked.TryGetValue(offset, out error)
+                        ? JobOutcomes.Failed(job, error)
+                        : ResultOf(operation, job, changed.Remove(offset), details[offset])
                 )
+            );
+        }
+
+        return JobOperation.Reply([.. results, .. resolved.Results]);
+    }
+
+    private static JobResult ResultOf(JobOperation operation, Job job, bool isChanged, string? detail) =>
+        (operation.Command.Action, job.State, isChanged) switch
+        {
+            (JobAction.None, _, _) => new(job, false, null),
+
+            // The job runs again if the transaction aborts or fails it, so the caller must not take it for stopped.
+            (JobAction.Cancel, _, false) when detail == JobCommand.InTransaction && !operation.IsDryRun => JobOutcomes.Failed(
+                job,
+                new Error(ErrorCode.OffsetNotAvailable, detail)
             ),
-        ]);
+
+            // A full history drops the outcome of an old offset immediately, and a delayed message may be due by now.
+            (JobAction.Cancel, JobState.Settled or JobState.Unknown, true) => new(job with { State = JobState.Cancelled }, true, null),
+
+            // The transaction has committed, even if its marker has not arrived yet.
+            (JobAction.DeadLetter, not JobState.Dead, true) => new(new Job(job.Partition, job.Offset, JobState.Dead), true, null),
+            _ => new(job, isChanged, detail),
+        };
+
+    /// <summary>Returns the jobs for which the request must wait until a transaction has ended.</summary>
+    private Dictionary<Offset, Error> Blocked(PartitionLoop partition, JobOperation operation, DescribedJobs found)
+    {
+        Dictionary<Offset, Error> blocked = found.Uncommitted.ToDictionary(static offset => offset, static _ => NotCommitted);
+        Offset stableEnd = new GroupView(partition, operation.Group, services).StableEnd;
+        bool copies = operation is { Command.Action: JobAction.DeadLetter, IsDryRun: false };
+        foreach (
+            Job job in found.Jobs.Values.Where(job => copies && job.Offset >= stableEnd && !job.IsScheduled && JobOutcomes.IsPending(job))
+        )
+        {
+            blocked[job.Offset] = AfterTransaction;
+        }
+
+        return blocked;
+    }
+
+    /// <summary>Waits briefly for the end of the transactions that are open now.</summary>
+    private async Task AwaitTransactionsAsync(PartitionLoop partition, LeaderEpoch leadership)
+    {
+        long started = services.Time.GetTimestamp();
+        Result<OpenTransaction[]> open = await partition.InspectAsync(static state => state.Transactions.Open.ToArray());
+        while (
+            open is { IsOk: true, Value: [_, ..] known }
+            && partition.LeadingEpoch == leadership
+            && services.Time.GetElapsedTime(started) < TransactionWait
+        )
+        {
+            await Task.Delay(TransactionWait / 50, services.Time, CancellationToken.None);
+            open = await partition.InspectAsync(state => Array.FindAll(known, one => state.Transactions.IsOpen(one.Producer, one.Epoch)));
+        }
+
+        await partition.ConfirmStateAsync(leadership); // commits the markers; the caller checks the leadership again
     }
 
     /// <param name="details">Why each job is not changed. Updated to what has really happened.</param>
@@ -283,7 +409,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
             services.Metrics.JobsChanged(JobAction.Cancel, cancelled.Length);
             if (cancelled.Length < scheduled.Length && operation.Ids.Count > 0)
             {
-                return new Error(ErrorCode.OffsetNotAvailable, "a delayed message became due during the request; retry");
+                return JobResolver.BecameDue;
             }
 
             foreach (Offset missed in scheduled.Except(cancelled))
@@ -293,12 +419,15 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         }
 
         // Settled jobs are included, so that a retry completes a request that failed after its append.
-        GroupCursor? cursor = (
-            await partition.InspectAsync(state => state.Cursors.TryGet(operation.Group, out GroupCursor? found) ? found : null)
-        )
-            is { IsOk: true } read
-            ? read.Value
-            : null;
+        Result<(GroupCursor? Cursor, RunningJobs[] Unrestored)> read = await partition.InspectAsync(state =>
+            (state.Cursors.TryGet(operation.Group, out GroupCursor? found) ? found : null, UnrestoredOf(state, operation.Group, delivery))
+        );
+        if (!read.IsOk)
+        {
+            return read.Error;
+        }
+
+        (GroupCursor? cursor, RunningJobs[] unrestored) = read.Value;
         Offset[] stored =
         [
             .. jobs
@@ -314,7 +443,12 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
             return default;
         }
 
-        if (!(await delivery.Jobs.ApplyAsync(operation.Command, stored)).TryGet(out Dictionary<Offset, string?>? applied, out error))
+        if (
+            !(await delivery.Jobs.ApplyAsync(operation.Command, stored, unrestored)).TryGet(
+                out Dictionary<Offset, string?>? applied,
+                out error
+            )
+        )
         {
             return error;
         }
@@ -328,32 +462,36 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
     }
 
     /// <summary>Describes the job at each offset. A message that the group would not receive has finished, unless it is running.</summary>
-    private async Task<Result<Dictionary<Offset, Job>>> DescribeAsync(
+    private async Task<Result<DescribedJobs>> DescribeAsync(
         PartitionLoop partition,
         JobOperation operation,
         JobReader reader,
         List<Offset> offsets
     )
     {
-        bool hasMessages = operation.Command.Action == JobAction.None;
-        if (
-            !(await SnapshotAsync(partition, operation.Group, hasLimits: hasMessages)).TryGet(
-                out (JobSnapshot Jobs, long) found,
-                out Error error
-            )
-        )
+        Dictionary<Offset, Job> jobs = [];
+        if (offsets.Count == 0)
+        {
+            return new DescribedJobs(jobs, []);
+        }
+
+        if (!(await SnapshotAsync(partition, operation.Group, hasLimits: true)).TryGet(out (JobSnapshot Jobs, long) found, out Error error))
         {
             return error;
         }
 
-        Dictionary<Offset, Job> jobs = [];
-        Offset end = new GroupView(partition, operation.Group, services).StableEnd;
+        bool hasMessages = operation.Command.Action == JobAction.None;
+        Offset end = partition.HighWatermark;
         Result<Offset> read = await reader.ReadAsync(offsets, (in record, in batch) =>
-            jobs.TryAdd(record.Offset, reader.Complete(found.Jobs.Describe(record.Offset), record, batch.Lane, hasMessages))
+            jobs.TryAdd(record.Offset, reader.Complete(found.Jobs.Describe(record), record, batch.Lane, hasMessages))
         );
         Offset[] missing = [.. offsets.Where(offset => !jobs.ContainsKey(offset))];
         if (
             !read.TryGet(out _, out error)
+            || !(await partition.InspectAsync(state => Classify(state, missing))).TryGet(
+                out (HashSet<Offset> Hidden, Offset[] Enlisted) others,
+                out error
+            )
             || !(await delayed.FindAsync(partition, operation.Group, reader, missing, hasMessages)).TryGet(
                 out Dictionary<Offset, Job>? pending,
                 out error
@@ -363,94 +501,35 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
             return error;
         }
 
+        HashSet<Offset> uncommitted = [.. reader.Uncommitted.Concat(others.Enlisted).Where(offset => !pending.ContainsKey(offset))];
         foreach (Offset offset in missing)
         {
             Job job = found.Jobs.Describe(offset);
+            bool isNoMessage =
+                offset >= end || reader.StateRecords.Contains(offset) || others.Hidden.Contains(offset) || uncommitted.Contains(offset);
             jobs[offset] = pending.GetValueOrDefault(offset)
                 ?? (
-                    offset >= end || reader.StateRecords.Contains(offset) ? new Job(job.Partition, offset, JobState.Unknown)
-                    : job.State is JobState.Running or JobState.Cancelled or JobState.Dead ? job
+                    isNoMessage ? new Job(job.Partition, offset, JobState.Unknown)
+                    : job.State == JobState.Running || !JobOutcomes.IsPending(job) ? job
                     : new Job(job.Partition, offset, JobState.Finished)
                 );
         }
 
-        return jobs;
+        return new DescribedJobs(jobs, uncommitted);
     }
 
-    /// <summary>Returns the offsets of the request, or those of its known message ids.</summary>
-    private async Task<Result<List<(int Index, Offset Offset)>>> ResolveAsync(
-        PartitionLoop partition,
-        JobOperation operation,
-        JobReader reader
-    )
-    {
-        if (operation.Ids.Count == 0)
-        {
-            return operation.Offsets.Select(static (offset, index) => (index, offset)).ToList();
-        }
-
-        if (
-            !(await partition.InspectAsync(_ => partition.FindIds([.. operation.Ids], null))).TryGet(
-                out List<DeduplicatedMessage>? known,
-                out Error error
-            )
-        )
-        {
-            return error;
-        }
-
-        List<Offset> offsets = [.. known.Select(static one => one.Offset).Distinct().Order()];
-        if (!(await DescribeAsync(partition, operation, reader, offsets)).TryGet(out Dictionary<Offset, Job>? jobs, out error))
-        {
-            return error;
-        }
-
-        // The id of a delayed message names the record that scheduled it. Once due, the message is in a later batch.
-        Dictionary<IdHash, Offset> due = [];
-        foreach (DeduplicatedMessage one in known.Where(one => reader.StateRecords.Contains(one.Offset) || one.Offset < partition.LogStart))
-        {
-            if (!jobs[one.Offset].IsScheduled)
-            {
-                due[operation.Ids[one.Index]] = one.Offset;
-            }
-        }
-
-        Dictionary<IdHash, Offset> moved = [];
-        Result<Offset> rest =
-            due.Count == 0
-                ? Offset.None
-                : await reader.ScanAsync(
-                    due.Values.Min(),
-                    static offset => offset,
-                    MaxSearchBytes,
-                    (in record, in batch) =>
-                    {
-                        if (
-                            DeliveredMessages.TryRead(batch, out _)
-                            && RecordId.TryGet(record, out ReadOnlySpan<byte> text)
-                            && IdHash.Of(text) is var id
-                            && due.TryGetValue(id, out Offset first)
-                            && record.Offset > first
-                        )
-                        {
-                            moved.TryAdd(id, record.Offset);
-                        }
-
-                        return moved.Count < due.Count;
-                    }
-                );
-        if (!rest.IsOk || (!rest.Value.IsNone && moved.Count < due.Count))
-        {
-            return rest.IsOk
-                ? new Error(
-                    ErrorCode.PreconditionFailed,
-                    "too many messages follow the delayed message with this id: name the job by its position"
-                )
-                : rest.Error;
-        }
-
-        return known.ConvertAll(one => (one.Index, moved.GetValueOrDefault(operation.Ids[one.Index], one.Offset)));
-    }
+    /// <summary>Returns the offsets of state records and aborted messages, and those of the delayed messages of open transactions.</summary>
+    private static (HashSet<Offset> Hidden, Offset[] Enlisted) Classify(PartitionState state, Offset[] offsets) =>
+        (
+            [.. offsets.Where(offset => state.Cursors.HasNoMessages(offset, offset.Next))],
+            [
+                .. state
+                    .Transactions.Open.SelectMany(static open => open.Records)
+                    .Where(static one => one.IsDelayedMessage)
+                    .Select(static one => one.Offset)
+                    .Intersect(offsets),
+            ]
+        );
 
     /// <param name="hasLimits">Whether to tell waiting jobs from throttled ones, which can take a call to the coordinator.</param>
     private async Task<Result<(JobSnapshot Jobs, long Backlog)>> SnapshotAsync(PartitionLoop partition, GroupId group, bool hasLimits)
@@ -464,28 +543,35 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         DeliveryLimit limit = hasLimits ? await deliveries.LimitOfAsync(partition.Partition, group) : DeliveryLimit.None;
         Offset end = new GroupView(partition, group, services).StableEnd;
         GroupCursor unread = GroupCursor.At(StartOf(partition, group) == GroupStart.Latest ? end : partition.LogStart);
-        Result<(GroupCursor Cursor, long Backlog)> read = await partition.InspectAsync(state =>
+        GroupDelivery? delivery = opened.IsOk ? opened.Value : null;
+        Result<(GroupCursor Cursor, long Backlog, RunningJobs[] Unrestored)> read = await partition.InspectAsync(state =>
         {
             GroupCursor cursor = state.Cursors.TryGet(group, out GroupCursor? found) ? found : unread;
-            return (cursor, new GroupBacklog(state, cursor).Count(partition.LogStart, end));
+            return (cursor, new GroupBacklog(state, cursor).Count(partition.LogStart, end), UnrestoredOf(state, group, delivery));
         });
         if (!read.IsOk)
         {
             return read.Error;
         }
 
-        JobSnapshot jobs = opened.IsOk
-            ? opened.Value.Jobs.Snapshot(read.Value.Cursor, hasLimits)
-            : new(partition.Partition, read.Value.Cursor, partition.LogStart);
-        return (jobs with { Limit = limit }, read.Value.Backlog);
+        Func<long, Offset, DeliveryLimit>? keyLimits =
+            hasLimits && services.SettingsOf(group).HasKeyLimits() ? delivery?.Limiter.KeyLimits() : null;
+        JobSnapshot jobs = delivery?.Jobs.Snapshot(read.Value.Cursor, hasLimits, read.Value.Unrestored)
+            ?? new(partition.Partition, read.Value.Cursor, partition.LogStart);
+        return (jobs with { Limit = limit, KeyLimits = keyLimits }, read.Value.Backlog);
     }
+
+    private RunningJobs[] UnrestoredOf(PartitionState state, GroupId group, GroupDelivery? delivery) =>
+        delivery is { Before.Count: > 0 } ? UnrestoredJobs.Of(state, group, services) : [];
 
     private GroupStart StartOf(PartitionLoop partition, GroupId group) =>
         services.Image.TryGetGroup(group, out GroupImage? image)
             ? GroupPosition.StartOf(image, services.Image, partition.Partition)
             : GroupStart.Earliest;
 
-    private JobReader ReaderOf(PartitionLoop partition, GroupId group) => new(new GroupView(partition, group, services), group, services);
+    /// <summary>A redrive does not pass open transactions, so neither does the list of dead jobs.</summary>
+    private JobReader ReaderOf(PartitionLoop partition, JobQuery query) =>
+        new(partition, query.Group, services) { PassesTransactions = query.Selection.State != JobState.Dead };
 
     private delegate bool DeadJobVisitor(Job job, in Record record, PriorityLane lane);
 }

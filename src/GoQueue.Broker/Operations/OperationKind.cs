@@ -57,7 +57,7 @@ public enum OperationKind
     /// <summary>Settles for one group the messages that another group has settled. Needs format level 3.</summary>
     CopySettlements = 19,
 
-    /// <summary>Counts a group's jobs by state. This and the next two operations need format level 3.</summary>
+    /// <summary>Counts a group's jobs by state. This and the next three operations need format level 3.</summary>
     CountJobs = 40,
 
     /// <summary>Lists a group's jobs in one state.</summary>
@@ -65,6 +65,9 @@ public enum OperationKind
 
     /// <summary>Describes, retries, dead-letters or cancels single jobs of a group.</summary>
     ChangeJobs = 42,
+
+    /// <summary>Returns which messages of a dead-letter topic are neither redriven, discarded nor deleted.</summary>
+    CheckDeadLetters = 43,
 
     /// <summary>Returns a group's delivery state for individual messages.</summary>
     DescribeMessages = 85,

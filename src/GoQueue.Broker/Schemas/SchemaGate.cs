@@ -5,6 +5,7 @@ using GoQueue.Broker.Controller;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
+using GoQueue.Core.Text;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Schemas;
@@ -268,7 +269,7 @@ internal sealed class SchemaGate(BrokerEnvironment environment, IMetadataLog met
     }
 
     private static Error Mismatch(string reason) =>
-        new(ErrorCode.SchemaMismatch, reason.Length <= MaxReasonLength ? reason : reason[..MaxReasonLength] + "...");
+        new(ErrorCode.SchemaMismatch, reason.Length <= MaxReasonLength ? reason : BoundedText.Cut(reason, MaxReasonLength) + "...");
 
     /// <summary>Caches the previous message's schema, which the next message usually shares.</summary>
     private readonly record struct OpenedSchema(

@@ -23,19 +23,19 @@ internal static class JobOutput
             .Tables[0]
             .Add(
                 "jobs",
-                $"{Text(counts.Waiting)} waiting, {Text(counts.Running)} running, {Text(counts.Retrying)} retrying, {Text(counts.Delayed)} delayed, "
-                    + $"{Text(counts.Throttled)} throttled, {Text(counts.Dead)}{(counts.HasMoreDead ? "+" : string.Empty)} dead"
+                $"{Estimate(counts, counts.Waiting)} waiting, {Text(counts.Running)} running, {Text(counts.Retrying)} retrying, {Estimate(counts, counts.Delayed)} delayed, "
+                    + $"{Estimate(counts, counts.Throttled)} throttled, {Text(counts.Dead)}{(counts.HasMoreDead ? "+" : string.Empty)} dead"
             );
     }
 
     public static ResultTable Of(JobsCountResponse counts) =>
         new ResultList<TopicJobCounts>(counts.ByTopic)
             .Column("TOPIC", static one => one.Topic)
-            .RightColumn("WAITING", static one => (one.Counts.IsEstimate ? "<=" : string.Empty) + Text(one.Counts.Waiting))
+            .RightColumn("WAITING", static one => Estimate(one.Counts, one.Counts.Waiting))
             .NumberColumn("RUNNING", static one => one.Counts.Running)
             .NumberColumn("RETRYING", static one => one.Counts.Retrying)
-            .NumberColumn("DELAYED", static one => one.Counts.Delayed)
-            .NumberColumn("THROTTLED", static one => one.Counts.Throttled)
+            .RightColumn("DELAYED", static one => Estimate(one.Counts, one.Counts.Delayed))
+            .RightColumn("THROTTLED", static one => Estimate(one.Counts, one.Counts.Throttled))
             .RightColumn("DEAD", static one => Text(one.Counts.Dead) + (one.Counts.HasMoreDead ? "+" : string.Empty))
             .ToTable();
 
@@ -99,6 +99,8 @@ internal static class JobOutput
                 : isDryRun ? "would change"
                 : "changed")
             .ToTable();
+
+    private static string Estimate(JobCounts counts, long count) => (counts.IsEstimate && count > 0 ? "~" : string.Empty) + Text(count);
 
     private static string StateOf(Job job) =>
         job.Cancelling ? "running (cancelling)"

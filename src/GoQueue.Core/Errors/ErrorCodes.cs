@@ -207,11 +207,7 @@ public static class ErrorCodes
             ),
             ErrorCode.Overloaded => ("OVERLOADED", "A bounded queue is full and the request had no effect; retry with backoff.", true),
             ErrorCode.NotLeader => ("NOT_LEADER", "This node is not the leader of the partition; refresh the metadata and retry.", true),
-            ErrorCode.OffsetNotAvailable => (
-                "OFFSET_NOT_AVAILABLE",
-                "The leader does not know the end offset of the partition yet; retry.",
-                true
-            ),
+            ErrorCode.OffsetNotAvailable => ("OFFSET_NOT_AVAILABLE", "The partition leader cannot serve the request yet; retry.", true),
             ErrorCode.ShuttingDown => (
                 "SHUTTING_DOWN",
                 "The node is starting, stopping or isolated, and the request had no effect; retry later or on another node.",

@@ -35,6 +35,10 @@ public static class RestoreRecords
             .. state.Cursors.All.Select(static cursor => cursor.Key).Order().Select(group => CursorRecords.Closed(group, now)),
             .. cursors.Select(saved => CursorRestored(saved.Group, saved.Cursor, now)),
             .. keepsSchedules ? [] : state.Schedule.Recurring.Values.Select(schedule => ScheduleRecords.Deleted(schedule.Id, now)),
+            // The new leader decides again whether a schedule must move.
+            .. state
+                .Schedule.Recurring.Values.Where(schedule => keepsSchedules && schedule.IsMoving)
+                .Select(schedule => ScheduleRecords.Changed(schedule with { IsMoving = false }, now)),
         ];
         if (state.ProducerCount + state.Transactions.OpenCount > 0)
         {

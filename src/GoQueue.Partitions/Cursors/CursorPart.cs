@@ -217,7 +217,13 @@ public sealed class CursorPart : IStatePart
         {
             if (cursor.Purge!.Covers(id))
             {
-                cursors[group] = Unskip(cursors[group].Settle(batch.First, batch.End, hidden), id);
+                GroupCursor settled = cursors[group].Settle(batch.First, batch.End, hidden);
+                if (cursor.Purge.Skipped.Contains(id.Value))
+                {
+                    settled = settled with { Outcomes = settled.Outcomes.With(new(batch.First, batch.End, OutcomeKind.Cancelled)) };
+                }
+
+                cursors[group] = Unskip(settled, id);
                 purging = purging.SetItem(group, cursors[group]);
             }
         }
@@ -276,7 +282,11 @@ public sealed class CursorPart : IStatePart
         int epoch = Math.Max(ReadEpoch(ref from), known?.Epoch ?? 0);
         bool isReset = from.ReadBoolean();
         return known is null || isReset
-            ? new GroupCursor(next, epoch) { Rates = known?.Rates ?? SpentRates.None }
+            ? new GroupCursor(next, epoch)
+            {
+                Rates = known?.Rates ?? SpentRates.None,
+                Outcomes = known?.Outcomes.Below(next) ?? OutcomeHistory.None,
+            }
             : known.Commit(next, hidden) with
             {
                 Epoch = epoch,
@@ -296,6 +306,11 @@ public sealed class CursorPart : IStatePart
             }
 
             cursor = cursor?.Settle(first, end, hidden);
+        }
+
+        foreach (RangeOutcome outcome in from.IsAtEnd ? [] : RangeOutcome.Read(ref from))
+        {
+            cursor = cursor is null ? null : cursor with { Outcomes = cursor.Outcomes.With(outcome) };
         }
 
         return cursor;

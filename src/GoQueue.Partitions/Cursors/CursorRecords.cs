@@ -2,6 +2,7 @@ using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Partitions.Parts;
+using GoQueue.Partitions.Transactions;
 
 namespace GoQueue.Partitions.Cursors;
 
@@ -35,7 +36,13 @@ public static class CursorRecords
     }
 
     /// <summary>Builds the record that settles ranges, which are then never redelivered to the group.</summary>
-    public static SharedBuffer Settled(GroupId group, IReadOnlyList<OffsetRange> ranges, UnixMillis now)
+    /// <param name="outcomes">Sorted ranges among the settled ones that the group has not processed. They require format level 3.</param>
+    public static SharedBuffer Settled(
+        GroupId group,
+        IReadOnlyList<OffsetRange> ranges,
+        UnixMillis now,
+        IReadOnlyList<RangeOutcome>? outcomes = null
+    )
     {
         ArrayBufferWriter<byte> value = Begin(group);
         value.WriteInt32(ranges.Count);
@@ -45,7 +52,54 @@ public static class CursorRecords
             value.WriteInt64(range.End.Value);
         }
 
+        if (outcomes is { Count: > 0 })
+        {
+            RangeOutcome.Write(value, outcomes);
+        }
+
         return StateRecord.Write(StateRecordTypes.MessagesSettled, now, value.WrittenSpan);
+    }
+
+    /// <summary>Builds the record that settles ranges with one outcome, other than dead-lettering. Requires format level 3.</summary>
+    public static SharedBuffer Ended(GroupId group, IReadOnlyList<OffsetRange> ranges, OutcomeKind outcome, UnixMillis now) =>
+        Settled(
+            group,
+            ranges,
+            now,
+            [.. ranges.OrderBy(static one => one.First).Select(one => new RangeOutcome(one.First, one.End, outcome))]
+        );
+
+    /// <summary>Returns the messages of a group that a record of an open transaction settles or fails.</summary>
+    public static IReadOnlyList<OffsetRange> RangesOf(in EnlistedRecord record, GroupId group)
+    {
+        FieldReader from = new(record.Value.Span);
+        bool isFailure = record.Type is StateRecordTypes.MessagesFailed or StateRecordTypes.MessagesDeferred;
+        if ((!isFailure && record.Type != StateRecordTypes.MessagesSettled) || new GroupId(from.ReadGuid()) != group)
+        {
+            return [];
+        }
+
+        if (isFailure)
+        {
+            from.ReadInt64(); // the retry time
+        }
+
+        OffsetRange[] ranges = new OffsetRange[from.ReadCount(2 * sizeof(long), int.MaxValue)];
+        for (int i = 0; i < ranges.Length; i++)
+        {
+            ranges[i] = new OffsetRange(new Offset(from.ReadNumber()), new Offset(from.ReadNumber()));
+            if (isFailure)
+            {
+                from.ReadInt32(); // the number of failures
+            }
+
+            if (record.Type == StateRecordTypes.MessagesDeferred && from.ReadBoolean())
+            {
+                FailedMessages.ReadDetails(ref from);
+            }
+        }
+
+        return from.IsBroken ? [] : ranges;
     }
 
     /// <summary>Builds the record for failed messages, which all share one redelivery time.</summary>

@@ -11,7 +11,7 @@ namespace GoQueue.Partitions.Cursors;
 /// </summary>
 internal static class CursorSection
 {
-    public const short Version = 4;
+    public const short Version = 5;
 
     private const int StretchSize = 8 + 8 + 8;
     private const int CursorSize = 16 + 8 + 4 + 4 + 4;
@@ -79,6 +79,11 @@ internal static class CursorSection
             {
                 DelayedPurge.WriteIds(to, purge.Skipped);
             }
+
+            if (version > 4)
+            {
+                cursor.Outcomes.Write(to);
+            }
         }
     }
 
@@ -119,6 +124,11 @@ internal static class CursorSection
                 cursor = cursor with { Purge = purge with { Skipped = [.. DelayedPurge.ReadIds(ref from)] } };
             }
 
+            if (version > 4)
+            {
+                cursor = cursor with { Outcomes = OutcomeHistory.Read(ref from) };
+            }
+
             cursors.Add(group, cursor);
             previous = group;
         }
@@ -127,7 +137,8 @@ internal static class CursorSection
     }
 
     private static short VersionOf(GroupCursor cursor) =>
-        cursor.Purge is { Skipped.Count: > 0 } || cursor.Failed.Any(static run => run.HasDetails) ? Version
+        !cursor.Outcomes.IsEmpty ? Version
+        : cursor.Purge is { Skipped.Count: > 0 } || cursor.Failed.Any(static run => run.HasDetails) ? (short)4
         : cursor.Rates.Count > 0 || cursor.Filter != default ? (short)3
         : !cursor.Leases.IsEmpty || cursor.Purge is not null || cursor.Lost > 0 ? (short)2
         : (short)1;

@@ -46,6 +46,9 @@ public sealed record GroupCursor
 
     public AppliedFilter Filter { get; internal init; }
 
+    /// <summary>How the settled messages ended that the group has not processed. Empty below format level 3.</summary>
+    public OutcomeHistory Outcomes { get; internal init; } = OutcomeHistory.None;
+
     /// <summary>Returns the cursor of a group that has settled exactly the messages below an offset.</summary>
     public static GroupCursor At(Offset start) => new(start, 0);
 

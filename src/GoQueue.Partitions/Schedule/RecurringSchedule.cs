@@ -34,6 +34,26 @@ public sealed record RecurringSchedule(
     /// <summary>Identifies the latest manual run, so that a retry of its request publishes nothing; 0 for none.</summary>
     public long ManualRunId { get; init; }
 
+    /// <summary>Whether the creator named the partition for a keyed message, so that the schedule does not follow its key.</summary>
+    public bool IsPinned { get; init; }
+
+    /// <summary>Whether the schedule is being handed over to the partition of its key, which publishes the next run.</summary>
+    public bool IsMoving { get; init; }
+
+    public bool HasPendingRun => !IsPaused && !IsMoving;
+
     /// <summary>Whether the schedule needs format level 3.</summary>
-    public bool HasStatus => IsPaused || !LastRun.IsNone || ManualRunId != 0;
+    public bool HasStatus => Status != ScheduleStatus.None;
+
+    public ScheduleStatus Status => new(IsPaused, IsPinned, IsMoving, LastRun, ManualRunId);
+
+    public RecurringSchedule With(in ScheduleStatus status) =>
+        this with
+        {
+            IsPaused = status.IsPaused,
+            IsPinned = status.IsPinned,
+            IsMoving = status.IsMoving,
+            LastRun = status.LastRun,
+            ManualRunId = status.ManualRunId,
+        };
 }

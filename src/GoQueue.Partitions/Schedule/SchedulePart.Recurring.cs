@@ -45,7 +45,12 @@ public sealed partial class SchedulePart
         UnixMillis dueAt = new(from.ReadNumber());
         UnixMillis waitsUntil = new(from.ReadNumber());
         UnixMillis ranAt = from.IsAtEnd ? UnixMillis.None : new UnixMillis(from.ReadNumber());
-        if (!from.IsBroken && Recurring.TryGetValue(id, out RecurringSchedule? schedule) && schedule.DueAt == known && !schedule.IsPaused)
+        if (
+            !from.IsBroken
+            && Recurring.TryGetValue(id, out RecurringSchedule? schedule)
+            && schedule.DueAt == known
+            && schedule.HasPendingRun
+        )
         {
             Set(
                 schedule with
@@ -67,7 +72,12 @@ public sealed partial class SchedulePart
         long id = from.ReadNumber();
         UnixMillis known = new(from.ReadNumber());
         UnixMillis dueAt = new(from.ReadNumber());
-        if (!from.IsBroken && Recurring.TryGetValue(id, out RecurringSchedule? schedule) && schedule.DueAt == known && !schedule.IsPaused)
+        if (
+            !from.IsBroken
+            && Recurring.TryGetValue(id, out RecurringSchedule? schedule)
+            && schedule.DueAt == known
+            && schedule.HasPendingRun
+        )
         {
             FollowClock();
             Remove(schedule.Run);
@@ -90,24 +100,25 @@ public sealed partial class SchedulePart
         return !from.IsBroken;
     }
 
-    /// <summary>Sets the status of a schedule. Pausing removes its pending runs, and resuming adds the next one.</summary>
+    /// <summary>Sets the status of a schedule. Pausing or moving it removes its pending runs, and resuming adds the next one.</summary>
     private bool TryChange(ref FieldReader from)
     {
         string name = from.ReadName(MaxNameLength);
         UnixMillis dueAt = new(from.ReadNumber());
         RecurringSchedule? known = Recurring.Values.LastOrDefault(schedule => schedule.Name == name);
-        RecurringSchedule? changed = ReadStatus(ref from, known);
-        if (from.IsBroken || known is null || changed is null)
+        ScheduleStatus status = ScheduleStatus.Read(ref from);
+        if (from.IsBroken || known is null)
         {
             return !from.IsBroken;
         }
 
-        if (changed.IsPaused && !known.IsPaused)
+        RecurringSchedule changed = known.With(status);
+        if (known.HasPendingRun && !changed.HasPendingRun)
         {
             RemoveRuns(known);
             changed = changed with { Run = ScheduleKeys.BeforeFirst, RunBefore = ScheduleKeys.BeforeFirst };
         }
-        else if (known.IsPaused && !changed.IsPaused)
+        else if (changed.HasPendingRun && !known.HasPendingRun)
         {
             FollowClock();
             changed = changed with { DueAt = dueAt, Run = Wait(dueAt, known.Id, known.Batch) };
@@ -128,17 +139,6 @@ public sealed partial class SchedulePart
 
     private static bool HasStatus(ImmutableSortedDictionary<long, RecurringSchedule> recurring) =>
         recurring.Values.Any(static schedule => schedule.HasStatus);
-
-    private static RecurringSchedule? ReadStatus(ref FieldReader from, RecurringSchedule? schedule)
-    {
-        (bool isPaused, UnixMillis lastRun, long runId) = (from.ReadBoolean(), new UnixMillis(from.ReadInt64()), from.ReadInt64());
-        if (lastRun < UnixMillis.None)
-        {
-            from.Break();
-        }
-
-        return schedule is null ? null : schedule with { IsPaused = isPaused, LastRun = lastRun, ManualRunId = runId };
-    }
 
     private PendingKey Wait(UnixMillis dueAt, Offset id, ReadOnlyMemory<byte> batch)
     {
@@ -167,7 +167,7 @@ public sealed partial class SchedulePart
 
             if (hasStatus)
             {
-                ScheduleRecords.WriteStatus(to, schedule);
+                schedule.Status.Write(to);
             }
         }
     }
@@ -186,8 +186,8 @@ public sealed partial class SchedulePart
             PendingKey run = new(runAt, runAt < 0 ? from.ReadInt64() : from.ReadNumber());
             PendingKey before = new(from.ReadInt64(), from.ReadInt64());
             RecurringSchedule schedule = new(id, name, rule, batch, dueAt, run, before);
-            schedule = version > 1 ? ReadStatus(ref from, schedule)! : schedule;
-            if (from.IsBroken || id.Value <= last || (schedule.IsPaused ? run != ScheduleKeys.BeforeFirst : run.First < 0))
+            schedule = version > 1 ? schedule.With(ScheduleStatus.Read(ref from)) : schedule;
+            if (from.IsBroken || id.Value <= last || (schedule.HasPendingRun ? run.First < 0 : run != ScheduleKeys.BeforeFirst))
             {
                 from.Break();
                 return;

@@ -53,7 +53,7 @@ public sealed partial class SchedulePart : IStatePart
 
     short IStatePart.WrittenVersion => HasStatus(Recurring) ? (short)2 : (short)1;
 
-    bool IStatePart.IsUnused => Entries.IsUnused && cancelled.Count == 0 && (scheduledCount, deliveredCount) == (0, 0);
+    bool IStatePart.IsUnused => Entries.IsUnused && Recurring.IsEmpty && cancelled.Count == 0 && (scheduledCount, deliveredCount) == (0, 0);
 
     PendingSeals? IStatePart.Pending => Entries;
 

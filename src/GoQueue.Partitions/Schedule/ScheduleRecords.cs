@@ -57,6 +57,20 @@ public static class ScheduleRecords
         return from.IsBroken ? IdHash.None : id;
     }
 
+    /// <summary>Returns the batch of the delayed message that a state record schedules, also in a transaction. Empty for other records.</summary>
+    public static ReadOnlySpan<byte> MessageOf(in Record record)
+    {
+        if (!ControlRecordKey.TryRead(record.Key, out ControlRecordKey key))
+        {
+            return default;
+        }
+
+        FieldReader from = new(record.Value);
+        short type = key.Type == StateRecordTypes.Enlisted ? from.ReadInt16() : key.Type;
+        from.ReadInt64(); // the due time
+        return type == StateRecordTypes.MessageScheduled ? from.ReadBlob(int.MaxValue) : default;
+    }
+
     /// <summary>Builds the record that reschedules a message.</summary>
     public static SharedBuffer Moved(in ScheduledMessage message, UnixMillis dueAt, UnixMillis now)
     {
@@ -72,14 +86,16 @@ public static class ScheduleRecords
         StateRecord.Write(StateRecordTypes.MessageCancelled, now, Cancellation(message).WrittenSpan);
 
     /// <summary>A recurring schedule and its first run; the offset of the record is its id.</summary>
-    /// <param name="replaced">A schedule to delete in the same batch, and therefore atomically. The new schedule keeps its status.</param>
+    /// <param name="replaced">A schedule to delete in the same batch, and therefore atomically.</param>
+    /// <param name="status">Null keeps the status of the replaced schedule.</param>
     public static SharedBuffer Created(
         string name,
         ReadOnlySpan<byte> rule,
         UnixMillis dueAt,
         ReadOnlySpan<byte> batch,
         UnixMillis now,
-        RecurringSchedule? replaced = null
+        RecurringSchedule? replaced = null,
+        ScheduleStatus? status = null
     )
     {
         using RecordBatchBuilder builder = new();
@@ -97,9 +113,9 @@ public static class ScheduleRecords
             builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.ScheduleDeleted), value.WrittenSpan, int.MaxValue);
         }
 
-        if (replaced is { HasStatus: true })
+        if ((status ?? replaced?.Status) is { } kept && kept != ScheduleStatus.None)
         {
-            AppendStatus(builder, replaced with { DueAt = dueAt }, now);
+            AppendStatus(builder, name, dueAt, kept, now);
         }
 
         return builder.Build();
@@ -147,13 +163,13 @@ public static class ScheduleRecords
         return StateRecord.Write(StateRecordTypes.ScheduleDeleted, now, value.WrittenSpan);
     }
 
-    /// <summary>Builds the record that pauses or resumes a schedule. Requires format level 3.</summary>
+    /// <summary>Builds the record that changes the status of a schedule. Requires format level 3.</summary>
     /// <param name="changed">The schedule with its new status and, if it is resumed, its next run.</param>
     public static SharedBuffer Changed(RecurringSchedule changed, UnixMillis now)
     {
         using RecordBatchBuilder builder = new();
         builder.Reset(isControl: true);
-        AppendStatus(builder, changed, now);
+        AppendStatus(builder, changed.Name, changed.DueAt, changed.Status, now);
         return builder.Build();
     }
 
@@ -169,7 +185,7 @@ public static class ScheduleRecords
         value.WriteUInt32(0);
         value.WriteInt64(0);
         builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.MessageScheduled), value.WrittenSpan, int.MaxValue);
-        AppendStatus(builder, changed, now);
+        AppendStatus(builder, changed.Name, changed.DueAt, changed.Status, now);
         return builder.Build();
     }
 
@@ -181,20 +197,13 @@ public static class ScheduleRecords
         return new Offset(from.ReadInt64());
     }
 
-    internal static void WriteStatus(IBufferWriter<byte> to, RecurringSchedule schedule)
-    {
-        to.WriteBoolean(schedule.IsPaused);
-        to.WriteInt64(schedule.LastRun.Value);
-        to.WriteInt64(schedule.ManualRunId);
-    }
-
     /// <summary>The record names the schedule, because a replacement does not know its id before the append.</summary>
-    private static void AppendStatus(RecordBatchBuilder builder, RecurringSchedule schedule, UnixMillis now)
+    private static void AppendStatus(RecordBatchBuilder builder, string name, UnixMillis dueAt, in ScheduleStatus status, UnixMillis now)
     {
-        ArrayBufferWriter<byte> value = new(32 + schedule.Name.Length);
-        value.WriteName(schedule.Name);
-        value.WriteInt64(schedule.DueAt.Value);
-        WriteStatus(value, schedule);
+        ArrayBufferWriter<byte> value = new(32 + name.Length);
+        value.WriteName(name);
+        value.WriteInt64(dueAt.Value);
+        status.Write(value);
         builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.ScheduleChanged), value.WrittenSpan, int.MaxValue);
     }
 

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Partitions.Parts;
 
 namespace GoQueue.Partitions.Transactions;
 
@@ -6,4 +7,7 @@ namespace GoQueue.Partitions.Transactions;
 /// <param name="Offset">The record's offset, which also identifies anything that it creates.</param>
 /// <param name="Type">The type of the wrapped record.</param>
 /// <param name="Time">The leader's clock when it decided.</param>
-public readonly record struct EnlistedRecord(Offset Offset, short Type, UnixMillis Time, ReadOnlyMemory<byte> Value);
+public readonly record struct EnlistedRecord(Offset Offset, short Type, UnixMillis Time, ReadOnlyMemory<byte> Value)
+{
+    public bool IsDelayedMessage => Type == StateRecordTypes.MessageScheduled;
+}

@@ -57,6 +57,9 @@ public sealed class TransactionPart : IStatePart
     /// <summary>The last stable offsets. Thread-safe.</summary>
     public StableOffsets Stable => stable;
 
+    /// <summary>No committed transaction has a message at or after this offset, unless an earlier transaction is still open.</summary>
+    public Offset EndOfCommitted => changedAt;
+
     short IStatePart.Section => SectionNumber;
 
     short IStatePart.SectionVersion => TransactionSection.Version;

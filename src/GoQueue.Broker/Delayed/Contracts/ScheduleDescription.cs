@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed;
 
@@ -22,4 +23,6 @@ public sealed record ScheduleDescription(
 
     /// <summary>When the schedule last published its message; None if that is not known.</summary>
     public UnixMillis LastRun { get; init; } = UnixMillis.None;
+
+    internal ScheduleStatus Status { get; init; } = ScheduleStatus.None;
 }

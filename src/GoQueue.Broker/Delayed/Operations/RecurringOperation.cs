@@ -3,6 +3,7 @@ using System.Text;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Core.Records;
 using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed.Operations;
@@ -16,6 +17,12 @@ internal sealed record RecurringOperation(string Name, ScheduleRule Rule, ReadOn
     /// <summary>Whether a different schedule with the same name is replaced. Encoded in the operation kind.</summary>
     public bool Replaces { get; init; }
 
+    /// <summary>The status of a new schedule. An existing schedule takes only the pin from it. Requires format level 3 unless it is None.</summary>
+    public ScheduleStatus Status { get; init; } = ScheduleStatus.None;
+
+    /// <summary>The next run of a schedule that another partition hands over; otherwise None. Requires format level 3.</summary>
+    public UnixMillis InheritedRun { get; init; } = UnixMillis.None;
+
     /// <summary>Encodes the request as an idempotent operation.</summary>
     public PartitionOperation ToOperation()
     {
@@ -24,6 +31,12 @@ internal sealed record RecurringOperation(string Name, ScheduleRule Rule, ReadOn
         to.WriteBlob(ScheduleRules.Write(Rule));
         to.WriteBlob(Batch.Span);
         to.WriteBlob(Producer.Span);
+        if (Status != ScheduleStatus.None || !InheritedRun.IsNone)
+        {
+            Status.Write(to);
+            to.WriteInt64(InheritedRun.Value);
+        }
+
         return new PartitionOperation(Replaces ? OperationKind.UpsertSchedule : OperationKind.CreateSchedule, to.WrittenMemory)
         {
             IsIdempotent = true,
@@ -41,7 +54,17 @@ internal sealed record RecurringOperation(string Name, ScheduleRule Rule, ReadOn
         {
             Producer = from.ReadBlob(ProducerHeader.MaxBytes).ToArray(),
         };
-        return from.IsAtEnd ? operation : null;
+        if (from.IsAtEnd)
+        {
+            return operation;
+        }
+
+        operation = operation with { Status = ScheduleStatus.Read(ref from), InheritedRun = new UnixMillis(from.ReadInt64()) };
+        bool isValid =
+            !operation.Status.IsMoving
+            && operation.InheritedRun >= UnixMillis.None
+            && operation.InheritedRun.Value <= DeliveredMessages.LatestDue;
+        return from.IsAtEnd && isValid ? operation : null;
     }
 }
 
@@ -83,8 +106,7 @@ internal readonly record struct RecurringQuery(string Name)
         // Only a cluster at format level 3 has such schedules, so older nodes never receive these fields.
         foreach (RecurringSchedule schedule in schedules.Any(static one => one.HasStatus) ? schedules : [])
         {
-            to.WriteBoolean(schedule.IsPaused);
-            to.WriteInt64(schedule.LastRun.Value);
+            schedule.Status.Write(to);
         }
 
         return OperationReply.Of(to.WrittenMemory);
@@ -111,12 +133,13 @@ internal readonly record struct RecurringQuery(string Name)
         bool hasStatus = !from.IsAtEnd;
         for (int i = 0; hasStatus && i < schedules.Length; i++)
         {
-            bool isPaused = from.ReadBoolean();
+            ScheduleStatus status = ScheduleStatus.Read(ref from);
             schedules[i] = schedules[i] with
             {
-                IsPaused = isPaused,
-                LastRun = new UnixMillis(from.ReadInt64()),
-                NextRun = isPaused ? UnixMillis.None : schedules[i].NextRun,
+                Status = status,
+                IsPaused = status.IsPaused,
+                LastRun = status.LastRun,
+                NextRun = status.IsPaused ? UnixMillis.None : schedules[i].NextRun,
             };
         }
 

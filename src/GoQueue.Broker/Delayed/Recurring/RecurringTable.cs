@@ -5,6 +5,7 @@ using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Schemas;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed.Recurring;
@@ -16,6 +17,10 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
     private const int MaxMessageBytes = 64 << 10;
 
     private readonly SemaphoreSlim gate = new(1, 1); // one lock suffices: schedules are few and rarely change
+    private long keyedWrites;
+
+    /// <summary>Counts the writes of schedules with a key. A request with outdated metadata can store one that has to move.</summary>
+    public long KeyedWrites => Interlocked.Read(ref keyedWrites);
 
     private UnixMillis Now => UnixMillis.From(environment.Time);
 
@@ -24,6 +29,11 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
 
     public async ValueTask<OperationReply> CreateAsync(PartitionLoop partition, RecurringOperation operation)
     {
+        if (!operation.InheritedRun.IsNone)
+        {
+            return await TakeOverAsync(partition, operation);
+        }
+
         if (!(await ScheduleTable.ValidateAsync(partition, schemas, operation.Batch)).TryGet(out ReadOnlyMemory<byte> batch, out Error bad))
         {
             return OperationReply.Refused(bad);
@@ -82,6 +92,11 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
                 return await CommittedAsync(partition, leadership, RecurringQuery.Reply([], hasMessages: false));
             }
 
+            if (schedules[0].IsMoving)
+            {
+                return OperationReply.Refused(ScheduleRouting.Moving(name));
+            }
+
             PublishReceipt receipt = await partition.AppendStateAsync(ScheduleRecords.Deleted(schedules[0].Id, Now), leadership);
             return receipt.IsOk ? RecurringQuery.Reply(schedules, hasMessages: false) : OperationReply.Refused(receipt.Error);
         }
@@ -107,12 +122,97 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
         }
     }
 
+    /// <summary>Stops the schedules whose keys have left the partition. Returns all such schedules once their marks are committed.</summary>
+    public async Task<Result<RecurringSchedule[]>> MarkMovingAsync(PartitionLoop partition, TopicImage topic)
+    {
+        Result<RecurringSchedule[]> found = await FindMovingAsync(partition, topic);
+        if (found is not { IsOk: true, Value.Length: > 0 })
+        {
+            return found;
+        }
+
+        await gate.WaitAsync();
+        try
+        {
+            return await loop.WhileSuspendedAsync(partition, () => MarkMovingLockedAsync(partition, topic));
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
+
+    private static Task<Result<RecurringSchedule[]>> FindMovingAsync(PartitionLoop partition, TopicImage topic) =>
+        partition.InspectAsync(state =>
+            state
+                .Schedule.Recurring.Values.Where(one =>
+                    ScheduleRouting.MustMove(topic, partition.Partition.Partition, one.Status, one.Batch.Span)
+                )
+                .ToArray()
+        );
+
+    private async Task<Result<RecurringSchedule[]>> MarkMovingLockedAsync(PartitionLoop partition, TopicImage topic)
+    {
+        LeaderEpoch leadership = partition.LeadingEpoch;
+        if (
+            !(await FindMovingAsync(partition, topic)).TryGet(out RecurringSchedule[]? schedules, out Error error)
+            || !(await partition.InspectAsync(static state => state.Schedule.Delivered)).TryGet(out PendingKey delivered, out error)
+        )
+        {
+            return error;
+        }
+
+        foreach (RecurringSchedule schedule in schedules.Where(static one => !one.IsMoving))
+        {
+            // A handover carries one run, so the second pending run of a failed leader is delivered first.
+            error =
+                schedule.RunBefore > delivered
+                    ? ScheduleRouting.Moving(schedule.Name)
+                    : (await partition.AppendStateAsync(ScheduleRecords.Changed(schedule with { IsMoving = true }, Now), leadership)).Error;
+            if (error.Code != ErrorCode.None)
+            {
+                return error;
+            }
+        }
+
+        error = await partition.ConfirmStateAsync(leadership);
+        return error.Code == ErrorCode.None ? schedules : error;
+    }
+
+    /// <summary>Stores a schedule that another partition hands over. Schemas and quotas were checked when it was created.</summary>
+    private async Task<OperationReply> TakeOverAsync(PartitionLoop partition, RecurringOperation operation)
+    {
+        await gate.WaitAsync();
+        try
+        {
+            LeaderEpoch leadership = partition.LeadingEpoch;
+            if (!(await KnownAsync(partition, operation.Name)).TryGet(out RecurringSchedule[]? known, out Error error))
+            {
+                return OperationReply.Refused(error);
+            }
+
+            // A marked copy is about to be deleted here, so it cannot replace the sender's.
+            return known is [{ IsMoving: true }, ..] ? OperationReply.Refused(ScheduleRouting.Moving(operation.Name))
+                : known.Length > 0 ? await CommittedAsync(partition, leadership, RecurringQuery.Reply(known, hasMessages: false))
+                : await StoreAsync(partition, leadership, operation, operation.InheritedRun, replaced: null);
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
+
     private async Task<OperationReply> ControlLockedAsync(PartitionLoop partition, ScheduleControl control)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
         if (!(await KnownAsync(partition, control.Name)).TryGet(out RecurringSchedule[]? schedules, out Error error))
         {
             return OperationReply.Refused(error);
+        }
+
+        if (schedules is [{ IsMoving: true }, ..])
+        {
+            return OperationReply.Refused(ScheduleRouting.Moving(control.Name));
         }
 
         UnixMillis now = Now;
@@ -179,7 +279,17 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
         byte[] rule = ScheduleRules.Write(operation.Rule);
         if (Array.Find(known, schedule => schedule.Name == operation.Name) is { } same)
         {
-            if (same.Rule.Span.SequenceEqual(rule) && IsSameMessage(ProducerHeader.Split(same.Batch).Batch.Span, operation.Batch.Span))
+            if (same.IsMoving)
+            {
+                return OperationReply.Refused(ScheduleRouting.Moving(same.Name));
+            }
+
+            bool keepsPin = !operation.Replaces || same.IsPinned == operation.Status.IsPinned;
+            if (
+                keepsPin
+                && same.Rule.Span.SequenceEqual(rule)
+                && IsSameMessage(ProducerHeader.Split(same.Batch).Batch.Span, operation.Batch.Span)
+            )
             {
                 return await CommittedAsync(partition, leadership, RecurringQuery.Reply([same], hasMessages: true));
             }
@@ -253,17 +363,19 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
     {
         byte[] rule = ScheduleRules.Write(operation.Rule);
         ReadOnlyMemory<byte> batch = ProducerHeader.AddTo(operation.Batch, operation.Producer.Span);
+        ScheduleStatus status = replaced is null ? operation.Status : replaced.Status with { IsPinned = operation.Status.IsPinned };
         PublishReceipt receipt = await partition.AppendStateAsync(
-            ScheduleRecords.Created(operation.Name, rule, first, batch.Span, Now, replaced),
+            ScheduleRecords.Created(operation.Name, rule, first, batch.Span, Now, replaced, status),
             leadership
         );
         loop.Expect(partition, first); // even if the outcome is unknown, the record may be stored
-        RecurringSchedule made = new(receipt.BaseOffset, operation.Name, rule, batch, first, default, default)
+        if (ScheduleRouting.KeyOf(batch.Span) is not null)
         {
-            IsPaused = replaced?.IsPaused ?? false,
-            LastRun = replaced?.LastRun ?? UnixMillis.None,
-        };
-        return receipt.IsOk ? RecurringQuery.Reply([made], hasMessages: true) : OperationReply.Refused(receipt.Error);
+            Interlocked.Increment(ref keyedWrites);
+        }
+
+        RecurringSchedule stored = new(receipt.BaseOffset, operation.Name, rule, batch, first, default, default);
+        return receipt.IsOk ? RecurringQuery.Reply([stored.With(status)], hasMessages: true) : OperationReply.Refused(receipt.Error);
     }
 
     /// <summary>Returns the response once the state it reports is committed and so survives a leader change.</summary>

@@ -46,9 +46,9 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         CancellationToken cancellationToken
     )
     {
-        if (ScheduleName.Validate(name) is { } wrongName)
+        if ((ScheduleName.Validate(name) ?? await CheckNotMovingAsync(topic, name, cancellationToken)) is { } rejected)
         {
-            return wrongName;
+            return rejected;
         }
 
         if (!(await ListAsync(topic, cancellationToken)).TryGet(out ScheduleDescription[]? all, out Error unknown))
@@ -67,7 +67,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             return wrongRule;
         }
 
-        // An existing schedule stays in its partition when partitions are added.
+        // An existing schedule without a key stays in its partition when partitions are added.
         PartitionIndex home = partition
             ?? all.FirstOrDefault(known => known.Name == name)?.Partition
             ?? ChoosePartition(topic, name, batch.Span);
@@ -82,7 +82,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
                 );
         }
 
-        RecurringOperation operation = OperationOf(name, meant, batch.Span);
+        RecurringOperation operation = OperationOf(name, meant, partition, batch.Span, ScheduleStatus.None);
         Result<ScheduleDescription> stored = await StoreAsync(new TopicPartition(topic.Id, home), operation, cancellationToken);
         return stored.IsOk ? await ReconcileAsync(topic, stored.Value, operation, isUpsert) : stored;
     }
@@ -96,9 +96,9 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         CancellationToken cancellationToken
     )
     {
-        if (ScheduleName.Validate(name) is { } wrongName)
+        if ((ScheduleName.Validate(name) ?? await CheckNotMovingAsync(topic, name, cancellationToken)) is { } rejected)
         {
-            return wrongName;
+            return rejected;
         }
 
         Result<ScheduleDescription[]> found = await QueryAsync(topic, name, OperationKind.ListSchedules, cancellationToken);
@@ -126,11 +126,12 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             return error;
         }
 
-        byte[]? key = KeyOf(batch.Span);
-        PartitionIndex home = partition
-            ?? existing.FirstOrDefault(old => KeyOf(old.Batch.Span).AsSpan().SequenceEqual(key))?.Partition
-            ?? ChoosePartition(topic, name, batch.Span);
-        RecurringOperation operation = OperationOf(name, meant, batch.Span) with { Replaces = true };
+        byte[]? key = ScheduleRouting.KeyOf(batch.Span);
+        ScheduleDescription? staying = existing.FirstOrDefault(old =>
+            ScheduleRouting.KeyOf(old.Batch.Span).AsSpan().SequenceEqual(key) && !ScheduleRouting.HasLeft(topic, old.Partition, key)
+        );
+        PartitionIndex home = partition ?? staying?.Partition ?? ChoosePartition(topic, name, batch.Span);
+        RecurringOperation operation = OperationOf(name, meant, partition, batch.Span, existing[0].Status) with { Replaces = true };
         Result<ScheduleDescription> stored = await ReplaceAsync(new TopicPartition(topic.Id, home), operation, existing, cancellationToken);
         return stored.IsOk ? await ReconcileAsync(topic, stored.Value, operation, isUpsert: true) : stored;
     }
@@ -139,7 +140,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
     {
         Result<ScheduleDescription[]> found = await QueryAsync(topic, string.Empty, OperationKind.ListSchedules, cancellationToken);
         return found.TryGet(out ScheduleDescription[]? schedules, out Error error)
-            ? schedules.OrderBy(static schedule => schedule.Name, StringComparer.Ordinal).ToArray()
+            ? WithoutHandedOver(schedules).OrderBy(static schedule => schedule.Name, StringComparer.Ordinal).ToArray()
             : error;
     }
 
@@ -151,18 +152,24 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         }
 
         Result<ScheduleDescription[]> found = await QueryAsync(topic, name, OperationKind.ListSchedules, cancellationToken);
+        if (found is { IsOk: true, Value: [] } && ScheduleRouting.HasAddedPartitions(topic))
+        {
+            // The schedule may have moved between the responses of its two partitions.
+            found = await QueryAsync(topic, name, OperationKind.ListSchedules, cancellationToken);
+        }
+
         return found.TryGet(out ScheduleDescription[]? schedules, out Error error)
             ? schedules.Length > 0
-                ? schedules[0]
+                ? WithoutHandedOver(schedules).First()
                 : Unknown(topic, name)
             : error;
     }
 
     public async ValueTask<Error> DeleteAsync(TopicImage topic, string name, CancellationToken cancellationToken)
     {
-        if (ScheduleName.Validate(name) is { } wrong)
+        if ((ScheduleName.Validate(name) ?? await CheckNotMovingAsync(topic, name, cancellationToken)) is { } rejected)
         {
-            return wrong;
+            return rejected;
         }
 
         Result<ScheduleDescription[]> found = await QueryAsync(topic, name, OperationKind.DeleteSchedule, cancellationToken);
@@ -181,9 +188,16 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         CancellationToken cancellationToken
     )
     {
-        if (formats.Require(FormatLevel.Three) is { } tooEarly)
+        if (
+            (
+                formats.Require(FormatLevel.Three)
+                ?? ScheduleName.Validate(name)
+                ?? await CheckNotMovingAsync(topic, name, cancellationToken)
+            ) is
+            { } rejected
+        )
         {
-            return tooEarly;
+            return rejected;
         }
 
         if (!(await GetAsync(topic, name, cancellationToken)).TryGet(out ScheduleDescription? known, out Error error))
@@ -220,6 +234,25 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         }
 
         return runs.ToArray();
+    }
+
+    /// <summary>A schedule is briefly in two partitions while it moves.</summary>
+    private static IEnumerable<ScheduleDescription> WithoutHandedOver(ScheduleDescription[] schedules) =>
+        schedules.Where(one => !one.Status.IsMoving || !schedules.Any(other => other.Name == one.Name && !other.Status.IsMoving));
+
+    /// <summary>A change waits until <see cref="ScheduleMover"/> has moved the schedule, so that the change reaches its only copy.</summary>
+    private async ValueTask<Error?> CheckNotMovingAsync(TopicImage topic, string name, CancellationToken cancellationToken)
+    {
+        if (!ScheduleRouting.HasAddedPartitions(topic) || formats.Require(FormatLevel.Three) is not null)
+        {
+            return null;
+        }
+
+        Result<ScheduleDescription[]> found = await QueryAsync(topic, name, OperationKind.ListSchedules, cancellationToken);
+        return !found.IsOk ? found.Error
+            : found.Value.Any(one => ScheduleRouting.MustMove(topic, one.Partition, one.Status, one.Batch.Span))
+                ? ScheduleRouting.Moving(name)
+            : null;
     }
 
     private async Task<Result<ScheduleDescription[]>> ControlAsync(
@@ -262,15 +295,6 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         if (!stored.IsOk || moved.Length == 0)
         {
             return stored;
-        }
-
-        if (
-            Array.Exists(moved, static old => old.IsPaused)
-            && await ControlAsync(home, new ScheduleControl(operation.Name, ScheduleAction.Pause, 0), CancellationToken.None)
-                is { IsOk: false } unpaused
-        )
-        {
-            return unpaused.Error;
         }
 
         foreach (ScheduleDescription old in moved)
@@ -351,26 +375,27 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             : error;
     }
 
-    private RecurringOperation OperationOf(string name, ScheduleRule rule, ReadOnlySpan<byte> batch) =>
-        new(name, rule, WithScheduleHeader(batch, name)) { Producer = ProducerHeader.Encode(producer) };
+    /// <param name="named">The partition that the request names.</param>
+    /// <param name="status">The status of the existing schedule, which a copy in another partition keeps.</param>
+    private RecurringOperation OperationOf(
+        string name,
+        ScheduleRule rule,
+        PartitionIndex? named,
+        ReadOnlySpan<byte> batch,
+        in ScheduleStatus status
+    )
+    {
+        bool isPinned = named is not null && ScheduleRouting.KeyOf(batch) is not null && formats.Require(FormatLevel.Three) is null;
+        return new(name, rule, WithScheduleHeader(batch, name))
+        {
+            Producer = ProducerHeader.Encode(producer),
+            Status = status with { IsPinned = isPinned, IsMoving = false },
+        };
+    }
 
     /// <summary>Chooses the partition by message key, or by schedule name if there is no key.</summary>
     private static PartitionIndex ChoosePartition(TopicImage topic, string name, ReadOnlySpan<byte> batch) =>
-        topic.PartitionOf(KeyOf(batch) ?? Encoding.ASCII.GetBytes(name));
-
-    private static byte[]? KeyOf(ReadOnlySpan<byte> batch)
-    {
-        using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out _);
-        foreach (Record record in reader)
-        {
-            if (!record.KeyIsNull)
-            {
-                return record.Key.ToArray();
-            }
-        }
-
-        return null;
-    }
+        topic.PartitionOf(ScheduleRouting.KeyOf(batch) ?? Encoding.ASCII.GetBytes(name));
 
     /// <summary>Adds the schedule name header to the message.</summary>
     private static byte[] WithScheduleHeader(ReadOnlySpan<byte> batch, string name)

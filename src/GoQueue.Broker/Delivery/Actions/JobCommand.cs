@@ -9,16 +9,20 @@ namespace GoQueue.Broker.Delivery.Actions;
 /// <param name="GroupName">Written into dead letters.</param>
 internal sealed record JobCommand(JobAction Action, JobState Expected, string GroupName, string? Reason)
 {
+    public const string InTransaction = "an open transaction is settling the job; retry when the transaction has ended";
+
     /// <summary>Returns why the action leaves a job unchanged, or null if it changes the job.</summary>
     public string? WhyNot(Job job, UnixMillis now) =>
         (Action, job) switch
         {
             (_, { State: JobState.Unknown }) => "no job has this position; a delayed message gets a new offset when it is due",
             (_, { State: JobState.Finished }) => "the job has finished",
+            (_, { State: JobState.Failed }) => "the job has failed permanently and is not in the dead-letter queue",
+            (_, { State: JobState.Settled }) => "the job has ended; the broker no longer knows how",
             (_, { State: JobState.Cancelled } or { Run.IsCancelling: true }) => "the job is already cancelled",
             (_, { State: JobState.Dead }) => "the job is dead-lettered: redrive or discard its dead letter",
             _ when Expected != JobState.Unknown && Ready(job.State) != Ready(Expected) => "the job has left the selected state",
-            (_, { Run.Consumer: "" }) => "an open transaction is settling the job",
+            (_, { Run.Consumer: "" }) => InTransaction,
             (JobAction.Cancel, _) => null,
             (_, { State: JobState.Running }) => "the job is running: it can only be cancelled",
             (JobAction.Retry, { IsScheduled: true }) =>

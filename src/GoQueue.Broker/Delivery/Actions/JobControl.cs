@@ -26,6 +26,7 @@ internal sealed class JobControl
     private static readonly TimeSpan WaitInterval = TimeSpan.FromMilliseconds(5);
 
     private static readonly Error Busy = new(ErrorCode.OffsetNotAvailable, "another request is changing the jobs; retry");
+    private static readonly Error Reloaded = new(ErrorCode.OutcomeUnknown, "the group's state was reloaded during the action; retry");
 
     private readonly DeliveryState state;
     private readonly Lock gate;
@@ -64,7 +65,8 @@ internal sealed class JobControl
     private JobMarks Marks => state.Marks ??= new JobMarks();
 
     /// <summary>Combines the leases with a cursor. Takes time in proportion to the leases and, if requested, the parked messages.</summary>
-    public JobSnapshot Snapshot(GroupCursor cursor, bool hasParked)
+    /// <param name="unrestored">See <see cref="UnrestoredJobs"/>.</param>
+    public JobSnapshot Snapshot(GroupCursor cursor, bool hasParked, RunningJobs[] unrestored)
     {
         RunningJobs[] running;
         OffsetRange[] parked;
@@ -75,11 +77,11 @@ internal sealed class JobControl
             [
                 .. state.Leases.Within(Offset.Zero, DeliveryState.NeverReached).Select(ToRunning),
                 .. open.Withheld.Select(Withheld),
+                .. unrestored,
             ];
             parked = hasParked && state.Leases.Keys is { } keys ? [.. keys.AllParked()] : [];
             snapshot = new(partition.Partition, cursor, partition.LogStart)
             {
-                Outcomes = state.Outcomes.ToArray(),
                 Cancelling = new HashSet<Offset>(state.Marks?.Cancelling ?? []),
             };
         }
@@ -90,13 +92,18 @@ internal sealed class JobControl
 
         // The transaction may have ended a moment ago.
         RunningJobs Withheld(OffsetRange range) =>
-            new(cursor.IsSettled(range.First) ? range with { End = range.First } : range, 0, new JobRun(string.Empty, -1, -1, null, false));
+            RunningJobs.InTransaction(cursor.IsSettled(range.First) ? range with { End = range.First } : range);
     }
 
     /// <summary>Applies an action. After an error, some jobs may have been changed.</summary>
     /// <param name="messages">Distinct offsets of messages that the group can receive, or that are leased.</param>
+    /// <param name="unrestored">See <see cref="UnrestoredJobs"/>.</param>
     /// <returns>For each message, why it was not changed, or null.</returns>
-    public async Task<Result<Dictionary<Offset, string?>>> ApplyAsync(JobCommand command, IReadOnlyList<Offset> messages)
+    public async Task<Result<Dictionary<Offset, string?>>> ApplyAsync(
+        JobCommand command,
+        IReadOnlyList<Offset> messages,
+        RunningJobs[] unrestored
+    )
     {
         using DeliveryUsage.Pin pin = state.Usage.Hold();
         if (partition.CheckEnoughReplicas() is { } tooFew)
@@ -113,7 +120,7 @@ internal sealed class JobControl
         {
             Dictionary<Offset, string?> results = [];
             List<MessageRun> stopped = [];
-            Error error = await WaitUntilAsync(() => TryDecideRunning(command, messages, results, stopped))
+            Error error = await WaitUntilAsync(() => TryDecideRunning(command, messages, unrestored, results, stopped))
                 ? await ChangeAsync(command, messages, results, stopped)
                 : Busy;
             return error.Code == ErrorCode.None ? results : error;
@@ -150,7 +157,7 @@ internal sealed class JobControl
             new OffsetRange(lease.First, lease.End),
             lease.History.Deliveries,
             new JobRun(
-                lease.Consumer.Length > 0 ? lease.Consumer : "unnamed",
+                RunningJobs.NameOf(lease.Consumer),
                 lease.StartedAt is { } start ? (long)(state.Now - start).TotalMilliseconds : -1,
                 lease.ExpiresAt == TimeSpan.MaxValue ? -1 : (long)Math.Max(0, (lease.ExpiresAt - state.Now).TotalMilliseconds),
                 lease.Progress,
@@ -185,11 +192,12 @@ internal sealed class JobControl
     private bool TryDecideRunning(
         JobCommand command,
         IReadOnlyList<Offset> messages,
+        RunningJobs[] unrestored,
         Dictionary<Offset, string?> results,
         List<MessageRun> stopped
     )
     {
-        JobSnapshot now = Snapshot(GroupCursor.At(Offset.Zero), hasParked: false);
+        JobSnapshot now = Snapshot(GroupCursor.At(Offset.Zero), hasParked: false, unrestored);
         List<Offset> resting = [.. messages.Where(message => now.RunningAt(message) is null).Order()];
         if (Overlaps(settler.Settling.Concat(ender.Moving), resting))
         {
@@ -202,7 +210,7 @@ internal sealed class JobControl
             if (results[message] is null)
             {
                 Marks.Cancel(message);
-                Record(command, new MessageRun(message, 1, new DeliveryAttempts(now.RunningAt(message)!.Attempt, 0)));
+                Trace(command, new MessageRun(message, 1, new DeliveryAttempts(now.RunningAt(message)!.Attempt, 0)));
             }
 
             if (command.Action == JobAction.Cancel && Marks.IsCancelling(message))
@@ -226,9 +234,9 @@ internal sealed class JobControl
             return error;
         }
 
-        JobSnapshot snapshot = Snapshot(read.Cursor, hasParked: false);
+        JobSnapshot snapshot = Snapshot(read.Cursor, hasParked: false, []);
         List<Job> chosen = [];
-        foreach (Job job in messages.Where(message => !results.ContainsKey(message)).Order().Select(snapshot.Describe))
+        foreach (Job job in messages.Where(message => !results.ContainsKey(message)).Order().Select(message => snapshot.Describe(message)))
         {
             results[job.Offset] = command.WhyNot(job, state.Wall);
             if (results[job.Offset] is null)
@@ -288,13 +296,12 @@ internal sealed class JobControl
             return error;
         }
 
-        error = await AppendAsync(CursorRecords.Settled(state.Group, RangesOf(jobs.Select(static job => job.Offset)), state.Wall));
-        lock (gate)
+        error = await AppendAsync(
+            CursorRecords.Ended(state.Group, RangesOf(jobs.Select(static job => job.Offset)), OutcomeKind.Cancelled, state.Wall)
+        );
+        foreach (Job job in error.Code == ErrorCode.None ? jobs : [])
         {
-            foreach (Job job in error.Code == ErrorCode.None ? jobs : [])
-            {
-                Record(command, RunOf(job));
-            }
+            Trace(command, RunOf(job));
         }
 
         return error;
@@ -330,35 +337,27 @@ internal sealed class JobControl
             services.Metrics.DeadLetters(1);
             activity.DeadLettered(1);
             state.Tracer.Failed(TraceStep.DeadLettered, run, reason);
-            lock (gate)
-            {
-                state.Outcomes.Add(run, JobState.Dead);
-            }
         }
 
         return error;
 
-        async ValueTask<Error> SettleAsync(ProducerIdentity transaction)
+        async ValueTask<Error> SettleAsync(ProducerIdentity transaction, IReadOnlyList<RangeOutcome> outcomes)
         {
-            SharedBuffer settled = CursorRecords.Settled(state.Group, RangesOf([job.Offset]), state.Wall);
+            SharedBuffer settled = CursorRecords.Settled(state.Group, RangesOf([job.Offset]), state.Wall, outcomes);
             Error stored = await AppendAsync(TransactionRecords.Enlisted(transaction.Id, transaction.Epoch, settled));
             lock (gate)
             {
                 moving[job.Offset] = transaction; // after the append, so that the partition state knows the transaction
-            }
 
-            return stored;
+                // A successor that was loaded before the append does not know the claim, and may have leased the job.
+                return isAbandoned && stored.Code == ErrorCode.None ? Reloaded : stored;
+            }
         }
     }
 
     private static MessageRun RunOf(Job job) => new(job.Offset, 1, new DeliveryAttempts(job.Attempts, job.Attempts));
 
-    /// <summary>Records a cancellation. The caller holds the gate.</summary>
-    private void Record(JobCommand command, in MessageRun run)
-    {
-        state.Outcomes.Add(run, JobState.Cancelled);
-        state.Tracer.Failed(TraceStep.Discarded, run, command.Reason);
-    }
+    private void Trace(JobCommand command, in MessageRun cancelled) => state.Tracer.Failed(TraceStep.Discarded, cancelled, command.Reason);
 
     /// <summary>Makes retried jobs due, and lets polls pass the settled ones that would block their keys until their backoff ends.</summary>
     private void EndBackoffs(JobCommand command, IReadOnlyList<Offset> messages, JobSnapshot before)
@@ -396,7 +395,7 @@ internal sealed class JobControl
         Offset[] ended;
         lock (gate)
         {
-            JobSnapshot? now = Marks.Cancelling.Count > 0 ? Snapshot(GroupCursor.At(Offset.Zero), hasParked: false) : null;
+            JobSnapshot? now = Marks.Cancelling.Count > 0 ? Snapshot(GroupCursor.At(Offset.Zero), hasParked: false, []) : null;
             ended = [.. Marks.Cancelling.Where(message => now!.RunningAt(message) is null)];
         }
 
@@ -407,7 +406,10 @@ internal sealed class JobControl
         }
 
         List<OffsetRange> unsettled = RangesOf(ended.Where(message => !cursor.IsSettled(message)));
-        Error error = unsettled.Count == 0 ? default : await AppendAsync(CursorRecords.Settled(state.Group, unsettled, state.Wall));
+        Error error =
+            unsettled.Count == 0
+                ? default
+                : await AppendAsync(CursorRecords.Ended(state.Group, unsettled, OutcomeKind.Cancelled, state.Wall));
         if (error.Code == ErrorCode.None && (await AdoptAsync()).Code == ErrorCode.None)
         {
             lock (gate)
@@ -474,9 +476,7 @@ internal sealed class JobControl
                 Marks.Adopt(read.Cursor, read.End);
             }
 
-            return isAbandoned && error.Code == ErrorCode.None
-                ? new Error(ErrorCode.OutcomeUnknown, "the group's state was reloaded during the action; retry")
-                : error;
+            return isAbandoned && error.Code == ErrorCode.None ? Reloaded : error;
         }
     }
 

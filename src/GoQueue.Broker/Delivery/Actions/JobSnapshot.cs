@@ -1,11 +1,13 @@
 using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Actions;
 
-/// <summary>The states of a group's jobs in one partition at one moment. Immutable. It does not know which offsets hold a message.</summary>
+/// <summary>The states of a group's jobs in one partition at one moment. It does not know which offsets hold a message.</summary>
 /// <param name="Start">The log start offset.</param>
 internal sealed record JobSnapshot(TopicPartition Partition, GroupCursor Cursor, Offset Start)
 {
@@ -15,7 +17,8 @@ internal sealed record JobSnapshot(TopicPartition Partition, GroupCursor Cursor,
     /// <summary>The messages that wait for a per-key limit, sorted by offset.</summary>
     public OffsetRange[] Parked { get; init; } = [];
 
-    public (OffsetRange Range, JobState State)[] Outcomes { get; init; } = [];
+    /// <summary>Null unless the group has per-key limits. See <see cref="DeliveryLimiter.KeyLimits"/>.</summary>
+    public Func<long, Offset, DeliveryLimit>? KeyLimits { get; init; }
 
     public IReadOnlySet<Offset> Cancelling { get; init; } = new HashSet<Offset>();
 
@@ -25,6 +28,20 @@ internal sealed record JobSnapshot(TopicPartition Partition, GroupCursor Cursor,
     /// <summary>Whether a group-wide limit holds back every message that is otherwise ready.</summary>
     public bool IsThrottled =>
         Limit is DeliveryLimit.Rate or DeliveryLimit.Concurrency or DeliveryLimit.Coordinator or DeliveryLimit.KeyBacklog;
+
+    /// <summary>Describes a message. Its key decides whether it is throttled before a poll has parked it.</summary>
+    public Job Describe(in Record record)
+    {
+        Job job = Describe(record.Offset);
+        bool isLimited = KeyLimits is not null && !record.KeyIsNull && job.State is JobState.Waiting or JobState.Throttled;
+        return isLimited && KeyLimits!(KeyId.Of(record.Key), record.Offset) is not DeliveryLimit.None and var limit
+            ? job with
+            {
+                State = JobState.Throttled,
+                Limit = limit,
+            }
+            : job;
+    }
 
     /// <summary>Describes the message at an offset.</summary>
     public Job Describe(Offset message)
@@ -39,7 +56,7 @@ internal sealed record JobSnapshot(TopicPartition Partition, GroupCursor Cursor,
 
         if (isCancelled || message < Start || Cursor.IsSettled(message))
         {
-            return new Job(Partition, message, isCancelled ? JobState.Cancelled : OutcomeOf(message));
+            return isCancelled ? new Job(Partition, message, JobState.Cancelled) : Ended(message);
         }
 
         if (failure is { } known)
@@ -139,10 +156,19 @@ internal sealed record JobSnapshot(TopicPartition Partition, GroupCursor Cursor,
 
     private bool IsParked(Offset message) => Parked.AsSpan().BinarySearch(new Position(message)) >= 0;
 
-    private JobState OutcomeOf(Offset message) =>
-        Array.FindLastIndex(Outcomes, one => one.Range.First <= message && message < one.Range.End) is >= 0 and var at
-            ? Outcomes[at].State
-            : JobState.Finished;
+    /// <summary>A dead job has the position of its copy, because only the dead-letter topic knows whether the copy is still pending.</summary>
+    private Job Ended(Offset message) =>
+        Cursor.Outcomes.Find(message) switch
+        {
+            null => new Job(Partition, message, JobState.Finished),
+            { Kind: OutcomeKind.DeadLettered } dead => new Job(Partition, message, JobState.Dead)
+            {
+                DeadLetter = (dead.DeadLetters, dead.CopyOf(message)),
+            },
+            { Kind: OutcomeKind.Cancelled } => new Job(Partition, message, JobState.Cancelled),
+            { Kind: OutcomeKind.Failed } => new Job(Partition, message, JobState.Failed),
+            _ => new Job(Partition, message, JobState.Settled),
+        };
 
     private readonly record struct Position(Offset Message) : IComparable<OffsetRange>, IComparable<RunningJobs>
     {
@@ -156,4 +182,11 @@ internal sealed record JobSnapshot(TopicPartition Partition, GroupCursor Cursor,
 }
 
 /// <summary>Consecutive messages of one lease.</summary>
-internal sealed record RunningJobs(OffsetRange Range, int Attempt, JobRun Run);
+internal sealed record RunningJobs(OffsetRange Range, int Attempt, JobRun Run)
+{
+    public static RunningJobs InTransaction(OffsetRange range) =>
+        new(range, 0, new JobRun(string.Empty, -1, -1, null, IsCancelling: false));
+
+    /// <summary>The empty name is reserved for a transaction.</summary>
+    public static string NameOf(string consumer) => consumer.Length > 0 ? consumer : "unnamed";
+}

@@ -207,7 +207,7 @@ internal sealed class DeadLetterBatcher(
         public async Task<Error> SettleAsync(ProducerIdentity transaction)
         {
             IsSettling = true;
-            return await Messages.SettleAsync(transaction);
+            return await Messages.SettleAsync(transaction, Messages.Outcomes());
         }
     }
 }

@@ -113,7 +113,8 @@ internal sealed class DeadLetters(
             return unrecorded;
         }
 
-        messages.Missing = run.Count;
+        messages.BeginCopying();
+        List<Offset> originals = []; // of the copies in the builder
         using RecordBatchBuilder copies = new();
         PriorityLane lane = default;
         for (Offset next = run.First; next < run.End; )
@@ -134,7 +135,8 @@ internal sealed class DeadLetters(
                     copies.Reset(lane: lane, isTransactional: true);
                 }
 
-                isFull = batchLane != lane || !TryCopy(copies, batch, ref next, run.End, origin, target.Settings.MaxMessageBytes);
+                isFull =
+                    batchLane != lane || !TryCopy(copies, originals, batch, ref next, run.End, origin, target.Settings.MaxMessageBytes);
             }
             else
             {
@@ -144,12 +146,18 @@ internal sealed class DeadLetters(
             if (copies.Count > 0 && (isFull || next >= run.End))
             {
                 PublishRequest request = new(to, copies.Build(transaction.Id, transaction.Epoch, -1), Acks.All);
-                if (await routes().PublishAsync(request) is { IsOk: false } rejected)
+                PublishReceipt stored = await routes().PublishAsync(request);
+                if (!stored.IsOk)
                 {
-                    return rejected.Error;
+                    return stored.Error;
                 }
 
-                messages.Missing -= copies.Count;
+                foreach ((int index, Offset original) in originals.Index())
+                {
+                    messages.Copied(original, to, stored.BaseOffset + index);
+                }
+
+                originals.Clear();
                 copies.Reset();
             }
         }
@@ -176,8 +184,8 @@ internal sealed class DeadLetters(
     private DeadLetterBatcher BatcherOf(TopicPartition partition) =>
         batchers.GetOrAdd(
             partition,
-            static (id, parts) => new DeadLetterBatcher(id, parts.Letters, parts.Transactions, parts.Metadata),
-            (Letters: this, Transactions: transactions, Metadata: metadata)
+            static (id, parts) => new DeadLetterBatcher(id, parts.DeadLetters, parts.Transactions, parts.Metadata),
+            (DeadLetters: this, Transactions: transactions, Metadata: metadata)
         );
 
     /// <summary>
@@ -265,6 +273,7 @@ internal sealed class DeadLetters(
     /// </summary>
     private static bool TryCopy(
         RecordBatchBuilder copies,
+        List<Offset> originals,
         ReadOnlySpan<byte> batch,
         ref Offset next,
         Offset end,
@@ -276,11 +285,14 @@ internal sealed class DeadLetters(
         using RecordBatchReader reader = RecordBatchReader.Open(header.IsControl ? [] : batch, RecordReadLimits.Default, out _);
         foreach (Record record in reader)
         {
+            if (record.Offset < next || record.Offset >= end)
+            {
+                continue;
+            }
+
             int limit = copies.Count == 0 ? int.MaxValue : maxBytes;
             if (
-                record.Offset >= next
-                && record.Offset < end
-                && !copies.TryAppend(
+                !copies.TryAppend(
                     origin.Now,
                     record.Key,
                     record.KeyIsNull,
@@ -294,6 +306,8 @@ internal sealed class DeadLetters(
                 next = record.Offset;
                 return false;
             }
+
+            originals.Add(record.Offset);
         }
 
         next = header.NextOffset;

@@ -2,6 +2,7 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.DeadLettering;
 
@@ -22,9 +23,49 @@ internal interface IDeadLetters
 /// <summary>Messages that one group dead-letters.</summary>
 /// <param name="Group">The group name.</param>
 /// <param name="Reason">The reason recorded in the dead-lettered messages.</param>
-/// <param name="SettleAsync">Settles them as a part of the transaction.</param>
-internal sealed record DeadLetterRun(MessageRun Run, string Group, string Reason, Func<ProducerIdentity, ValueTask<Error>> SettleAsync)
+/// <param name="SettleAsync">Settles them as a part of the transaction, with their <see cref="Outcomes"/>.</param>
+internal sealed record DeadLetterRun(
+    MessageRun Run,
+    string Group,
+    string Reason,
+    Func<ProducerIdentity, IReadOnlyList<RangeOutcome>, ValueTask<Error>> SettleAsync
+)
 {
+    private readonly List<RangeOutcome> copies = [];
+
     /// <summary>How many of the messages no longer existed when they were copied.</summary>
-    public int Missing { get; set; }
+    public int Missing => Run.Count - (int)copies.Sum(static range => range.End - range.First);
+
+    /// <summary>Forgets the copies of an aborted transaction.</summary>
+    public void BeginCopying() => copies.Clear();
+
+    /// <summary>Records a stored copy. Call in offset order.</summary>
+    public void Copied(Offset message, TopicPartition target, Offset copy)
+    {
+        RangeOutcome next = new(message, message.Next, OutcomeKind.DeadLettered) { DeadLetters = target, FirstCopy = copy };
+        if (copies is [.., var last] && last.IsContinuedBy(next))
+        {
+            copies[^1] = last with { End = next.End };
+        }
+        else
+        {
+            copies.Add(next);
+        }
+    }
+
+    /// <summary>Returns where each message was copied to, in offset order. A missing message has failed without a copy.</summary>
+    public List<RangeOutcome> Outcomes()
+    {
+        List<RangeOutcome> outcomes = [];
+        Offset next = Run.First;
+        foreach (RangeOutcome copied in copies)
+        {
+            outcomes.AddRange([new(next, copied.First, OutcomeKind.Failed), copied]);
+            next = copied.End;
+        }
+
+        outcomes.Add(new(next, Run.End, OutcomeKind.Failed));
+        outcomes.RemoveAll(static range => range.First == range.End);
+        return outcomes;
+    }
 }

@@ -60,9 +60,6 @@ internal sealed class DeliveryState
     /// <summary>Null until an operator acts on a job. Guarded by <see cref="Gate"/>.</summary>
     public JobMarks? Marks { get; set; }
 
-    /// <summary>Guarded by <see cref="Gate"/>.</summary>
-    public RecentOutcomes Outcomes { get; } = new();
-
     public DeliveryUsage Usage { get; } = new();
 
     public DeliveryTracer Tracer { get; }

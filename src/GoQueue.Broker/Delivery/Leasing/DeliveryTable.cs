@@ -275,7 +275,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
     }
 
     /// <summary>Returns the delivery for a request about single jobs. Errors: UnknownGroup if there is no offset and no start.</summary>
-    /// <param name="start">Set for an action, which also waits for the transactions that were open when the delivery was loaded.</param>
+    /// <param name="start">Set for an action, which gives the group an offset if it has none.</param>
     internal async ValueTask<Result<GroupDelivery>> OpenForJobsAsync(ILeaderPartition partition, GroupId group, GroupStart? start)
     {
         Result<GroupDelivery> opened = await OpenAsync(partition, group, start, 0);
@@ -286,9 +286,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
 
         if (await delivery.MustAwaitOthersAsync())
         {
-            return start is null
-                ? opened
-                : new Error(ErrorCode.OffsetNotAvailable, "the new partition leader is waiting for open transactions");
+            return opened; // see UnrestoredJobs
         }
 
         Drop((partition.Partition, group), delivery);

@@ -221,6 +221,23 @@ internal sealed class DeliveryLimiter(
         return (await ExchangeAsync(0)).Limit;
     }
 
+    /// <summary>Returns a function that tells which per-key limit holds back a message, whether or not a poll has scanned the message.</summary>
+    public Func<long, Offset, DeliveryLimit> KeyLimits()
+    {
+        lock (gate)
+        {
+            AdvanceKeys();
+        }
+
+        return (key, message) =>
+        {
+            lock (gate)
+            {
+                return leases.Keys?.LimitOf(leases.Resolve(key), message) ?? DeliveryLimit.None;
+            }
+        };
+    }
+
     /// <summary>Stops all exchanges, which would overwrite the counts of the delivery's successor. The caller holds the gate.</summary>
     public void Abandon() => isAbandoned = true;
 

@@ -54,8 +54,10 @@ internal sealed class MessageEnder(
     /// <summary>The messages that are being dead-lettered or discarded. The caller holds the gate.</summary>
     public IEnumerable<OffsetRange> Moving => moving;
 
+    private bool StoresOutcomes => services.Image.Level >= FormatLevel.Three;
+
     /// <summary>Settles cancelled messages whose leases have ended, and releases their keys.</summary>
-    public ValueTask<Error> EndCancelledAsync(List<MessageRun> runs) => CommitSettlementAsync(runs, TimeSpan.Zero);
+    public ValueTask<Error> EndCancelledAsync(List<MessageRun> runs) => CommitSettlementAsync(runs, TimeSpan.Zero, OutcomeKind.Cancelled);
 
     public ValueTask<Error> AcknowledgeAsync(List<MessageRun> runs)
     {
@@ -152,9 +154,10 @@ internal sealed class MessageEnder(
     }
 
     /// <summary>Appends the settlement and waits for the commit. After that, no leader redelivers the messages.</summary>
-    private async ValueTask<Error> CommitSettlementAsync(List<MessageRun> runs, TimeSpan rest)
+    /// <param name="outcome">Null for messages that are acknowledged or skipped.</param>
+    private async ValueTask<Error> CommitSettlementAsync(List<MessageRun> runs, TimeSpan rest, OutcomeKind? outcome = null)
     {
-        Error error = await state.Settlements.AppendAsync(runs);
+        Error error = await (outcome is { } kind && StoresOutcomes ? AppendOutcomeAsync(runs, kind) : state.Settlements.AppendAsync(runs));
         if (error.Code != ErrorCode.None)
         {
             await RequeueAsync(runs, rest); // The record may still commit, which the next leader will see. This leader can only redeliver.
@@ -169,6 +172,12 @@ internal sealed class MessageEnder(
         }
 
         return error;
+    }
+
+    private async ValueTask<Error> AppendOutcomeAsync(List<MessageRun> runs, OutcomeKind outcome)
+    {
+        List<OffsetRange> ranges = runs.ConvertAll(static run => new OffsetRange(run.First, run.End));
+        return (await partition.AppendStateAsync(CursorRecords.Ended(state.Group, ranges, outcome, state.Wall), state.Leadership)).Error;
     }
 
     /// <summary>Settles messages that retention is due to delete, and counts them as retention would.</summary>
@@ -214,7 +223,7 @@ internal sealed class MessageEnder(
         if (!DeadLetters(end))
         {
             state.Tracer.Failed(TraceStep.Discarded, run, reason);
-            return await CommitSettlementAsync([run], TimeSpan.Zero);
+            return await CommitSettlementAsync([run], TimeSpan.Zero, end == Settlement.Expire ? null : OutcomeKind.Failed);
         }
 
         (TimeSpan pause, Error cause) = CurrentBackoff();
@@ -229,10 +238,15 @@ internal sealed class MessageEnder(
         bool isSettling = false;
         int isRecorded = 0;
         MessageRun told = run with { History = run.History with { Failures = run.History.FailureCount } };
-        Error moved = await services.DeadLetters.MoveAsync(partition, new DeadLetterRun(told, groupName, reason, transaction =>
+        Error moved = await services.DeadLetters.MoveAsync(partition, new DeadLetterRun(told, groupName, reason, (transaction, outcomes) =>
             {
                 isSettling = true;
-                SharedBuffer settled = CursorRecords.Settled(state.Group, [new OffsetRange(run.First, run.End)], state.Wall);
+                SharedBuffer settled = CursorRecords.Settled(
+                    state.Group,
+                    [new OffsetRange(run.First, run.End)],
+                    state.Wall,
+                    StoresOutcomes ? outcomes : null
+                );
                 return open.EnlistAsync(transaction, [run], settled, reason: reason, rest: rest, deadLettered: RecordDeadLetters);
             }));
         if (moved.Code == ErrorCode.None)
@@ -259,11 +273,6 @@ internal sealed class MessageEnder(
             if (Interlocked.Exchange(ref isRecorded, 1) == 0)
             {
                 services.Metrics.DeadLetters(run.Count);
-                lock (gate)
-                {
-                    state.Outcomes.Add(run, JobState.Dead);
-                }
-
                 activity.DeadLettered(run.Count);
                 state.Tracer.Failed(TraceStep.DeadLettered, run, reason);
             }

@@ -53,7 +53,10 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
 
     public ImmutableSortedDictionary<GroupId, GroupCursor> PurgingCursors => partition.PurgingCursors;
 
-    private bool ReadsUncommitted => services.SettingsOf(group).ReadUncommitted;
+    /// <summary>Overrides the group's isolation level, for a reader that hides open and aborted transactions itself.</summary>
+    public bool IgnoresIsolation { get; init; }
+
+    private bool ReadsUncommitted => IgnoresIsolation || services.SettingsOf(group).ReadUncommitted;
 
     public string? CheckEnoughReplicas() => partition.CheckEnoughReplicas();
 

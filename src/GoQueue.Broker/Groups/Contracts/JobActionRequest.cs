@@ -28,7 +28,7 @@ public sealed record JobResult(Job Job, bool IsChanged, string? Detail)
     /// <summary>The id with which the request named the job.</summary>
     public string? MessageId { get; init; }
 
-    /// <summary>Set if the partition's leader failed. The action may have taken effect, and is safe to retry.</summary>
+    /// <summary>Set if the partition's leader failed, or an open transaction holds the job. The action may have taken effect, and is safe to retry.</summary>
     public Error Error { get; init; }
 }
 

@@ -5,7 +5,7 @@ public sealed record JobCounts(long Waiting, long Running, long Retrying, long D
 {
     public static readonly JobCounts Zero = new(0, 0, 0, 0, 0, 0);
 
-    /// <summary>Whether the waiting, delayed or throttled count is an upper bound, because the filter has not seen every message.</summary>
+    /// <summary>Whether the waiting, delayed or throttled count is an estimate, because the broker has not examined every message.</summary>
     public bool IsEstimate { get; init; }
 
     /// <summary>Whether the dead count is a lower bound, because the dead-letter topic is too large to scan.</summary>

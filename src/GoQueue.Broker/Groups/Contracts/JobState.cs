@@ -24,9 +24,15 @@ public enum JobState
     /// <summary>In the dead-letter topic.</summary>
     Dead = 6,
 
-    /// <summary>Cancelled recently. After a leader change, or after many other outcomes, the job is <see cref="Finished"/>.</summary>
+    /// <summary>Cancelled on request.</summary>
     Cancelled = 7,
 
-    /// <summary>The group does not receive the message again, for whatever reason.</summary>
+    /// <summary>Acknowledged, or skipped because the message expired, was filtered, purged or deleted.</summary>
     Finished = 8,
+
+    /// <summary>Failed permanently and is not in a dead-letter topic: redriven, discarded or deleted there, or never stored in one.</summary>
+    Failed = 9,
+
+    /// <summary>Has ended, but the broker no longer knows how.</summary>
+    Settled = 10,
 }

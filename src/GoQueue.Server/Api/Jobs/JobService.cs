@@ -126,10 +126,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
         if (found.Count > 1)
         {
             string positions = string.Join(", ", found.Take(10).Select(static one => $"{one.Job.Partition.Partition}/{one.Job.Offset}"));
-            return new Error(
-                ErrorCode.PreconditionFailed,
-                $"messages with different keys have this id; name one by its position: {positions}"
-            );
+            return new Error(ErrorCode.PreconditionFailed, $"several jobs have this id; name one by its position: {positions}");
         }
 
         V1.JobsGetResponse response = new() { Job = JobMapping.ToWire(found[0].Job, broker.Image) };

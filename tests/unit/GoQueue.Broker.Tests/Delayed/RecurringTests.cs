@@ -236,12 +236,20 @@ public sealed class RecurringTests
     {
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("reports");
-        await CreateAsync(broker, partition, "pulse", EveryMinute);
+        using SharedBuffer keyless = Batches.Keyed("=ping");
+        byte[] batch = keyless.Span.ToArray();
+        await broker.Schedules.CreateAsync(Topic(broker, partition), "pulse", EveryMinute, null, batch, default);
         TopicImage grown = (await broker.Topics.AddPartitionsAsync("reports", 16, null, default)).Value;
         Assert.NotEqual(partition.Partition, grown.PartitionOf("pulse"u8));
 
-        Assert.Equal(partition.Partition, (await CreateAsync(broker, partition, "pulse", EveryMinute)).Value.Partition);
-        Assert.Equal(partition.Partition, (await UpsertAsync(broker, partition, EveryMinute, "ping")).Value.Partition);
+        Assert.Equal(
+            partition.Partition,
+            (await broker.Schedules.CreateAsync(grown, "pulse", EveryMinute, null, batch, default)).Value.Partition
+        );
+        Assert.Equal(
+            partition.Partition,
+            (await broker.Schedules.UpsertAsync(grown, "pulse", EveryMinute, null, batch, default)).Value.Partition
+        );
     }
 
     [Fact]

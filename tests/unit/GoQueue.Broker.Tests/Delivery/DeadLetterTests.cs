@@ -198,7 +198,7 @@ public sealed class DeadLetterTests
             new MessageRun((await broker.OffsetsAsync(partition)).HighWatermark, 1, default),
             "billing",
             "rejected",
-            static _ => default
+            static (_, _) => default
         );
 
         Error copied = await letters.CopyAsync(broker.LoopOf(partition), topic, topic, atTheEnd, default);

@@ -59,6 +59,22 @@ internal static class JobCalls
         return results;
     }
 
+    /// <summary>Acts on one job while the clock runs, because the request can wait for an open transaction. The result can have an error.</summary>
+    public static async Task<JobResult> TryActAsync(this TestBroker broker, JobActionRequest request)
+    {
+        JobResult? result = null;
+        await broker.WhileTimePassesAsync(async () =>
+            result = Assert.Single((await broker.Api.Jobs.ApplyAsync(request, default)).Require().Results)
+        );
+        return result!;
+    }
+
+    public static JobActionRequest At(JobAction action, long offset) =>
+        new("billing", "orders", action) { Positions = [(new PartitionIndex(0), new Offset(offset))] };
+
+    public static JobActionRequest WithId(JobAction action, string id, string group = "billing") =>
+        new(group, "orders", action) { MessageIds = [id] };
+
     public static (JobState State, bool IsChanged) Outcome(this JobResult result) => (result.Job.State, result.IsChanged);
 
     /// <summary>Publishes a delayed message and returns its offset.</summary>

@@ -256,7 +256,8 @@ public sealed class JobActionTests
             [ErrorCode.None, ErrorCode.LeaseExpired],
             (await broker.Groups.SettleAsync(ack, default)).Require().Select(static one => one.Error.Code)
         );
-        Assert.Equal((JobState.Running, false), (await broker.Api.ActAsync(JobAction.Cancel, jobs[0].Offset.Value)).Outcome());
+        JobResult held = await broker.TryActAsync(JobCalls.At(JobAction.Cancel, jobs[0].Offset.Value));
+        Assert.Equal(((JobState.Running, false), ErrorCode.OffsetNotAvailable), (held.Outcome(), held.Error.Code));
 
         (await broker.Transactions.EndAsync(new TransactionReference("writer", producer), false, default)).Require();
         Assert.Equal("a", Assert.Single(await broker.PollSoonAsync(worker)).Value);

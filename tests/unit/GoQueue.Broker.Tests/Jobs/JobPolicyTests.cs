@@ -9,6 +9,7 @@ using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
+using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Jobs;
 
@@ -210,10 +211,22 @@ public sealed class JobPolicyTests
         await broker.Groups.SettleAsync(new SettleRequest("billing", Settlement.Return, receipts, Hour, "timeout"), default);
         broker.Time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal("run", Assert.Single(await broker.PollSoonAsync(worker)).Value);
+        await broker.PublishAsync(partition, Batches.Of("dead"));
+        await broker.WhileTimePassesAsync(async () =>
+            Assert.Equal([ErrorCode.None], await worker.SettleAsync(Settlement.Reject, await worker.PollAsync()))
+        );
+        await Eventually.TrueAsync(
+            async () => (await broker.LoopOf(partition).InspectAsync(static state => state.Transactions.OpenCount)).Require() == 0,
+            "the dead letter is committed"
+        );
+        Offset end = broker.LoopOf(partition).LogEnd;
         Result<bool> isNew = await broker
             .LoopOf(partition)
-            .InspectAsync(static state =>
+            .InspectAsync(state =>
                 state.Cursors.All.Any(static one => one.Value.Failures.Any(static run => run.HasDetails))
+                || state.Cursors.All.Any(one =>
+                    Enumerable.Range(0, (int)end.Value).Any(offset => one.Value.Outcomes.Find(new Offset(offset)) is not null)
+                )
                 || state.Schedule.Recurring.Values.Any(static one => one.HasStatus)
             );
         Assert.False(isNew.Require());

@@ -298,7 +298,8 @@ internal sealed class ModelRun : IAsyncDisposable
             }
 
             log($"  {group}: {action} {number} at {job.Partition.Partition}/{job.Offset}, {job.State}");
-            Assert.True((await ActAsync(group, action, job.Partition, job.Offset)).IsChanged);
+            JobResult result = await ActAsync(group, action, job.Partition, job.Offset);
+            Assert.Equal((action == JobAction.Cancel ? JobState.Cancelled : JobState.Dead, true), result.Outcome());
             if (job.IsScheduled)
             {
                 model.Skipped.Add((group, number));

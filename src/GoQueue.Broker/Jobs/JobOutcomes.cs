@@ -1,0 +1,51 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+
+namespace GoQueue.Broker.Jobs;
+
+/// <summary>Builds and compares the results of requests about single jobs.</summary>
+internal static class JobOutcomes
+{
+    public static JobResult Failed(Job job, Error error) => new(job, false, error.Detail) { Error = error };
+
+    /// <summary>The job of a result that names no position.</summary>
+    public static Job Nowhere(TopicId topic) => new(new TopicPartition(topic, new PartitionIndex(-1)), Offset.None, JobState.Unknown);
+
+    /// <summary>Returns whether the group has yet to finish the job.</summary>
+    public static bool IsPending(Job job) => job.State is >= JobState.Waiting and <= JobState.Throttled;
+
+    /// <summary>Returns whether a search of the logs can improve on what the deduplication indexes have for an id.</summary>
+    public static bool NeedsSearch(JobResult[] indexed) =>
+        indexed.Length == 0 || (!Array.Exists(indexed, IsCurrent) && Array.Exists(indexed, static one => one.Error.Code == ErrorCode.None));
+
+    /// <summary>
+    /// Chooses what a message id addresses among the results of all partitions: the pending jobs, or else the ended ones. A failed job may
+    /// have been redriven, so it counts only if the search was complete and found no other.
+    /// </summary>
+    public static JobResult[] OfId(JobResult[] found, TopicId topic)
+    {
+        if (Array.Exists(found, IsCurrent))
+        {
+            return Array.FindAll(found, IsCurrent);
+        }
+
+        // An open transaction is about to publish the id, and the job at that position would be the current one.
+        JobResult? failure = Array.Find(found, static one => one.Error.Code != ErrorCode.None && !one.Job.Offset.IsNone);
+        JobResult[] ended = Array.FindAll(found, static one => one.Job.State is JobState.Finished or JobState.Cancelled or JobState.Dead);
+        if (failure is null && ended.Length > 0)
+        {
+            return ended;
+        }
+
+        return
+        [
+            failure
+                ?? Array.Find(found, static one => one.Error.Code != ErrorCode.None)
+                ?? Array.Find(found, static one => one.Job.State == JobState.Settled)
+                ?? Array.Find(found, static one => one.Job.State == JobState.Failed)
+                ?? new JobResult(Nowhere(topic), false, "no message in the topic's deduplication window has this id"),
+        ];
+    }
+
+    private static bool IsCurrent(JobResult result) => result.IsChanged || IsPending(result.Job);
+}

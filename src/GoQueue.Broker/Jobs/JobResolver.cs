@@ -1,0 +1,176 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Maintenance;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Jobs;
+
+/// <summary>Finds the jobs that message ids address in the partitions that this node leads. Thread-safe.</summary>
+internal sealed class JobResolver(TimeProvider time)
+{
+    /// <summary>The router retries the request, which then finds the message at its new offset.</summary>
+    public static readonly Error BecameDue = new(ErrorCode.OffsetNotAvailable, "a delayed message became due during the request; retry");
+
+    // A longer window begins earlier than the search has.
+    private readonly PrunedMap<(PartitionLoop Partition, LeaderEpoch Epoch, long Window), MessageIdSearch> searches = new(
+        static (key, _) => key.Partition.LeadingEpoch != key.Epoch || key.Partition.Topic.DeduplicationWindowMillis != key.Window
+    );
+
+    /// <summary>Describes the jobs at sorted, distinct offsets.</summary>
+    public delegate Task<Result<DescribedJobs>> Describer(List<Offset> offsets);
+
+    /// <summary>Returns the offsets of the request. An id has those of its pending jobs, or else that of its newest job.</summary>
+    public async Task<Result<ResolvedJobs>> ResolveAsync(PartitionLoop partition, JobOperation operation, Describer describe)
+    {
+        if (operation.Ids.Count == 0)
+        {
+            return new ResolvedJobs([.. operation.Offsets.Index()], []);
+        }
+
+        if (
+            !(await partition.InspectAsync(_ => partition.FindIds([.. operation.Ids], null))).TryGet(
+                out List<DeduplicatedMessage>? known,
+                out Error error
+            )
+        )
+        {
+            return error;
+        }
+
+        return operation.SearchesLog
+            ? await SearchAsync(partition, operation, known.ToDictionary(static one => one.Index, static one => one.Offset), describe)
+            : new ResolvedJobs(known.ConvertAll(static one => (one.Index, one.Offset)), []);
+    }
+
+    private static ResolvedJobs Choose(
+        PartitionLoop partition,
+        List<Offset>[] candidates,
+        Dictionary<int, Offset> indexed,
+        DescribedJobs found,
+        Error incomplete
+    )
+    {
+        ResolvedJobs resolved = new([], []);
+        foreach ((int index, List<Offset> offsets) in candidates.Index())
+        {
+            List<Offset> pending = offsets.FindAll(offset =>
+                found.Uncommitted.Contains(offset) || JobOutcomes.IsPending(found.Jobs[offset])
+            );
+            Offset newest = offsets.Where(offset => found.Jobs[offset].State != JobState.Unknown).DefaultIfEmpty(Offset.None).Max();
+            if (pending.Count > 0)
+            {
+                resolved.Targets.AddRange(pending.Select(offset => (index, offset)));
+                resolved.Delayed.AddRange(pending.Where(offset => found.Jobs[offset].IsScheduled));
+                continue;
+            }
+
+            if (incomplete.Code != ErrorCode.None)
+            {
+                resolved.Results.Add((index, JobOutcomes.Failed(JobOutcomes.Nowhere(partition.Partition.Topic), incomplete)));
+            }
+
+            if (indexed.TryGetValue(index, out Offset scheduled) && scheduled > newest)
+            {
+                if (incomplete.Code == ErrorCode.None)
+                {
+                    resolved.Results.Add((index, NeverDue(partition, scheduled)));
+                }
+            }
+            else if (!newest.IsNone)
+            {
+                resolved.Targets.Add((index, newest));
+            }
+        }
+
+        return resolved;
+    }
+
+    /// <summary>Describes a delayed message that is neither pending nor in the log.</summary>
+    private static JobResult NeverDue(PartitionLoop partition, Offset scheduled) =>
+        scheduled >= partition.LogStart && !partition.Topic.CleanupPolicy.Compacts()
+            ? new(
+                new Job(partition.Partition, scheduled, JobState.Cancelled),
+                false,
+                "the delayed message was cancelled or replaced for all groups"
+            )
+            : new(
+                new Job(partition.Partition, scheduled, JobState.Settled),
+                false,
+                "the delayed message was cancelled, or is no longer in the log"
+            );
+
+    private async Task<Result<ResolvedJobs>> SearchAsync(
+        PartitionLoop partition,
+        JobOperation operation,
+        Dictionary<int, Offset> indexed,
+        Describer describe
+    )
+    {
+        LeaderEpoch leadership = partition.LeadingEpoch;
+        MessageIdSearch search = searches.GetOrAdd(
+            (partition, leadership, partition.Topic.DeduplicationWindowMillis),
+            static (key, clock) => new MessageIdSearch(key.Partition, clock),
+            time
+        );
+        Error incomplete = await search.AdvanceAsync();
+        List<Offset>[] candidates = Candidates();
+        if (!(await DescribeAsync()).TryGet(out DescribedJobs? found, out Error error))
+        {
+            return error;
+        }
+
+        // A delayed message that is no longer pending may have become due after the search.
+        if (incomplete.Code == ErrorCode.None && found.Jobs.Values.Any(static job => job.State == JobState.Unknown))
+        {
+            error = await partition.ConfirmStateAsync(leadership);
+            incomplete = error.Code == ErrorCode.None ? await search.AdvanceAsync() : error;
+            DescribedJobs before = found;
+            candidates = Candidates();
+            if (!(await DescribeAsync()).TryGet(out found, out error))
+            {
+                return error;
+            }
+
+            if (before.Jobs.Values.Any(job => job.IsScheduled && found.Jobs.GetValueOrDefault(job.Offset) is { IsScheduled: false }))
+            {
+                return BecameDue;
+            }
+        }
+
+        ResolvedJobs resolved = Choose(partition, candidates, indexed, found, incomplete);
+        return resolved.Targets.Count + resolved.Results.Count <= JobOperation.MaxResults
+            ? resolved
+            : new Error(
+                ErrorCode.PreconditionFailed,
+                $"more than {JobOperation.MaxResults} jobs of a partition have these ids: use a selection"
+            );
+
+        List<Offset>[] Candidates()
+        {
+            ILookup<IdHash, Offset> searched = search.Find([.. operation.Ids], TenantName.Unqualified(operation.Command.GroupName));
+            return
+            [
+                .. operation.Ids.Select(
+                    (id, index) => (indexed.TryGetValue(index, out Offset first) ? searched[id].Append(first) : searched[id]).ToList()
+                ),
+            ];
+        }
+
+        Task<Result<DescribedJobs>> DescribeAsync() => describe([.. candidates.SelectMany(static offsets => offsets).Distinct().Order()]);
+    }
+}
+
+/// <param name="Targets">The offsets of the jobs, each with the index of its offset or id in the request.</param>
+/// <param name="Results">The results for ids that lead to no offset of a job.</param>
+internal sealed record ResolvedJobs(List<(int Index, Offset Offset)> Targets, List<(int Index, JobResult Result)> Results)
+{
+    /// <summary>The targets that were pending delayed messages, which get new offsets when they are due.</summary>
+    public List<Offset> Delayed { get; } = [];
+}
+
+/// <param name="Uncommitted">The offsets that an open transaction has written. They are no jobs until it commits.</param>
+internal sealed record DescribedJobs(Dictionary<Offset, Job> Jobs, HashSet<Offset> Uncommitted);
