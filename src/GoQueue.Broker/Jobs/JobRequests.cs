@@ -318,11 +318,11 @@ internal sealed class JobRequests(
             return [];
         }
 
-        JobQuery query = new(image.TryGetGroup(target.Name, out GroupImage? redrives) ? redrives.Id : default, selection)
-        {
-            Source = topic.Id,
-            SourceGroup = group.Name,
-        };
+        GroupImage? redrives =
+            image.TryGetGroup(target.Name, out GroupImage? named) && DeadLetterTopic.IsDeadLetterTopic(target.Name)
+                ? named
+                : QueueSettings.FindGroup(image, target.Name);
+        JobQuery query = new(redrives?.Id ?? default, selection) { Source = topic.Id, SourceGroup = group.Name };
         return target.PartitionIds().Select(partition => (partition, query));
     }
 

@@ -237,7 +237,7 @@ internal sealed class LeaderRetention(
 
     /// <summary>Returns whether retention waits for a group's failed messages in a topic, so that they can be dead-lettered.</summary>
     public static bool ProtectsRetries(GroupImage group, TopicImage topic) =>
-        group.Protocol is null
+        group is { Protocol: null, Settings: null or { Queue: null } }
         && !DeadLetterTopic.IsDeadLetterTopic(topic.Name)
         && (group.Settings ?? GroupSettings.Empty).DeadLettersIn(topic.Settings);
 

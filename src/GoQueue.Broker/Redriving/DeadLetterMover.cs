@@ -92,7 +92,11 @@ internal sealed class DeadLetterMover(
 
     private async ValueTask<Error> AcknowledgeAsync(IReadOnlyList<DeadLetterToSend> messages, ProducerIdentity? transaction)
     {
-        SettleRequest request = new(redrive.Topic, Settlement.Acknowledge, [.. messages.Select(static message => (Receipt?)message.Letter)])
+        SettleRequest request = new(
+            redrive.Choice.GroupIn(redrive.Topic),
+            Settlement.Acknowledge,
+            [.. messages.Select(static message => (Receipt?)message.Letter)]
+        )
         {
             Transaction = transaction,
             IsDiscard = redrive.Choice.IsDiscard,

@@ -26,11 +26,21 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
     /// <summary>Visits each message once, in partition and offset order. Errors: those of a fetch.</summary>
     /// <param name="ends">The end offset per partition; null reads to the current end.</param>
     /// <param name="budget">The time limit, after which the scan stops early.</param>
-    public async ValueTask<Result<DeadLettersRead>> ReadAsync(
+    public ValueTask<Result<DeadLettersRead>> ReadAsync(
         TopicImage deadLetters,
         IReadOnlyList<long>? ends,
         TimeSpan budget,
         DeadLetterVisitor visit,
+        CancellationToken cancellationToken
+    ) => ReadAsync(deadLetters, ends, budget, visit, deadLetters.Name, cancellationToken);
+
+    /// <summary>Visits the messages that a group has not settled.</summary>
+    internal async ValueTask<Result<DeadLettersRead>> ReadAsync(
+        TopicImage deadLetters,
+        IReadOnlyList<long>? ends,
+        TimeSpan budget,
+        DeadLetterVisitor visit,
+        string group,
         CancellationToken cancellationToken
     )
     {
@@ -50,7 +60,7 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
             while (at < end && time.GetElapsedTime(started) < budget)
             {
                 Offset upTo = Offset.Min(end, at + OffsetsPerQuery);
-                Result<GroupMessages> asked = await groups.DescribeMessagesAsync(deadLetters.Name, place, at, upTo, cancellationToken);
+                Result<GroupMessages> asked = await groups.DescribeMessagesAsync(group, place, at, upTo, cancellationToken);
                 if (!asked.IsOk && asked.Error.Code != ErrorCode.UnknownGroup)
                 {
                     return asked.Error;

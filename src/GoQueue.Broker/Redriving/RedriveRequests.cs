@@ -62,7 +62,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             IsTarget(deadLetters, choice, name) && mayPublish(name) && topics.Describe(name).IsOk
         );
         if (
-            !(await scan.ReadAsync(deadLetters, choice.Ends, MaxScanTime, sorter.Count, cancellationToken)).TryGet(
+            !(await scan.ReadAsync(deadLetters, choice.Ends, MaxScanTime, sorter.Count, choice.GroupIn(topic), cancellationToken)).TryGet(
                 out DeadLettersRead? read,
                 out error
             )
@@ -108,7 +108,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             return full;
         }
 
-        if (seen.State == RedriveState.Planned)
+        if (seen is { State: RedriveState.Planned, Choice.QueueGroupId: null })
         {
             Result<long> fits = await CountAsync(seen, null, cancellationToken);
             if (!fits.IsOk || fits.Value != seen.Found)
@@ -170,6 +170,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
             redrive.Choice.Ends,
             TimeSpan.MaxValue,
             sorter.Count,
+            redrive.Choice.GroupIn(deadLetters.Name),
             cancellationToken
         );
         return read.IsOk ? sorter.Found : read.Error;
@@ -249,11 +250,9 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         return decided.IsOk ? Redrive.Of(((MetadataOutcome.JobAltered)decided.Value).Job)! : decided.Error;
     }
 
-    private static Error Validate(TopicImage deadLetters, RedriveChoice choice) =>
-        !DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name)
-            ? Invalid(
-                $"{deadLetters.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(deadLetters.Name)}"
-            )
+    private Error Validate(TopicImage deadLetters, RedriveChoice choice) =>
+        choice.QueueGroupId is null && !DeadLetterTopic.IsDeadLetterTopic(deadLetters.Name)
+            ? Invalid(DeadLetterTopic.ExplainOther(metadata.Image, deadLetters.Name))
         : choice.Rate is { } rate && !(rate is > 0 and <= 1e6)
             ? Invalid($"the rate is {rate}; it must be greater than 0 and at most 1000000 messages per second")
         : choice.Max < 1 ? Invalid("the maximum number of messages must be at least 1")

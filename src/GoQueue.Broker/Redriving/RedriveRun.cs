@@ -62,6 +62,8 @@ internal sealed class RedriveRun(
     private long failed;
     private string? waitsFor;
 
+    private string Group => redrive.Choice.GroupIn(deadLetters.Name);
+
     private long Sent => Math.Min(sent.Value, redrive.Letters);
 
     public async Task RunAsync(CancellationToken stopping)
@@ -175,19 +177,19 @@ internal sealed class RedriveRun(
     private async ValueTask<bool> StepAsync(CancellationToken stopping)
     {
         int together = redrive.Choice.Rate is { } rate ? (int)Math.Clamp(rate / 2, 1, MaxBatchSize) : MaxBatchSize;
-        PollRequest poll = new(
-            deadLetters.Name,
-            [deadLetters.Name],
-            (int)Math.Min(together, redrive.Letters - Sent),
-            MaxBytes,
-            PollWait,
-            Visibility
-        )
+        PollRequest poll = new(Group, [deadLetters.Name], (int)Math.Min(together, redrive.Letters - Sent), MaxBytes, PollWait, Visibility)
         {
             Consumer = $"redrive {redrive.Id}/{held.Count / HeldPerConsumer}",
             MayRedrive = true,
+            ExistingGroup = redrive.Choice.QueueGroupId is { } id ? new GroupId(id) : null,
         };
         Result<PollResult> polled = await groups.PollAsync(poll, stopping);
+        if (poll.ExistingGroup is not null && polled.Error.Code is ErrorCode.UnknownGroup or ErrorCode.UnknownTopic)
+        {
+            await EndAsync(polled.Error.Detail);
+            return false;
+        }
+
         if (!polled.TryGet(out PollResult? found, out Error error))
         {
             await WaitForAsync(error, stopping);
@@ -284,7 +286,7 @@ internal sealed class RedriveRun(
     {
         long missing = Math.Min(redrive.Letters, redrive.Found - skipped.Count) - Sent;
         string? removed =
-            missing > 0 && !redrive.Choice.IsDiscard
+            missing > 0 && redrive.Choice is { IsDiscard: false, QueueGroupId: null }
                 ? $"{missing} of the planned messages left the dead-letter topic before this job could redrive them; retention, a purge or "
                     + "another job removed them"
                 : null;
@@ -362,8 +364,7 @@ internal sealed class RedriveRun(
                 left.IsOk
                     ? new Error(
                         ErrorCode.Overloaded,
-                        $"the remaining {left.Value} messages are leased to other consumers of group {deadLetters.Name}, or the group is "
-                            + "paused"
+                        $"the remaining {left.Value} messages are leased to other consumers of group {Group}, or the group is " + "paused"
                     )
                     : left.Error,
                 stopping
@@ -409,12 +410,7 @@ internal sealed class RedriveRun(
         foreach (Receipt[] receipts in some.Chunk(10_000))
         {
             await groups.SettleAsync(
-                new SettleRequest(
-                    deadLetters.Name,
-                    Settlement.Extend,
-                    [.. receipts.Select(static deadLetter => (Receipt?)deadLetter)],
-                    time
-                ),
+                new SettleRequest(Group, Settlement.Extend, [.. receipts.Select(static deadLetter => (Receipt?)deadLetter)], time),
                 CancellationToken.None
             );
         }

@@ -24,7 +24,7 @@ public static class CommandLevel
 
         if (
             command is RecordLossCommand or ClearLossCommand or AddDeadLetterSourceCommand
-            || command is DeclareGroupCommand { Settings: { Rate.Burst: > 0 } or { KeyRate.Burst: > 0 } }
+            || command is DeclareGroupCommand { Settings: { Rate.Burst: > 0 } or { KeyRate.Burst: > 0 } or { Queue: not null } }
             || UsesKafkaLevelThree(command)
             || (
                 command is AlterPartitionsCommand altering

@@ -90,6 +90,7 @@ internal static class GroupSettingsFields
             static (to, group) => to.WriteInt32(group.KeyRate!.Value.Burst),
             static (ref from, group) => group with { KeyRate = ReadBurst(ref from, group.KeyRate) }
         ),
+        new(static group => group.Queue is not null, WriteQueue, ReadQueue),
     ];
 
     public static ReadOnlySpan<byte> Encode(GroupSettings settings)
@@ -140,6 +141,19 @@ internal static class GroupSettingsFields
     {
         ReadOnlySpan<byte> text = from.ReadBlob(GroupFilter.MaxBytes);
         return settings with { Filter = Utf8.IsValid(text) ? System.Text.Encoding.UTF8.GetString(text) : null };
+    }
+
+    private static void WriteQueue(IBufferWriter<byte> to, GroupSettings settings)
+    {
+        to.WriteInt32(settings.Queue!.DelayMillis);
+        to.WriteBlob(System.Text.Encoding.UTF8.GetBytes(settings.Queue.Document));
+    }
+
+    private static GroupSettings ReadQueue(ref FieldReader from, GroupSettings settings)
+    {
+        int delay = from.ReadInt32();
+        ReadOnlySpan<byte> text = from.ReadBlob(QueueSettings.MaxDocumentBytes);
+        return settings with { Queue = Utf8.IsValid(text) ? new QueueSettings(delay, System.Text.Encoding.UTF8.GetString(text)) : null };
     }
 
     private static void WriteRate(IBufferWriter<byte> to, DeliveryRate rate)

@@ -67,6 +67,9 @@ public sealed record GroupSettings
     /// <summary>Like <see cref="Concurrency"/>, for each message key.</summary>
     public int? KeyConcurrency { get; init; }
 
+    /// <summary>Null unless the group serves an SQS queue.</summary>
+    public QueueSettings? Queue { get; init; }
+
     /// <summary>ASCII names and values that a protocol listener stores with the group. The broker does not interpret them.</summary>
     public ImmutableSortedDictionary<string, string> Properties { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -125,7 +128,7 @@ public sealed record GroupSettings
             {
                 yield return $"the dead-letter topic: {invalid.Detail}";
             }
-            else if (!Metadata.Topics.DeadLetterTopic.IsDeadLetterTopic(target))
+            else if (Queue is null && !Metadata.Topics.DeadLetterTopic.IsDeadLetterTopic(target))
             {
                 yield return $"the name of a dead-letter topic must end with .dlq: use {target}.dlq";
             }
@@ -133,6 +136,11 @@ public sealed record GroupSettings
             {
                 yield return $"the group would consume its own dead-letter topic {target}";
             }
+        }
+
+        if (Queue is { IsValid: false })
+        {
+            yield return $"the attributes and tags of a queue must fit into {QueueSettings.MaxDocumentBytes} bytes";
         }
 
         if (Properties.Count > MaxProperties || !Properties.Keys.Concat(Properties.Values).All(IsPropertyText))

@@ -12,6 +12,12 @@ public static class DeadLetterTopic
     /// <summary>Returns whether the topic receives the messages that consumers of a dead-letter topic reject.</summary>
     public static bool IsSecondLevel(string topic) => topic.EndsWith(Suffix + Suffix, StringComparison.Ordinal);
 
+    /// <summary>Explains where the dead-lettered messages are, for a topic that is not a dead-letter topic.</summary>
+    public static string ExplainOther(MetadataImage image, string topic) =>
+        Groups.QueueSettings.FindGroup(image, topic) is null
+            ? $"{topic} is not a dead-letter topic; its dead-lettered messages, if any, are in {Of(topic)}"
+            : $"{topic} is an SQS queue; move its messages with StartMessageMoveTask, or remove them with DeleteMessage or PurgeQueue";
+
     /// <summary>Returns the source topic of a dead-letter topic; null for any other name.</summary>
     public static string? SourceOf(string name) => IsDeadLetterTopic(name) ? name[..^Suffix.Length] : null;
 }

@@ -27,6 +27,8 @@ internal sealed class JobMarks
 
     public IReadOnlyCollection<Offset> Cancelling => cancelling;
 
+    public SupersededEntries Superseded { get; } = new();
+
     public bool IsMarked(Offset message) => claimed.Contains(message) || cancelling.Contains(message);
 
     public bool IsCancelling(Offset message) => cancelling.Contains(message);
@@ -37,6 +39,7 @@ internal sealed class JobMarks
         && (
             Within(claimed, first, end).Count > 0
             || Within(cancelling, first, end).Count > 0
+            || Superseded.Overlaps(first, end)
             || committed?.CountUnsettledOffsets(new OffsetRange(first, end)) < end - first
         );
 

@@ -194,6 +194,11 @@ internal sealed class DeadLetters(
     /// </summary>
     internal async ValueTask<Result<TopicImage>> GetOrCreateTopicAsync(TopicImage source, string name)
     {
+        if (!DeadLetterTopic.IsDeadLetterTopic(name))
+        {
+            return topics.Describe(name); // the dead-letter queue of an SQS queue has its own lifetime and settings
+        }
+
         await FollowSourceAsync(source, name);
         Task<Result<TopicImage>>? made;
         lock (creating)

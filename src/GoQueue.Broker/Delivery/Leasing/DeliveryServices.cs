@@ -107,12 +107,27 @@ internal sealed class DeliveryServices(
             : RetryBackoff.After(topic, failures, message);
 
     /// <summary>
-    /// Returns the failure count at which redelivery stops. Unlimited in dead-letter topics, which have no further destination.
+    /// Returns the failure count at which redelivery stops. Unlimited in dead-letter topics, which have no further destination, and in
+    /// an SQS queue that has no attempt limit or whose dead-letter queue is deleted.
     /// </summary>
-    public int MaxFailuresOf(ILeaderPartition partition, GroupId group) =>
-        metadata.Image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) && DeadLetterTopic.IsDeadLetterTopic(topic.Name)
-            ? int.MaxValue
-            : SettingsOf(group).MaxAttemptsIn(partition.Topic);
+    public int MaxFailuresOf(ILeaderPartition partition, GroupId group)
+    {
+        MetadataImage image = metadata.Image;
+        GroupSettings settings = SettingsOf(group);
+        bool isUnlimited =
+            (image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) && DeadLetterTopic.IsDeadLetterTopic(topic.Name))
+            || settings is { Queue: not null, MaxAttempts: null }
+            || (
+                settings is { Queue: not null, DeadLetterTopic: { } target }
+                && !DeadLetterTopic.IsDeadLetterTopic(target)
+                && !image.TryGetTopic(target, out _)
+            );
+        return isUnlimited ? int.MaxValue : settings.MaxAttemptsIn(partition.Topic);
+    }
+
+    /// <summary>Like <see cref="MaxFailuresOf"/>, for <see cref="PoisonIsolation"/>. An SQS queue grants no additional attempt.</summary>
+    public int IsolationLimitOf(ILeaderPartition partition, GroupId group) =>
+        SettingsOf(group).Queue is null ? MaxFailuresOf(partition, group) : int.MaxValue;
 
     /// <summary>
     /// Returns whether a group copies its failed messages to a dead-letter topic. A group that subscribes to a pattern would otherwise

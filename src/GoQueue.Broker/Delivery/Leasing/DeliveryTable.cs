@@ -379,7 +379,11 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
                 return await SettleAsync(partition, operation, transaction);
             }
 
-            outcomes = await delivery.Settler.SettleAsync(operation, transaction);
+            outcomes = await (
+                operation.AcceptsLateReceipts && transaction is null
+                    ? delivery.Late.SettleAsync(operation)
+                    : delivery.Settler.SettleAsync(operation, transaction)
+            );
         }
 
         // Nothing was settled. Confirm leadership, because a stale leader does not know its successor's leases.
@@ -595,7 +599,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             // Open transactions may settle leased messages, so the leases are restored by the reload that follows them.
             DurableLease[] leased = known.Value.Before.Length == 0 ? services.LeasesOf(place) : [];
             Dictionary<Offset, int>? limits = leased.Length > 0 ? await DurableLeases.ReadLimitsAsync(partition, leased) : null;
-            int isolatedFrom = services.Poison.IsolatedFrom(services.MaxFailuresOf(partition, group));
+            int isolatedFrom = services.Poison.IsolatedFrom(services.IsolationLimitOf(partition, group));
             return (
                 GroupPosition.Load(place, services.SettledOf(place), leased, now, wall, isOrdered, isolatedFrom, limits),
                 place,

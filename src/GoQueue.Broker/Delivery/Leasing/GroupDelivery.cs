@@ -77,6 +77,7 @@ internal sealed class GroupDelivery : IHeldMessages
         DeliveryActivity activity = new(services.Activity, group, partition.Partition.Topic);
         Ender = new MessageEnder(state, durable, open, postponed, activity);
         Settler = new LeaseSettler(state, durable, open, Ender, activity);
+        Late = new LateReceipts(state, Settler, Ender, open);
         Jobs = new JobControl(state, loaded, Settler, Ender, open, activity);
         watch = new ReadinessWatch(state, open, Advance);
         state.Changed = watch.Update;
@@ -84,6 +85,8 @@ internal sealed class GroupDelivery : IHeldMessages
     }
 
     public LeaseSettler Settler { get; }
+
+    public LateReceipts Late { get; }
 
     public MessageEnder Ender { get; }
 
@@ -342,6 +345,9 @@ internal sealed class GroupDelivery : IHeldMessages
             visibility,
             partition.Topic.CleanupPolicy.Compacts(),
             new DroppedMessages(state.Wall, request.RetriesBelow, partition.Demand.OverdueBelow)
+            {
+                ExpiredUpTo = DroppedMessages.RetentionEndOf(settings, partition.Topic, state.Wall),
+            }
         );
         if (!TryAdmit(poll))
         {

@@ -126,6 +126,7 @@ internal sealed class LeaseGranter(DeliveryState state)
         TimeSpan now = state.Now;
         MessageRun leased = default;
         int room = CapacityFor(poll);
+        long delay = leases.IsOrdered && known is null ? services.SettingsOf(state.Group).Queue?.DelayMillis ?? 0 : 0;
         foreach (BufferSlice slice in slices)
         {
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
@@ -164,6 +165,12 @@ internal sealed class LeaseGranter(DeliveryState state)
                     }
 
                     long? key = leases.KeyOf(record);
+                    if (delay > 0 && Math.Min(delay, record.Timestamp.Value + delay - state.Wall.Value) is > 0 and long left)
+                    {
+                        leases.Postpone(key, record.Offset, null, now, now + TimeSpan.FromMilliseconds(left));
+                        continue;
+                    }
+
                     bool isNextOfKey =
                         known is not null || !leases.IsOrdered || leases.TryBegin(key, record.Offset, poll.Delivery, now, out attempts);
                     if (isNextOfKey && leases.TryAdmit(key, new MessageRun(record.Offset, 1, attempts), now))
@@ -188,6 +195,11 @@ internal sealed class LeaseGranter(DeliveryState state)
     /// <summary>Ends a message that an action has settled, or postpones one that an action is changing. Returns false for others.</summary>
     private bool TryPass(JobMarks marks, in Record record, DeliveryAttempts? known, TimeSpan now)
     {
+        if (marks.Superseded.TryTake(record.Offset))
+        {
+            return true;
+        }
+
         if (marks.AreSettled(record.Offset, record.Offset.Next))
         {
             leases.TakeHistory(record.Offset);

@@ -26,6 +26,12 @@ internal sealed record SettleOperation(
     private const int MaxNameBytes = 1024;
     private const int MaxReasonBytes = 4096;
 
+    /// <summary>A flag in the settlement byte.</summary>
+    private const int LateFlag = 0x80;
+
+    /// <summary>Requires format level 3.</summary>
+    public bool AcceptsLateReceipts { get; init; }
+
     /// <summary>Requires format level 3.</summary>
     public string? Progress { get; init; }
 
@@ -34,7 +40,7 @@ internal sealed record SettleOperation(
         ArrayBufferWriter<byte> to = new(64 + (Receipts.Count * ReceiptSize));
         to.WriteGuid(Group.Value);
         to.WriteName(GroupName);
-        to.WriteByte((byte)Settlement);
+        to.WriteByte((byte)((int)Settlement | (AcceptsLateReceipts ? LateFlag : 0)));
         to.WriteInt64(Delay is { } delay ? (long)delay.TotalMilliseconds : -1);
         to.WriteBlob(EncodeReason(Reason));
         to.WriteInt32(Receipts.Count);
@@ -58,7 +64,8 @@ internal sealed record SettleOperation(
         FieldReader from = new(body);
         GroupId group = new(from.ReadGuid());
         string name = from.ReadName(MaxNameBytes);
-        Settlement settlement = (Settlement)from.ReadByte();
+        int kind = from.ReadByte();
+        Settlement settlement = (Settlement)(kind & ~LateFlag);
         long delay = from.ReadInt64();
         string reason = Encoding.UTF8.GetString(from.ReadBlob(MaxReasonBytes));
         Receipt[] receipts = new Receipt[from.ReadCount(ReceiptSize, int.MaxValue)];
@@ -84,6 +91,7 @@ internal sealed record SettleOperation(
             )
             {
                 Progress = progress,
+                AcceptsLateReceipts = (kind & LateFlag) != 0,
             }
             : null;
     }

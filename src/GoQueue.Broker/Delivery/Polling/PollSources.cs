@@ -54,18 +54,24 @@ internal sealed record PollSources(
             return invalid;
         }
 
-        Result<GroupImage> group = await membership.EnsureExistsAsync(
-            request.Group,
-            GroupType.Shared,
-            request.Start,
-            Assignor.Sticky,
-            request.Order,
-            cancellationToken
-        );
+        Result<GroupImage> group = request.ExistingGroup is { } id
+            ? FindExisting(services.Image, id, request.Group)
+            : await membership.EnsureExistsAsync(
+                request.Group,
+                GroupType.Shared,
+                request.Start,
+                Assignor.Sticky,
+                request.Order,
+                cancellationToken
+            );
+        if (!group.TryGet(out GroupImage? found, out Error error))
+        {
+            return error;
+        }
+
         MetadataImage image = services.Image;
-        return group.IsOk
-            ? new PollSources(image, group.Value, 0, [.. PartitionsIn(image, request)], membership.MaxInFlight).Checked()
-            : group.Error;
+        int limit = found.Settings?.Queue is null ? membership.MaxInFlight : QueueSettings.MaxInFlight;
+        return new PollSources(image, found, 0, [.. PartitionsIn(image, request)], limit).Checked();
     }
 
     /// <summary>
@@ -113,6 +119,9 @@ internal sealed record PollSources(
         && FilterScope.Check(Image, Group, Partitions.Select(static one => one.Topic)) is { } undeclared
             ? undeclared
             : this;
+
+    private static Result<GroupImage> FindExisting(MetadataImage image, GroupId id, string name) =>
+        image.TryGetGroup(id, out GroupImage? group) ? group : new Error(ErrorCode.UnknownGroup, $"group {name} was deleted");
 
     /// <summary>A denied topic stays assigned until the member's next heartbeat excludes it.</summary>
     private static IReadOnlyList<TopicPartition> WithoutSkipped(

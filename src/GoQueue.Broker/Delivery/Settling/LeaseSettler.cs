@@ -139,7 +139,7 @@ internal sealed class LeaseSettler(
                     continue;
                 }
                 int others = services.Consumers.CountOf(state.Group, lease.Consumer);
-                int maxFailures = lease.History.MaxFailures(services.MaxFailuresOf(partition, state.Group));
+                int maxFailures = lease.History.MaxFailures(services.IsolationLimitOf(partition, state.Group));
                 foreach (MessageRun run in WithoutCancelled(new MessageRun(lease.First, lease.Count, lease.History), cancelled ??= []))
                 {
                     (failed ??= []).Add(

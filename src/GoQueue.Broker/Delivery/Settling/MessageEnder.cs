@@ -214,7 +214,7 @@ internal sealed class MessageEnder(
     private async ValueTask<Error> MoveAsync(MessageRun run, string groupName, string reason, Settlement end)
     {
         TimeSpan rest = RetryBackoff.AfterLast(partition.Topic, Math.Max(1, run.History.FailureCount), run.First);
-        if (end == Settlement.Return && !circuitBreaker.TryAcquire(run.Count))
+        if (end == Settlement.Return && services.SettingsOf(state.Group).Queue is null && !circuitBreaker.TryAcquire(run.Count))
         {
             await postponed.AddAsync(run, reason, rest);
             return default;

@@ -62,6 +62,7 @@ internal sealed class SettleRouter(GroupMembership membership, IPartitionRoutes 
         )
         {
             Progress = request.Progress,
+            AcceptsLateReceipts = request.AcceptsLateReceipts && group.Settings?.Queue is not null,
         };
 
         // Not cancellable: the caller would not know the outcome.

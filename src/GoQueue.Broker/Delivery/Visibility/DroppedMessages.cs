@@ -1,6 +1,8 @@
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery.Visibility;
 
@@ -26,6 +28,17 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
 
     public int Count { get; private set; }
 
+    /// <summary>Messages with this timestamp or an earlier one count as expired; null for none.</summary>
+    public UnixMillis? ExpiredUpTo { get; init; }
+
+    /// <summary>An SQS queue applies its retention period exactly, provided that the timestamps are arrival times.</summary>
+    public static UnixMillis? RetentionEndOf(GroupSettings group, TopicSettings topic, UnixMillis now) =>
+        group.Queue is not null
+        && topic is { TimestampType: TimestampType.Append, RetentionMillis: >= 0, KeepUnsettled: false }
+        && topic.CleanupPolicy.Deletes()
+            ? new UnixMillis(now.Value - topic.RetentionMillis)
+            : null;
+
     /// <summary>Finds the expired messages in the batches that overlap a range.</summary>
     public void Scan(ReadOnlySpan<byte> batches, Offset from, Offset upTo)
     {
@@ -40,7 +53,7 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
             if (
                 header.NextOffset <= from
                 || scanned?.Contains(header.BaseOffset) is true
-                || !(RecordTtl.MayBeIn(batch) || (!header.IsControl && AttemptLimit.MayBeIn(batch)))
+                || !(RecordTtl.MayBeIn(batch) || (!header.IsControl && (header.MaxTimestamp <= ExpiredUpTo || AttemptLimit.MayBeIn(batch))))
             )
             {
                 continue;
@@ -60,7 +73,7 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
     /// <summary>Like <see cref="Scan"/>, for a record that is already decoded.</summary>
     public void Check(in Record record)
     {
-        if (RecordTtl.IsExpired(record, now))
+        if (RecordTtl.IsExpired(record, now) || record.Timestamp <= ExpiredUpTo)
         {
             (expired ??= []).Add(record.Offset);
         }

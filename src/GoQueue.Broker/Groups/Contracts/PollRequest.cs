@@ -20,6 +20,9 @@ public sealed record PollRequest(
     /// <summary>The start position to use if this poll creates the group.</summary>
     public GroupStart Start { get; init; } = GroupStart.Earliest;
 
+    /// <summary>If set, the poll fails with UnknownGroup once this group is deleted, instead of creating a new one.</summary>
+    public GroupId? ExistingGroup { get; init; }
+
     /// <summary>The ordering mode. Null means unordered for a new group and accepts an existing group's mode.</summary>
     public GroupOrder? Order { get; init; }
 

@@ -30,6 +30,11 @@ public sealed record SettleRequest(
     /// </summary>
     public bool PrecedesPoll { get; init; }
 
+    /// <summary>
+    /// Whether receipts of single messages stay usable after their leases have ended, as in SQS. Applies only to the group of an SQS queue.
+    /// </summary>
+    public bool AcceptsLateReceipts { get; init; }
+
     /// <summary>Whether a discard job sends the request. Otherwise only a transaction can mark a dead letter as redriven.</summary>
     public bool IsDiscard { get; init; }
 

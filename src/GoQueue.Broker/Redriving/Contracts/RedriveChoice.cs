@@ -1,3 +1,5 @@
+using GoQueue.Metadata.Groups;
+
 namespace GoQueue.Broker.Redriving;
 
 /// <summary>Selects the dead-lettered messages to redrive or discard, and sets the target and rate. All given filters must match.</summary>
@@ -46,6 +48,14 @@ public sealed record RedriveChoice
 
     /// <summary>Messages already redriven this many times are skipped.</summary>
     public int MaxRedrives { get; init; } = DefaultMaxRedrives;
+
+    /// <summary>
+    /// If set, the messages are those of an SQS queue, and this is the id of its group. Its consumers compete with the redrive.
+    /// </summary>
+    public Guid? QueueGroupId { get; init; }
+
+    /// <summary>Returns the group whose settlements record which messages of the topic are no longer pending.</summary>
+    internal string GroupIn(string topic) => QueueGroupId is null ? topic : QueueSettings.GroupOf(topic);
 
     /// <summary>Describes the filters for display.</summary>
     public override string ToString()

@@ -1,0 +1,32 @@
+namespace GoQueue.Metadata.Groups;
+
+/// <summary>
+/// Makes a declared group deliver by the rules of an SQS queue (ADR 0088). Attempts are unlimited unless the group has a dead-letter
+/// topic, which can be any existing topic. Every expired lease counts as exactly one attempt. Needs format level 3.
+/// </summary>
+/// <param name="DelayMillis">How long an ordered group holds each message back after its timestamp.</param>
+/// <param name="Document">The attributes and tags of the queue. The broker does not interpret them.</param>
+public sealed record QueueSettings(int DelayMillis, string Document)
+{
+    public const int MaxDocumentBytes = 128 << 10;
+
+    /// <summary>The longest delay: 15 minutes, in ms.</summary>
+    public const int LongestDelayMillis = 15 * 60 * 1000;
+
+    /// <summary>The number of messages that one consumer of the queue can hold.</summary>
+    public const int MaxInFlight = 120_000;
+
+    private const string Suffix = ".sqs";
+
+    internal bool IsValid =>
+        DelayMillis is >= 0 and <= LongestDelayMillis && System.Text.Encoding.UTF8.GetByteCount(Document) <= MaxDocumentBytes;
+
+    /// <summary>Returns the name of the group that makes a topic a queue.</summary>
+    public static string GroupOf(string topic) => topic + Suffix;
+
+    /// <summary>Returns the group that makes a topic a queue, or null.</summary>
+    public static GroupImage? FindGroup(MetadataImage image, string topic) =>
+        image.TryGetGroup(GroupOf(topic), out GroupImage? group) && group.Settings?.Queue is not null && group.Declares(topic)
+            ? group
+            : null;
+}
