@@ -13,6 +13,8 @@ namespace GoQueue.Cli.Access;
 /// <summary><c>goqueue key</c>: manages the API keys that authenticate clients.</summary>
 internal static class KeyCommands
 {
+    private const string AccessKeyVariable = "AWS_ACCESS_KEY_ID";
+
     public static void AddTo(CommandTree tree)
     {
         Command group = tree.AddGroup(
@@ -30,6 +32,9 @@ internal static class KeyCommands
     }
 
     private static Argument<string> Id() => new("id") { Description = "Key ID, as shown by `goqueue key list`." };
+
+    private static Option<bool> Aws() =>
+        OptionOf.Flag("--aws", "Print the key as the two environment variables of AWS SDKs, for the SQS listener.");
 
     private static void AddCreate(CommandTree tree, Command group)
     {
@@ -57,9 +62,10 @@ internal static class KeyCommands
             "Write the key to this new file instead of printing it. Only you can read the file.",
             "FILE"
         );
+        Option<bool> aws = Aws();
         tree.Add(
             group,
-            new Command("create", "Create an API key and print it once.") { user, roles, tenant, certificate, lifetime, file },
+            new Command("create", "Create an API key and print it once.") { user, roles, tenant, certificate, lifetime, file, aws },
             new CommandText(
                 string.Empty,
                 ("goqueue key create billing --role producer", "create a key that can publish to any topic"),
@@ -67,13 +73,14 @@ internal static class KeyCommands
                     "goqueue key create billing --tenant acme --role producer --certificate billing.acme",
                     "authenticate that client certificate as user billing of tenant acme"
                 ),
+                ("goqueue key create worker --role consumer --aws", "create a key for a program that uses an SQS client"),
                 ("goqueue key create ops --role admin --write ops.key", "create another admin key and write it to a file")
             ),
             session =>
                 session.WithClientAsync(async client =>
                 {
                     session.Exclusive(certificate, file);
-                    CreateKeyRequest request = new() { User = session.Get(user) };
+                    CreateKeyRequest request = new() { User = session.Get(user), Aws = session.Get(aws) };
                     request.Roles.Add(session.Get(roles) ?? []);
                     if (session.Get(tenant) is { } owner)
                     {
@@ -99,7 +106,7 @@ internal static class KeyCommands
                     // Open the file first, so that a failure cannot lose the new key's secret.
                     using FileStream? target = Open(session.Get(file));
                     CreateKeyResponse made = await client.Access.CreateKeyAsync(request, session.Cancel);
-                    Show(session, made, made.Key, made.Secret, target);
+                    Show(session, made, made.Key, request.Aws ? Variables(made.Key, made.AwsSecret) : made.Secret, target);
                     return ExitCode.Ok;
                 })
         );
@@ -130,7 +137,8 @@ internal static class KeyCommands
         Argument<string> id = Id();
         Option<TimeSpan?> overlap = OptionOf.Duration("--overlap", "How long the old key remains valid. Default: 1d.");
         Option<string?> file = OptionOf.Text("--write", "Write the key to this new file instead of printing it.", "FILE");
-        Command command = new("rotate", "Replace a key with a new one that has the same permissions.") { id, overlap, file };
+        Option<bool> aws = Aws();
+        Command command = new("rotate", "Replace a key with a new one that has the same permissions.") { id, overlap, file, aws };
         PlanOptions plans = PlanOptions.Of(command);
         tree.Add(
             group,
@@ -142,7 +150,10 @@ internal static class KeyCommands
             session =>
                 session.WithClientAsync(async client =>
                 {
-                    RotateKeyRequest request = plans.ApplyTo(session, new RotateKeyRequest { Id = session.Get(id) });
+                    RotateKeyRequest request = plans.ApplyTo(
+                        session,
+                        new RotateKeyRequest { Id = session.Get(id), Aws = session.Get(aws) }
+                    );
                     if (session.Get(overlap) is { } time)
                     {
                         request.OverlapMs = (long)time.TotalMilliseconds;
@@ -155,7 +166,7 @@ internal static class KeyCommands
                         return ExitCode.Ok;
                     }
 
-                    Show(session, made, made.Key, made.Secret, target);
+                    Show(session, made, made.Key, request.Aws ? Variables(made.Key, made.AwsSecret) : made.Secret, target);
                     return ExitCode.Ok;
                 })
         );
@@ -179,20 +190,28 @@ internal static class KeyCommands
         );
     }
 
+    private static string Variables(ApiKey key, string secret) =>
+        secret.Length > 0
+            ? $"{AccessKeyVariable}={key.Id}\nAWS_SECRET_ACCESS_KEY={secret}"
+            : throw CommandFailure.Refused(
+                $"the server has created key {key.Id}, but is too old to return an AWS secret",
+                $"upgrade the server, and run `goqueue key revoke {key.Id}`"
+            );
+
     private static void Show(Session session, IMessage response, ApiKey key, string secret, FileStream? target)
     {
         if (target is null)
         {
-            session.Results.Write(new CommandResult(ClusterResult.Document(response), ResultTable.Line(secret)));
+            session.Results.Write(new CommandResult(ClusterResult.Document(response), ResultTable.Lines(secret.Split('\n'))));
             session.Notices.Info($"key {key.Id} for user {key.User}: store it now, because it cannot be shown again");
             return;
         }
 
         target.Write(System.Text.Encoding.ASCII.GetBytes(secret + "\n"));
-        session.Notices.Info(
-            $"key {key.Id} for user {key.User} written to {target.Name}; use it with --key-file or `goqueue context set NAME --key-file "
-                + $"{target.Name}`"
-        );
+        string use = secret.StartsWith(AccessKeyVariable, StringComparison.Ordinal)
+            ? "load it into the environment of the program"
+            : $"use it with --key-file or `goqueue context set NAME --key-file {target.Name}`";
+        session.Notices.Info($"key {key.Id} for user {key.User} written to {target.Name}; {use}");
     }
 
     private static FileStream? Open(string? path)

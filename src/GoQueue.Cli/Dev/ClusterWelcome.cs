@@ -40,7 +40,7 @@ internal static class ClusterWelcome
         {
             text.AppendLine(
                 CultureInfo.InvariantCulture,
-                $"  {node.Plan.Id}  gRPC {ready.Grpc}  HTTP {http}://{ready.Http}{(ready.Kafka is null ? string.Empty : $"  Kafka {ready.Kafka}")}  metrics {http}://{ready.Metrics}/metrics  (process {node.Server.ProcessId})"
+                $"  {node.Plan.Id}  gRPC {ready.Grpc}  HTTP {http}://{ready.Http}{(ready.Kafka is null ? string.Empty : $"  Kafka {ready.Kafka}")}{(ready.Sqs is null ? string.Empty : $"  SQS {http}://{ready.Sqs}")}  metrics {http}://{ready.Metrics}/metrics  (process {node.Server.ProcessId})"
             );
         }
 

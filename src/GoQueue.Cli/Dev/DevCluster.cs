@@ -118,6 +118,8 @@ internal sealed record DevNodePlan(string Id, string Folder, int HttpPort, int G
 {
     public int KafkaPort { get; init; }
 
+    public int SqsPort { get; init; }
+
     /// <summary>Returns this plan with the ports that the server actually bound.</summary>
     public DevNodePlan On(ReadyLine ready) =>
         this with
@@ -126,6 +128,7 @@ internal sealed record DevNodePlan(string Id, string Folder, int HttpPort, int G
             GrpcPort = PortOf(ready.Grpc),
             MetricsPort = ready.Metrics is null ? MetricsPort : PortOf(ready.Metrics),
             KafkaPort = ready.Kafka is null ? KafkaPort : PortOf(ready.Kafka),
+            SqsPort = ready.Sqs is null ? SqsPort : PortOf(ready.Sqs),
         };
 
     private static int PortOf(string endpoint) => IPEndPoint.Parse(endpoint).Port;

@@ -14,6 +14,7 @@ internal sealed class DevCommand
 {
     private const int DefaultHttpPort = 8080;
     private const int DefaultKafkaPort = 9092;
+    private const int DefaultSqsPort = 9324;
     private const int DefaultMetricsPort = 9090;
     private const int DefaultPeerPort = 7000;
     private const int MaxNodes = 9;
@@ -65,6 +66,14 @@ internal sealed class DevCommand
         0,
         65535
     );
+    private readonly Option<long?> sqsPort = OptionOf.Whole(
+        "--sqs-port",
+        [],
+        "Amazon SQS port; 0 selects a free port. Default: 9324, or a free port if 9324 is in use or --http-port is 0.",
+        "PORT",
+        0,
+        65535
+    );
     private readonly Option<long?> metricsPort = OptionOf.Whole(
         "--metrics-port",
         [],
@@ -106,6 +115,7 @@ internal sealed class DevCommand
                 dev.httpPort,
                 dev.grpcPort,
                 dev.kafkaPort,
+                dev.sqsPort,
                 dev.metricsPort,
                 dev.bind,
                 dev.secure,
@@ -161,10 +171,11 @@ internal sealed class DevCommand
 
             DevNodePlan plan = Plan("node-1", folder, 0, ports, session) with { PeerPort = 0 };
             PrintPortNotices(session, ports);
+            string[] arguments = [.. Arguments(plan, address, session)];
             using DevServer server = await StartAsync(
                 session,
                 executable,
-                Arguments(plan, address, session),
+                [.. arguments, .. DevClusterSecret.PrepareSqs(folder, arguments, session.Environment.Variable)],
                 session.Get(logs) ? session.Notices.Info : null
             );
             return await FollowAsync(session, server, folder, temporary);
@@ -174,6 +185,7 @@ internal sealed class DevCommand
             if (temporary)
             {
                 DeleteQuietly(folder);
+                File.Delete(DevClusterSecret.SqsFileOf(folder));
                 if (security is not null)
                 {
                     security.ForgetContext(session.Environment.Variable);
@@ -214,12 +226,13 @@ internal sealed class DevCommand
             : address;
         string peers = string.Join(',', plans.Select(plan => $"{plan.Id}={new IPEndPoint(reached, plan.PeerPort)}"));
         string[] secret = DevClusterSecret.Prepare(folder, [.. Arguments(plans[0], address, session)], session.Environment.Variable);
+        string[] sqs = DevClusterSecret.PrepareSqs(folder, [.. Arguments(plans[0], address, session)], session.Environment.Variable);
         using DevCluster cluster = await DevCluster.StartAsync(plans, Start);
         return await FollowAsync(session, cluster, Start, folder, temporary);
 
         Task<DevServer> Start(DevNodePlan plan)
         {
-            string[] membership = ["--node-id", plan.Id, "--peers", peers, .. secret];
+            string[] membership = ["--node-id", plan.Id, "--peers", peers, .. secret, .. sqs];
             Action<string>? log = session.Get(logs) ? line => session.Notices.Info($"{plan.Id} {line}") : null;
             return StartAsync(session, executable, [.. membership, .. Arguments(plan, address, session)], log);
         }
@@ -358,8 +371,9 @@ internal sealed class DevCommand
             PeerPort: 0
         )
         {
-            // With --http-port 0, also use a free Kafka port: the user may be starting several brokers concurrently.
+            // With --http-port 0, also use free Kafka and SQS ports: the user may be starting several brokers concurrently.
             KafkaPort = session.Get(kafkaPort) is null && session.Get(httpPort) == 0 ? 0 : Choose(kafkaPort, "Kafka", DefaultKafkaPort),
+            SqsPort = session.Get(sqsPort) is null && session.Get(httpPort) == 0 ? 0 : Choose(sqsPort, "SQS", DefaultSqsPort),
         };
 
         int Choose(Option<long?> option, string listener, int usual)
@@ -385,6 +399,8 @@ internal sealed class DevCommand
             Port(plan.PeerPort),
             "--kafka-port",
             Port(plan.KafkaPort),
+            "--sqs-port",
+            Port(plan.SqsPort),
             .. security?.ServerArguments() ?? [],
             .. session.Get(serverArguments),
         ];

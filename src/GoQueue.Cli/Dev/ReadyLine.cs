@@ -7,6 +7,8 @@ internal sealed record ReadyLine(string Text, string Http, string Grpc, string? 
 {
     public string? Kafka { get; init; }
 
+    public string? Sqs { get; init; }
+
     /// <summary>Null when the line is something else.</summary>
     public static ReadyLine? TryParse(string line)
     {
@@ -20,7 +22,11 @@ internal sealed record ReadyLine(string Text, string Http, string Grpc, string? 
             using JsonDocument document = JsonDocument.Parse(line);
             JsonElement root = document.RootElement;
             return Field(root, "event") is "ready" && Field(root, "http") is { } http && Field(root, "grpc") is { } grpc
-                ? new ReadyLine(line, http, grpc, Field(root, "metrics"), Field(root, "peer")) { Kafka = Field(root, "kafka") }
+                ? new ReadyLine(line, http, grpc, Field(root, "metrics"), Field(root, "peer"))
+                {
+                    Kafka = Field(root, "kafka"),
+                    Sqs = Field(root, "sqs"),
+                }
                 : null;
         }
         catch (JsonException)

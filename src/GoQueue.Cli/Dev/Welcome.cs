@@ -35,6 +35,11 @@ internal static class Welcome
             text.AppendLine(CultureInfo.InvariantCulture, $"  Kafka     {ready.Kafka}");
         }
 
+        if (ready.Sqs is not null)
+        {
+            text.AppendLine(CultureInfo.InvariantCulture, $"  SQS       {http}://{ready.Sqs}");
+        }
+
         if (ready.Metrics is not null)
         {
             text.AppendLine(CultureInfo.InvariantCulture, $"  metrics   {http}://{ready.Metrics}/metrics");
@@ -51,6 +56,15 @@ internal static class Welcome
         text.AppendLine(Post("/v1/topics/orders/publish", """{"key":"customer-1","value":"hello"}"""));
         // A poll reads every partition, so it returns the messages wherever their key has put them.
         text.AppendLine(Post("/v1/groups/billing/poll", """{"topic":"orders","waitMs":5000}"""));
+        if (ready.Sqs is not null && security is null)
+        {
+            text.AppendLine();
+            text.AppendLine(
+                CultureInfo.InvariantCulture,
+                $"  aws sqs create-queue --queue-name jobs --endpoint-url http://{ready.Sqs} --region us-east-1 --no-sign-request"
+            );
+        }
+
         return text.ToString();
 
         string Post(string path, string body) => $"  {curl} {http}://{ready.Http}{path} -H 'content-type: application/json' -d '{body}'";

@@ -45,7 +45,10 @@ internal static class GroupSettingsResult
             .Add("topics", settings.Topics.Count > 0 ? string.Join(',', settings.Topics) : "-")
             .Add("start", startTime is { } time ? InstantText.Format(time) : startName)
             .Add("visibility", settings.Visibility is { } visibility ? DurationText.Format(visibility) : Inherited)
-            .Add("max attempts", attempts?.ToString(CultureInfo.InvariantCulture) ?? Inherited)
+            .Add(
+                "max attempts",
+                attempts?.ToString(CultureInfo.InvariantCulture) ?? (settings.SqsQueue ? "unlimited (SQS queue)" : Inherited)
+            )
             .Add("retry schedule", delays > 0 ? string.Join(',', settings.RetrySchedule.Select(DurationText.Format)) : Inherited)
             .Add("dead-letter topic", settings.DeadLetter is false ? "none" : settings.DeadLetterTopic ?? "TOPIC.dlq")
             .Add("durable leases", settings.DurableLeases is true ? "yes" : "no");

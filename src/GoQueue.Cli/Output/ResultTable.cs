@@ -14,7 +14,10 @@ internal sealed class ResultTable(params string[] columns)
     private readonly HashSet<int> rightAligned = [];
 
     /// <summary>A single value without a heading, for scripts that take it as it is.</summary>
-    public static ResultTable Line(string value) => new ResultTable(string.Empty) { HasHeading = false }.Add(value);
+    public static ResultTable Line(string value) => Lines([value]);
+
+    public static ResultTable Lines(IEnumerable<string> values) =>
+        values.Aggregate(new ResultTable(string.Empty) { HasHeading = false }, static (table, value) => table.Add(value));
 
     private bool HasHeading { get; init; } = true;
 

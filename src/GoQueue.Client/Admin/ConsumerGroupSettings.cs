@@ -58,4 +58,7 @@ public sealed record ConsumerGroupSettings
     /// settings when the code no longer has them.
     /// </summary>
     public string? DeclaredBy { get; init; }
+
+    /// <summary>Whether the group serves an SQS queue. Its attempts are then unlimited by default. Only the broker sets this.</summary>
+    public bool SqsQueue { get; internal init; }
 }

@@ -115,6 +115,7 @@ internal static class GroupDefinitionMapping
             Burst = settings.HasBurst ? settings.Burst : null,
             KeyBurst = settings.HasKeyBurst ? settings.KeyBurst : null,
             DeclaredBy = settings.HasDeclaredBy ? settings.DeclaredBy : null,
+            SqsQueue = settings.SqsQueue,
         };
 
     private static void AddFilterAndLimits(GroupSettings wire, ConsumerGroupSettings settings)

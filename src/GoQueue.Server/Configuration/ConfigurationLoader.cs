@@ -41,6 +41,7 @@ internal static class ConfigurationLoader
 
         TlsOptions? tls = null;
         ClusterSecretFile? secrets = null;
+        ClusterSecretFile? sqsSecrets = null;
         if (problems.Count == 0)
         {
             CheckTogether(values, problems);
@@ -49,7 +50,8 @@ internal static class ConfigurationLoader
             TieringCatalog.Check(values, problems);
             BackupCatalog.Check(values, problems);
             tls = TlsLoading.Load(values, problems);
-            secrets = NetworkAccessCatalog.LoadSecrets(values, problems);
+            secrets = NetworkAccessCatalog.LoadSecrets(values, problems, NetworkAccessCatalog.SecretFile);
+            sqsSecrets = SqsCatalog.LoadSecrets(values, problems);
         }
 
         ServerOptions? options =
@@ -57,6 +59,7 @@ internal static class ConfigurationLoader
                 ? ServerOptions.Bind(values, tls) with
                 {
                     ClusterSecrets = secrets,
+                    SqsSecrets = sqsSecrets,
                     SecretFiles = SecretFile.FindAll(values),
                 }
                 : null;
@@ -110,10 +113,11 @@ internal static class ConfigurationLoader
             OptionCatalog.HttpPort,
             OptionCatalog.GrpcPort,
             OptionCatalog.KafkaPort,
+            SqsCatalog.Port,
             OptionCatalog.MetricsPort,
             OptionCatalog.PeerPort,
         ];
-        foreach (IGrouping<int, Option<int>> same in ports.GroupBy(values.Get).Where(group => group.Key != 0 && group.Count() > 1))
+        foreach (IGrouping<int, Option<int>> same in ports.GroupBy(values.Get).Where(group => group.Key > 0 && group.Count() > 1))
         {
             problems.Add(
                 $"port {same.Key} is assigned to {string.Join(" and ", same.Select(port => $"{port.Key} ({values.SourceOf(port)})"))}: "

@@ -39,11 +39,11 @@ internal sealed class EffectiveConfiguration
     {
         StringBuilder yaml = new();
         string section = string.Empty;
-        foreach (Option option in OptionCatalog.All)
+        foreach (Option option in OptionCatalog.All.GroupBy(SectionOf, StringComparer.Ordinal).SelectMany(static options => options))
         {
             GivenValue value = values[option.Key][^1];
             int dot = option.Key.IndexOf('.');
-            string under = dot < 0 ? string.Empty : option.Key[..dot];
+            string under = SectionOf(option);
             if (under != section)
             {
                 yaml.Append(under).Append(":\n");
@@ -61,6 +61,8 @@ internal sealed class EffectiveConfiguration
 
         return yaml.ToString();
     }
+
+    private static string SectionOf(Option option) => option.Key[..Math.Max(0, option.Key.IndexOf('.'))];
 
     private static string Quote(string text)
     {

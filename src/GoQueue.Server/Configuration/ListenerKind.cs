@@ -8,6 +8,7 @@ internal enum ListenerKind
     Http,
     Grpc,
     Kafka,
+    Sqs,
     Metrics,
 }
 

@@ -16,6 +16,9 @@ internal sealed record ListenerOptions
     /// <summary>The Kafka port; null if disabled.</summary>
     public int? KafkaPort { get; init; }
 
+    /// <summary>The SQS port; null if disabled.</summary>
+    public int? SqsPort { get; init; }
+
     /// <summary>The port for text-format metrics.</summary>
     public required int MetricsPort { get; init; }
 

@@ -20,15 +20,15 @@ internal static class NetworkAccessCatalog
         ClusterTexts.None,
         "none, or host names separated by commas, without a scheme; *.example.com; or *",
         static text => HostNames.TryParse(text, out _),
-        "Further host names that clients may use to reach the HTTP, gRPC and metrics listeners when these need no authentication. "
+        "Further host names that clients may use to reach the HTTP, gRPC, SQS and metrics listeners when these need no authentication. "
             + "IP addresses, localhost, the machine's name, advertised names and the names in the listener's certificate are always accepted. "
             + "Other names are rejected to prevent DNS rebinding; * turns the check off."
     );
 
     /// <summary>Returns null if no file is configured, or if it cannot be used; the reason is then added to the problems.</summary>
-    public static ClusterSecretFile? LoadSecrets(EffectiveConfiguration values, List<string> problems)
+    public static ClusterSecretFile? LoadSecrets(EffectiveConfiguration values, List<string> problems, Option<string> option)
     {
-        if (ClusterTexts.TextOrNone(values.Get(SecretFile)) is not { } path)
+        if (ClusterTexts.TextOrNone(values.Get(option)) is not { } path)
         {
             return null;
         }
@@ -36,7 +36,7 @@ internal static class NetworkAccessCatalog
         ClusterSecretFile? file = ClusterSecretFile.Load(path, out string? problem);
         if (file is null)
         {
-            problems.Add($"{SecretFile.Key} ({values.SourceOf(SecretFile)}): {problem}");
+            problems.Add($"{option.Key} ({values.SourceOf(option)}): {problem}");
         }
 
         return file;

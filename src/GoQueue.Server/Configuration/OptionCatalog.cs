@@ -737,6 +737,7 @@ internal static class OptionCatalog
         AdvertiseHttp,
         AdvertiseGrpc,
         AdvertiseKafka,
+        .. SqsCatalog.All,
         .. ConsoleCatalog.All,
         .. TlsCatalog.All,
         .. TieringCatalog.All,

@@ -65,6 +65,11 @@ internal sealed record ServerOptions
     /// <summary>Null if <c>peer-auth.secret-file</c> is not set.</summary>
     public ClusterSecretFile? ClusterSecrets { get; init; }
 
+    public required SqsOptions Sqs { get; init; }
+
+    /// <summary>Null if <c>sqs.secret-file</c> is not set.</summary>
+    public ClusterSecretFile? SqsSecrets { get; init; }
+
     /// <summary>The names and patterns of <c>http.allowed-hosts</c>.</summary>
     public IReadOnlyList<string> AllowedHosts { get; init; } = [];
 
@@ -88,6 +93,7 @@ internal sealed record ServerOptions
             Tls = tls,
             AllowedHosts = HostNames.TryParse(values.Get(NetworkAccessCatalog.AllowedHosts), out string[] hosts) ? hosts : [],
             Access = AccessCatalog.Bind(values),
+            Sqs = SqsCatalog.Bind(values),
             Console = ConsoleCatalog.Bind(values),
             ObjectStore = TieringCatalog.Bind(values),
             Backup = BackupCatalog.Bind(values),
@@ -101,6 +107,7 @@ internal sealed record ServerOptions
                 HttpPort = values.Get(OptionCatalog.HttpPort),
                 GrpcPort = values.Get(OptionCatalog.GrpcPort),
                 KafkaPort = values.Get(OptionCatalog.KafkaPort) is >= 0 and int kafka ? kafka : null,
+                SqsPort = values.Get(SqsCatalog.Port) is >= 0 and int sqs ? sqs : null,
                 MetricsPort = values.Get(OptionCatalog.MetricsPort),
                 PeerPort = values.Get(OptionCatalog.PeerPort),
             },

@@ -13,7 +13,7 @@ internal static class TlsCatalog
     public static readonly CertificateSection AllListeners = new(
         "tls",
         ClusterTexts.None,
-        "Server certificate of the HTTP, gRPC, Kafka and metrics listeners: PEM with intermediate certificates, or PFX. If set, these "
+        "Server certificate of the HTTP, gRPC, Kafka, SQS and metrics listeners: PEM with intermediate certificates, or PFX. If set, these "
             + "listeners accept only TLS."
     );
 
@@ -35,6 +35,8 @@ internal static class TlsCatalog
     public static readonly CertificateSection Grpc = Own("grpc-tls", "gRPC");
 
     public static readonly CertificateSection Kafka = Own("kafka-tls", "Kafka");
+
+    public static readonly CertificateSection Sqs = Own("sqs-tls", "SQS");
 
     public static readonly CertificateSection Metrics = Own("metrics-tls", "metrics");
 
@@ -58,6 +60,7 @@ internal static class TlsCatalog
         .. Http.Options,
         .. Grpc.Options,
         .. Kafka.Options,
+        .. Sqs.Options,
         .. Metrics.Options,
         .. Peer.Options,
         PeerAuthority,

@@ -16,10 +16,11 @@ internal sealed class TlsLoading(EffectiveConfiguration values, List<string> pro
             Http = Own(TlsCatalog.Http, all),
             Grpc = Own(TlsCatalog.Grpc, all),
             Kafka = Own(TlsCatalog.Kafka, all),
+            Sqs = Own(TlsCatalog.Sqs, all),
             Metrics = Own(TlsCatalog.Metrics, all),
             Peer = Peer(),
         };
-        if (options is { Http: null, Grpc: null, Kafka: null, Metrics: null } && PathOf(TlsCatalog.ClientAuthority) is not null)
+        if (options is { Http: null, Grpc: null, Kafka: null, Sqs: null, Metrics: null } && PathOf(TlsCatalog.ClientAuthority) is not null)
         {
             problems.Add(
                 $"{TlsCatalog.ClientAuthority.Key} ({values.SourceOf(TlsCatalog.ClientAuthority)}): client certificates require TLS; "

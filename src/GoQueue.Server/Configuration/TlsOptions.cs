@@ -11,11 +11,17 @@ internal sealed record TlsOptions
 
     public ListenerTls? Kafka { get; init; }
 
+    public ListenerTls? Sqs { get; init; }
+
     public ListenerTls? Metrics { get; init; }
 
     public PeerTls? Peer { get; init; }
 
     /// <summary>The distinct certificate sources.</summary>
     public IReadOnlyList<CertificateSource> Sources =>
-        [.. new[] { Http?.Source, Grpc?.Source, Kafka?.Source, Metrics?.Source, Peer?.Source }.OfType<CertificateSource>().Distinct()];
+        [
+            .. new[] { Http?.Source, Grpc?.Source, Kafka?.Source, Sqs?.Source, Metrics?.Source, Peer?.Source }
+                .OfType<CertificateSource>()
+                .Distinct(),
+        ];
 }

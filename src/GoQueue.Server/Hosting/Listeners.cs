@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace GoQueue.Server.Hosting;
 
 /// <summary>
-/// Configures the listeners. <see cref="ServerHost"/> depends on their order: HTTP, gRPC, metrics, then Kafka and the console if enabled.
+/// Configures the listeners. <see cref="ServerHost"/> depends on their order: HTTP, gRPC, metrics, then Kafka, SQS and the console if enabled.
 /// </summary>
 internal static class Listeners
 {
@@ -57,6 +57,11 @@ internal static class Listeners
                 Open(listen, ListenerKind.Kafka, options.Tls.Kafka);
                 listen.Run(kestrel.ApplicationServices.GetRequiredService<KafkaConnectionHandler>().ServeAsync);
             });
+        }
+
+        if (listeners.SqsPort is { } sqsPort)
+        {
+            kestrel.Listen(listeners.Bind, sqsPort, listen => Open(listen, ListenerKind.Sqs, options.Tls.Sqs));
         }
 
         if (options.Console.Port is { } console)

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using GoQueue.Core;
+using GoQueue.Server.Api.Sqs;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Observability.Metrics;
 using GoQueue.Server.Protocols;
@@ -48,6 +49,12 @@ internal static class Pipelines
         app.Use(app.Services.GetRequiredService<BrowserGuard>().InvokeAsync);
         app.MapWhen(static context => context.Features.CameBy(ListenerKind.Grpc), static branch => branch.UseGoQueueGrpc());
         app.MapWhen(static context => context.Features.CameBy(ListenerKind.Http), Http);
+        if (app.Services.GetRequiredService<ServerOptions>().Listeners.SqsPort is not null)
+        {
+            SqsEndpoint sqs = app.Services.GetRequiredService<SqsEndpoint>();
+            app.MapWhen(static context => context.Features.CameBy(ListenerKind.Sqs), branch => branch.Run(sqs.HandleAsync));
+        }
+
         MetricsEndpoint metrics = app.Services.GetRequiredService<MetricsEndpoint>();
         bool isOpen = app.Services.GetRequiredService<AccessOptions>().AreMetricsOpen;
         app.Run(async context =>

@@ -170,6 +170,7 @@ internal sealed class ServerHost : IAsyncDisposable
         return new ServerAddresses(bound[0], bound[1], bound[2], Peer: null)
         {
             Kafka = options.Listeners.KafkaPort is null ? null : bound[3],
+            Sqs = options.Listeners.SqsPort is null ? null : bound[options.Listeners.KafkaPort is null ? 3 : 4],
             Console = options.Console.Port is null ? null : bound[^1],
         };
     }

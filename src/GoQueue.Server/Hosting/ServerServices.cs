@@ -13,6 +13,7 @@ using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Api.Schedules;
 using GoQueue.Server.Api.Schemas;
+using GoQueue.Server.Api.Sqs;
 using GoQueue.Server.Api.Tenants;
 using GoQueue.Server.Api.Tiering;
 using GoQueue.Server.Api.Topics;
@@ -40,6 +41,8 @@ internal static class ServerServices
         services.AddProtocols(options);
         services.AddGoQueueGrpc(options.Grpc, options.Access);
         services.AddSingleton<PlanRunner>();
+        services.AddSingleton<SqsAdmission>();
+        services.AddSingleton<SqsEndpoint>();
 
         // The OpenAPI document lists the features in this order.
         services.AddFeature<TopicCalls>();

@@ -10,6 +10,9 @@ internal sealed record ServerAddresses(IPEndPoint Http, IPEndPoint Grpc, IPEndPo
     /// <summary>The Kafka address; null if that listener is disabled.</summary>
     public IPEndPoint? Kafka { get; init; }
 
+    /// <summary>The SQS address; null if that listener is disabled.</summary>
+    public IPEndPoint? Sqs { get; init; }
+
     /// <summary>The address of the dedicated console listener, or null.</summary>
     public IPEndPoint? Console { get; init; }
 
@@ -33,6 +36,11 @@ internal sealed record ServerAddresses(IPEndPoint Http, IPEndPoint Grpc, IPEndPo
             if (Kafka is not null)
             {
                 json.WriteString("kafka"u8, Kafka.ToString());
+            }
+
+            if (Sqs is not null)
+            {
+                json.WriteString("sqs"u8, Sqs.ToString());
             }
 
             json.WriteString("metrics"u8, Metrics.ToString());

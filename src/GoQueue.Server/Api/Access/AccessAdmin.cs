@@ -16,10 +16,21 @@ namespace GoQueue.Server.Api.Access;
 /// Manages API keys and ACLs for both REST and gRPC, using protobuf messages. Codes: InvalidArgument, PreconditionFailed, and those of the
 /// metadata log.
 /// </summary>
-internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authorizer authorizer, TimeProvider time)
+internal sealed class AccessAdmin(
+    BrokerPorts broker,
+    PlanRunner plans,
+    Authorizer authorizer,
+    SignatureAuthentication signatures,
+    TimeProvider time
+)
 {
     private const long DefaultOverlapMillis = 24 * 3600 * 1000L;
     private const long LongestMillis = 100L * 365 * 24 * 3600 * 1000;
+
+    private static readonly Error NoAwsSecret = new(
+        ErrorCode.InvalidArgument,
+        "an AWS secret requires the server option sqs.secret-file, and a key without a certificate"
+    );
 
     public async ValueTask<Result<V1.CreateKeyResponse>> CreateKeyAsync(V1.CreateKeyRequest request, CancellationToken cancellationToken)
     {
@@ -67,8 +78,23 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
         {
             Certificate = request.Certificate,
         };
+        V1.CreateKeyResponse response = new()
+        {
+            Key = AccessMapping.ToWire(stored),
+            Secret = request.HasCertificate ? string.Empty : key.Reveal(),
+        };
+        if (request.Aws)
+        {
+            if (signatures.SecretOf(stored) is not { } secret)
+            {
+                return NoAwsSecret;
+            }
+
+            response.AwsSecret = secret;
+        }
+
         return (await ChangeAsync(false, cancellationToken, new AccessChange.AddKey(stored))).TryGet(out _, out Error error)
-            ? new V1.CreateKeyResponse { Key = AccessMapping.ToWire(stored), Secret = request.HasCertificate ? string.Empty : key.Reveal() }
+            ? response
             : error;
     }
 
@@ -105,6 +131,17 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
         UnixMillis expires = old.Expires.IsNone ? UnixMillis.None : new UnixMillis(now.Value + (old.Expires.Value - old.Created.Value));
         ApiKey key = ApiKey.Generate();
         AccessKey stored = key.ToStored(old.User, old.Roles, old.Tenant, now, expires);
+        V1.RotateKeyResponse response = new() { Key = AccessMapping.ToWire(stored), Secret = key.Reveal() };
+        if (request.Aws)
+        {
+            if (signatures.SecretOf(stored) is not { } secret)
+            {
+                return NoAwsSecret;
+            }
+
+            response.AwsSecret = secret;
+        }
+
         Result<V1.Plan?> ran = await PlanRunner.RunAsync(
             request,
             () => new(PlanRotation(old, overlap)),
@@ -120,7 +157,7 @@ internal sealed class AccessAdmin(BrokerPorts broker, PlanRunner plans, Authoriz
         );
         return !ran.TryGet(out V1.Plan? plan, out Error error) ? error
             : plan is not null ? new V1.RotateKeyResponse { Plan = plan }
-            : new V1.RotateKeyResponse { Key = AccessMapping.ToWire(stored), Secret = key.Reveal() };
+            : response;
     }
 
     public async ValueTask<Result<V1.RevokeKeyResponse>> RevokeKeyAsync(V1.RevokeKeyRequest request, CancellationToken cancellationToken) =>

@@ -1,4 +1,5 @@
 using GoQueue.Server.Protocols.Calls;
+using GoQueue.Server.Security.Authentication;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Access;
@@ -9,6 +10,7 @@ internal sealed class AccessCalls(AccessAdmin admin, SessionEndpoint session) : 
     public static void AddServices(IServiceCollection services)
     {
         services.AddSingleton<AccessAdmin>();
+        services.AddSingleton<SignatureAuthentication>();
         services.AddSingleton<SessionEndpoint>();
     }
 

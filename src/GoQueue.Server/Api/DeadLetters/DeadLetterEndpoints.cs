@@ -85,11 +85,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
 
         if (!DeadLetterTopic.IsDeadLetterTopic(topic.Name))
         {
-            await Problem.WriteAsync(
-                context,
-                ErrorCode.InvalidArgument,
-                $"{topic.Name} is not a dead-letter topic; its dead-lettered messages, if any, are in {DeadLetterTopic.Of(topic.Name)}"
-            );
+            await Problem.WriteAsync(context, ErrorCode.InvalidArgument, DeadLetterTopic.ExplainOther(broker.Image, topic.Name));
             return;
         }
 

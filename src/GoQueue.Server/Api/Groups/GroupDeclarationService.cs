@@ -47,7 +47,7 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, GroupAccess gr
         DeclareGroupRequest alter = new(request.Group, DeclareMode.Alter, stored =>
             GroupSettingsMapping.Patch(stored, changes, request.Unset)
         );
-        return new V1.GroupsAlterResponse { Definition = await SendAsync(alter, http, cancellationToken) };
+        return new V1.GroupsAlterResponse { Definition = await SendAsync(alter, changes, request.Unset, http, cancellationToken) };
     }
 
     private Task<V1.GroupDefinition> DefineAsync(
@@ -74,14 +74,22 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, GroupAccess gr
             Order = GroupService.OrderOf(group.Order),
             Assignor = group.Assignor == V1.Assignor.Unspecified ? null : GroupMapping.FromWire(group.Assignor),
         };
-        return SendAsync(request, http, cancellationToken);
+        return SendAsync(request, settings, [], http, cancellationToken);
     }
 
-    private async Task<V1.GroupDefinition> SendAsync(DeclareGroupRequest request, HttpContext http, CancellationToken cancellationToken)
+    private async Task<V1.GroupDefinition> SendAsync(
+        DeclareGroupRequest request,
+        V1.GroupSettings wire,
+        IEnumerable<string> unset,
+        HttpContext http,
+        CancellationToken cancellationToken
+    )
     {
         DeclareGroupRequest guarded = request with
         {
-            Authorize = (group, settings) => groups.AuthorizeDeclarationAsync(http, group, settings, request.Mode, cancellationToken),
+            Authorize = async (group, settings) =>
+                await groups.AuthorizeDeclarationAsync(http, group, settings, request.Mode, cancellationToken)
+                ?? GroupSettingsMapping.CheckQueue(group.Settings, wire, unset),
         };
         return GroupSettingsMapping.ToWire((await broker.Api.GroupAdmin.DeclareAsync(guarded, cancellationToken)).OrThrowRpc());
     }

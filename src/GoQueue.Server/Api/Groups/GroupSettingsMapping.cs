@@ -72,6 +72,11 @@ internal static class GroupSettingsMapping
             wire.DeclaredBy = application;
         }
 
+        if (settings.Queue is not null)
+        {
+            wire.SqsQueue = true;
+        }
+
         AddFilterAndLimits(wire, settings);
 
         return wire;
@@ -83,6 +88,12 @@ internal static class GroupSettingsMapping
         : wire is { HasBurst: true, Burst: < 1 } or { HasKeyBurst: true, KeyBurst: < 1 }
             ? new Error(ErrorCode.InvalidConfiguration, $"a burst must be 1 to {GroupSettings.MaxConcurrency} messages")
         : null;
+
+    /// <summary>A client may send back the settings that it has read, but only the SQS API makes or removes a queue.</summary>
+    public static Error? CheckQueue(GroupSettings? stored, V1.GroupSettings wire, IEnumerable<string> unset) =>
+        (wire.HasSqsQueue && wire.SqsQueue != stored?.Queue is not null) || unset.Contains("sqsQueue")
+            ? new Error(ErrorCode.InvalidConfiguration, "sqsQueue cannot be changed: create or delete the queue through the SQS API")
+            : null;
 
     /// <summary>Replaces every setting that the message can express. The message must pass <see cref="CheckRates"/>.</summary>
     public static GroupSettings Replace(GroupSettings stored, V1.GroupSettings wire) =>

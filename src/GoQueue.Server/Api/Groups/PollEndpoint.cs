@@ -120,7 +120,8 @@ internal sealed class PollEndpoint(
         };
     }
 
-    private async Task<Result<PollResult>> PollAsync(HttpContext context, PollRequest request)
+    /// <summary>Leases messages within the node's limit on waiting polls. The caller disposes the result.</summary>
+    public async Task<Result<PollResult>> PollAsync(HttpContext context, PollRequest request)
     {
         int weight = LongPolls.WeightOf(request.Topics ?? []);
         bool waits = request.MaxWait > TimeSpan.Zero && polls.TryEnter(context.Caller().Tenant, weight);

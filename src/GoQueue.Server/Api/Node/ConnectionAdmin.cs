@@ -40,6 +40,7 @@ internal sealed class ConnectionAdmin(ServerOptions options, OpenConnections con
                 ListenerKind.Http => V1.ConnectionListener.Http,
                 ListenerKind.Grpc => V1.ConnectionListener.Grpc,
                 ListenerKind.Kafka => V1.ConnectionListener.Kafka,
+                ListenerKind.Sqs => V1.ConnectionListener.Sqs,
                 _ => V1.ConnectionListener.Metrics,
             },
             Address = connection.Remote?.ToString() ?? string.Empty,

@@ -5,12 +5,14 @@ using GoQueue.Server.Configuration;
 using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Sqs;
 using GoQueue.Server.Runtime;
+using GoQueue.Sqs.Wire;
 
 namespace GoQueue.Server.Protocols.Connections;
 
 /// <summary>
-/// Keeps web pages of other sites from using a visitor's browser to reach the HTTP, gRPC and metrics listeners.
+/// Keeps web pages of other sites from using a visitor's browser to reach the HTTP, gRPC, SQS and metrics listeners.
 /// </summary>
 /// <remarks>
 /// DNS rebinding makes a foreign page same-origin with the broker, and only the Host header still shows the page's domain. A listener
@@ -61,6 +63,7 @@ internal sealed class BrowserGuard(ServerOptions options, BrokerPorts broker)
             cluster.AdvertisedHttp?.Host,
             cluster.AdvertisedGrpc?.Host,
             cluster.AdvertisedKafka?.Host,
+            options.Sqs.Advertised?.Host,
             .. cluster.Peers.Select(static peer => peer.Host),
         ];
         return names.OfType<string>();
@@ -71,6 +74,11 @@ internal sealed class BrowserGuard(ServerOptions options, BrokerPorts broker)
 
     private static Task RejectAsync(HttpContext context, int status, string reason)
     {
+        if (context.Features.CameBy(ListenerKind.Sqs))
+        {
+            return SqsReply.WriteErrorAsync(context, SqsErrorCode.AccessDenied, reason);
+        }
+
         if (!context.Features.CameBy(ListenerKind.Grpc))
         {
             return Problem.WriteAsync(context, new Error(ErrorCode.PermissionDenied, reason), status);
@@ -108,6 +116,7 @@ internal sealed class BrowserGuard(ServerOptions options, BrokerPorts broker)
         ListenerTls? tls = listener?.Kind switch
         {
             ListenerKind.Grpc => options.Tls.Grpc,
+            ListenerKind.Sqs => options.Tls.Sqs,
             ListenerKind.Metrics => options.Tls.Metrics,
             _ => options.Tls.Http,
         };
@@ -140,7 +149,11 @@ internal sealed class BrowserGuard(ServerOptions options, BrokerPorts broker)
             && !configured.Lists(HostNames.HostOf(authority));
     }
 
-    /// <summary>A browser adds Basic credentials and client certificates by itself, but never a bearer token.</summary>
+    /// <summary>A browser adds Basic credentials and client certificates by itself, but never a bearer token or a signature.</summary>
     private bool HasExplicitCredential(IHeaderDictionary headers) =>
-        options.Access.IsOn && headers.Authorization.ToString().StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase);
+        options.Access.IsOn
+        && headers.Authorization.ToString() is var credential
+        && (
+            credential.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase) || credential.StartsWith("AWS4-", StringComparison.Ordinal)
+        );
 }

@@ -3,6 +3,8 @@ using GoQueue.Server.Configuration;
 using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Sqs;
+using GoQueue.Sqs.Wire;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace GoQueue.Server.Protocols.Connections;
@@ -36,7 +38,7 @@ internal static class TlsRequirementMiddleware
 
         context.Connection.ClientCertificate = null; // later middleware must not treat it as verified
         return
-            listener.Kind != ListenerKind.Metrics
+            listener.Kind is ListenerKind.Http or ListenerKind.Grpc
             && Health.Any(path => context.Request.Path.StartsWithSegments(path, StringComparison.Ordinal))
             ? next(context)
             : RefuseAsync(
@@ -49,6 +51,11 @@ internal static class TlsRequirementMiddleware
 
     private static Task RefuseAsync(HttpContext context, ListenerMark listener, ErrorCode code, string reason)
     {
+        if (listener.Kind == ListenerKind.Sqs)
+        {
+            return SqsReply.WriteErrorAsync(context, SqsErrorCode.InvalidSecurity, reason);
+        }
+
         if (listener.Kind != ListenerKind.Grpc)
         {
             return Problem.WriteAsync(context, code, reason);

@@ -68,6 +68,7 @@ internal sealed class HttpMetrics
             ListenerKind.Http => "http",
             ListenerKind.Grpc => "grpc",
             ListenerKind.Kafka => "kafka",
+            ListenerKind.Sqs => "sqs",
             _ => "metrics",
         };
 

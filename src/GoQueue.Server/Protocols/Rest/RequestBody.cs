@@ -30,6 +30,8 @@ internal sealed class RequestBody : IDisposable
 
     public ReadOnlySpan<byte> Span => bytes.AsSpan(0, length);
 
+    public ReadOnlyMemory<byte> Memory => bytes.AsMemory(0, length);
+
     /// <summary>Reads a JSON body after checking its media type and Content-Length. Returns null if an error response was sent.</summary>
     public static async ValueTask<RequestBody?> ReadJsonAsync(HttpContext context, HttpOptions limits, BodyMemory memory)
     {
@@ -70,7 +72,13 @@ internal sealed class RequestBody : IDisposable
     }
 
     /// <summary>Reads a body of any media type. Codes: MessageTooLarge, Overloaded, MalformedRequest.</summary>
-    public static async ValueTask<Result<RequestBody>> ReadAsync(HttpContext context, HttpOptions limits, BodyMemory memory)
+    /// <param name="tenant">The tenant whose share the body uses, if the caller is not known yet.</param>
+    public static async ValueTask<Result<RequestBody>> ReadAsync(
+        HttpContext context,
+        HttpOptions limits,
+        BodyMemory memory,
+        string? tenant = null
+    )
     {
         HttpRequest request = context.Request;
         long announced = request.ContentLength ?? 0;
@@ -80,7 +88,7 @@ internal sealed class RequestBody : IDisposable
         }
 
         int first = announced > 0 ? (int)announced : FirstChunk;
-        string tenant = context.Features.Get<Caller>()?.Tenant ?? TenantName.Default;
+        tenant ??= context.Features.Get<Caller>()?.Tenant ?? TenantName.Default;
         if (!memory.TryReserve(tenant, first, reserved: 0))
         {
             return Full();

@@ -83,6 +83,21 @@ internal static class Rings
             ["Microsoft.Extensions.Logging.Abstractions"],
             LoopAssemblies
         ),
+        new(
+            "GoQueue.Sqs",
+            3,
+            [
+                "GoQueue.Broker",
+                "GoQueue.Core",
+                "GoQueue.Storage",
+                "GoQueue.Partitions",
+                "GoQueue.Replication",
+                "GoQueue.Metadata",
+                "GoQueue.Schemas",
+            ],
+            [],
+            LoopAssemblies
+        ),
         // The packages of Contracts and Core, which its own package has to name.
         new(
             "GoQueue.Client",
@@ -109,6 +124,7 @@ internal static class Rings
                 "GoQueue.Contracts",
                 "GoQueue.Core",
                 "GoQueue.Kafka",
+                "GoQueue.Sqs",
                 "GoQueue.ObjectStores",
                 "GoQueue.Storage",
                 "GoQueue.Partitions",
@@ -172,6 +188,7 @@ internal static class Rings
                 "GoQueue.Contracts",
                 "GoQueue.Core",
                 "GoQueue.Kafka",
+                "GoQueue.Sqs",
                 "GoQueue.ObjectStores",
                 "GoQueue.Storage",
                 "GoQueue.Partitions",

@@ -1,0 +1,56 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Api.Groups;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Security;
+using GoQueue.Sqs.Serving;
+
+namespace GoQueue.Server.Api.Sqs;
+
+/// <summary>Gives one SQS request the ACLs, tenants and quotas of the other listeners.</summary>
+internal sealed class SqsCaller(HttpContext http, RestContext rest, PollEndpoint polls, SqsOptions options) : ISqsCaller
+{
+    /// <summary>The leases that must be released if the response cannot be sent.</summary>
+    public (string Group, PollResult Polled)? Leased { get; private set; }
+
+    public string User => http.Caller().User;
+
+    public string Address => GroupMapping.HostOf(http);
+
+    public string Endpoint =>
+        options.Advertised is { } advertised
+            ? $"{http.Request.Scheme}://{new HostString(advertised.Host, advertised.Port > 0 ? advertised.Port : http.Connection.LocalPort)}"
+            : $"{http.Request.Scheme}://{(http.Request.Host.HasValue ? http.Request.Host : new HostString($"{http.Connection.LocalIpAddress}", http.Connection.LocalPort))}";
+
+    public Creator Creator => rest.Access.CreatorOf(http);
+
+    public CancellationToken Gone => http.RequestAborted;
+
+    public string ToInternal(string name) => rest.Access.ToInternal(http, name);
+
+    public string ToExternal(string text) => http.Caller().Names.ToExternalText(text);
+
+    public bool IsAllowed(AccessActions action, ResourceKind kind, string name) =>
+        rest.Access.Decide(http.Caller(), action, kind, name).IsAllowed;
+
+    public Error? Authorize(AccessActions action, ResourceKind kind, string name) => rest.Access.Authorize(http, action, kind, name);
+
+    public Error? AuthorizeCopy(string source, string target) => rest.Access.AuthorizeCopy(http, source, target);
+
+    public Error? AuthorizeLag(string group, string topic) => rest.Access.AuthorizeLag(http, group, [topic]);
+
+    public async ValueTask<Error?> AdmitPublishAsync(long bytes) =>
+        rest.Quotas.IsOn
+            ? await rest.Quotas.EnterAsync(http, QuotaResource.PublishRate, bytes) ?? rest.Access.CheckCredential(http.Caller())
+            : null;
+
+    public async Task<Result<PollResult>> PollAsync(PollRequest request)
+    {
+        Result<PollResult> polled = await polls.PollAsync(http, request);
+        Leased = polled.IsOk ? (request.Group, polled.Value) : null;
+        return polled;
+    }
+}

@@ -1,0 +1,138 @@
+using System.Diagnostics.Metrics;
+using GoQueue.Core;
+using GoQueue.Server.Api.Groups;
+using GoQueue.Server.Configuration;
+using GoQueue.Server.Observability;
+using GoQueue.Server.Protocols.Connections;
+using GoQueue.Server.Protocols.Rest;
+using GoQueue.Server.Protocols.Sqs;
+using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
+using GoQueue.Server.Security.Audit;
+using GoQueue.Sqs.Serving;
+using GoQueue.Sqs.Wire;
+
+namespace GoQueue.Server.Api.Sqs;
+
+/// <summary>Serves the SQS listener: passes each request to the protocol implementation, and sends, counts and audits its result.</summary>
+internal sealed class SqsEndpoint(
+    ServerOptions options,
+    RestContext rest,
+    BrokerPorts broker,
+    SqsAdmission admission,
+    PollEndpoint polls,
+    MessageLeasing leasing,
+    ResponseMemory responses,
+    NodeShortages shortages,
+    AuditLog audit,
+    IMeterFactory meters,
+    ILoggerFactory logging
+)
+{
+    private const string Ok = "ok";
+    private const string Aborted = "aborted";
+
+    private readonly SqsListener listener = new(options.Sqs.Region, options.Sqs.Account, rest.Time);
+    private readonly ILogger log = logging.CreateLogger("GoQueue.Server.Sqs");
+    private readonly Counter<long> requests = meters
+        .Create("GoQueue.Sqs")
+        .CreateCounter<long>("goqueue.sqs.requests", null, "Completed SQS requests, by operation and result.");
+
+    public async Task HandleAsync(HttpContext http)
+    {
+        ClientConnection? connection = http.Features.Get<ClientConnection>();
+        connection?.RequestBegan(http);
+        string requestId = SqsReply.Begin(http);
+        string operation = "unknown";
+        string result = Aborted;
+        try
+        {
+            using RequestBody body = await admission.AuthenticateAsync(http);
+            (string path, string query) = SqsAdmission.TargetOf(http);
+            using SqsRequest request = SqsRequest.Parse(http.Request.Headers[SqsRequest.TargetHeader], path, query, body.Memory);
+            operation = request.Operation.Name;
+            await admission.AdmitAsync(http, request);
+            await RunAsync(http, request, requestId);
+            result = Ok;
+        }
+        catch (Exception failure)
+        {
+            if (ToError(http, failure, operation, requestId) is { } error)
+            {
+                result = error.Code.Code;
+                await AuditAsync(http, operation, $"refused: {result}");
+                await SqsReply.WriteErrorAsync(http, error.Code, error.Message);
+            }
+            else
+            {
+                await AuditAsync(http, operation, "unknown: the request was aborted or failed");
+                http.Abort();
+            }
+        }
+        finally
+        {
+            connection?.RequestEnded(http);
+            requests.Add(1, new KeyValuePair<string, object?>("operation", operation), new KeyValuePair<string, object?>("result", result));
+        }
+    }
+
+    private async Task RunAsync(HttpContext http, SqsRequest request, string requestId)
+    {
+        SqsCaller caller = new(http, rest, polls, options.Sqs);
+        using PooledBytes response = new(1024);
+        try
+        {
+            await listener.HandleAsync(broker.Api, request, caller, response, requestId);
+            await AuditAsync(http, request.Operation.Name, Ok);
+            http.Response.ContentLength = response.Length;
+            using IDisposable? hold = responses.Hold(http, 2L * response.Length, static client => client.Abort());
+            await SlowCaller.WaitForWriteAsync(
+                http,
+                http.Response.BodyWriter.WriteAsync(response.Memory, CancellationToken.None),
+                rest.Limits.WriteTimeout,
+                rest.Time
+            );
+        }
+        catch (Exception) when (caller.Leased is not null)
+        {
+            await leasing.ReleaseAsync(caller.Leased.Value.Group, caller.Leased.Value.Polled);
+            throw;
+        }
+    }
+
+    /// <summary>Writes the entry of an administrative request once.</summary>
+    private ValueTask AuditAsync(HttpContext http, string operation, string result)
+    {
+        if (http.Features.Get<AuditTrail>() is not { } trail)
+        {
+            return default;
+        }
+
+        http.Features.Set<AuditTrail>(null);
+        return audit.RecordAsync(http.Caller(), $"SQS {operation}", trail, result);
+    }
+
+    /// <summary>Returns null if the client has disconnected.</summary>
+    private SqsException? ToError(HttpContext http, Exception failure, string operation, string requestId)
+    {
+        switch (failure)
+        {
+            case SqsException rejected:
+                return rejected;
+            case BadHttpRequestException:
+                return new SqsException(SqsErrorCode.MalformedInput, failure.Message);
+            case OperationCanceledException or IOException:
+            case ObjectDisposedException when http.RequestAborted.IsCancellationRequested:
+                return null;
+            case OutOfMemoryException:
+                shortages.Record(Shortage.Heap);
+                return new SqsException(
+                    SqsErrorCode.ServiceUnavailable,
+                    "The node ran out of memory. The request may or may not have taken effect."
+                );
+            default:
+                Log.RequestFailed(log, "SQS", operation, requestId, failure);
+                return new SqsException(SqsErrorCode.InternalFailure, "Internal server error. Search the server log for the request id.");
+        }
+    }
+}

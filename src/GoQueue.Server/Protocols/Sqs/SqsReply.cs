@@ -1,0 +1,55 @@
+using GoQueue.Core;
+using GoQueue.Core.Text;
+using GoQueue.Server.Security;
+using GoQueue.Sqs.Serving;
+using GoQueue.Sqs.Wire;
+
+namespace GoQueue.Server.Protocols.Sqs;
+
+/// <summary>The headers and errors of SQS responses, in the protocol of the request.</summary>
+internal static class SqsReply
+{
+    private const string RequestIdHeader = "x-amzn-RequestId";
+
+    /// <summary>Sets the headers that every response has, and returns the request id.</summary>
+    public static string Begin(HttpContext http)
+    {
+        IHeaderDictionary headers = http.Response.Headers;
+        if (!headers.ContainsKey(RequestIdHeader))
+        {
+            headers[RequestIdHeader] = Guid.NewGuid().ToString();
+            headers.ContentType = SqsListener.ContentTypeOf(IsJson(http));
+            headers.XContentTypeOptions = "nosniff";
+        }
+
+        return headers[RequestIdHeader].ToString();
+    }
+
+    public static async Task WriteErrorAsync(HttpContext http, SqsErrorCode code, string message)
+    {
+        if (http.Response.HasStarted)
+        {
+            http.Abort();
+            return;
+        }
+
+        using PooledBytes body = new(512);
+        SqsListener.WriteError(
+            body,
+            IsJson(http),
+            code,
+            Secrets.Redact(http.Features.Get<Caller>()?.Names.ToExternalText(message) ?? message),
+            Begin(http)
+        );
+        http.Response.StatusCode = code.Status;
+        http.Response.ContentLength = body.Length;
+        if (IsJson(http))
+        {
+            http.Response.Headers["x-amzn-query-error"] = code.QueryError;
+        }
+
+        await http.Response.BodyWriter.WriteAsync(body.Memory, CancellationToken.None);
+    }
+
+    private static bool IsJson(HttpContext http) => http.Request.Headers.ContainsKey(SqsRequest.TargetHeader);
+}

@@ -1,0 +1,140 @@
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Sqs.Queues;
+using GoQueue.Sqs.Serving;
+using GoQueue.Sqs.Wire;
+
+namespace GoQueue.Sqs.Messages;
+
+/// <summary>
+/// Stores the valid messages of one request in one partition, and sets their results. A FIFO queue always uses its first partition,
+/// because deduplication is per partition.
+/// </summary>
+internal sealed class MessageSender(SqsCall call, SqsQueue queue)
+{
+    private readonly TopicPartition partition = new(
+        queue.Topic.Id,
+        new PartitionIndex(queue.IsFifo ? 0 : call.Listener.NextPartition(queue.Topic.Partitions.Count))
+    );
+    private readonly UnixMillis now = call.Now;
+    private int purges = queue.Document.Purges;
+
+    public async Task SendAsync(List<OutgoingMessage> messages)
+    {
+        if (queue is { IsFifo: true, Topic.Settings.DeduplicationWindowMillis: 0 })
+        {
+            throw new SqsException(SqsErrorCode.UnsupportedOperation, "The topic of this FIFO queue has no deduplication window.");
+        }
+
+        SqsException.ThrowIfFailed(await call.Caller.AdmitPublishAsync(messages.Sum(static message => (long)message.Size)));
+        if (messages.Exists(static message => message.DelaySeconds > 0))
+        {
+            await ScheduleAsync(messages.FindAll(static message => message.DelaySeconds > 0));
+            messages = messages.FindAll(static message => message.DelaySeconds == 0);
+        }
+
+        if (await PublishAsync(messages) is { Count: > 0 } duplicates)
+        {
+            await ResolveAsync(duplicates);
+        }
+    }
+
+    /// <summary>Returns the duplicates. After a failed batch, the later messages fail too, so that none overtakes another.</summary>
+    private async Task<List<OutgoingMessage>> PublishAsync(List<OutgoingMessage> messages)
+    {
+        List<OutgoingMessage> duplicates = [];
+        using RecordBatchBuilder batch = new();
+        for (int first = 0; first < messages.Count; first += Math.Max(1, batch.Count))
+        {
+            batch.Reset();
+            int end = first;
+            while (end < messages.Count && messages[end].TryAppend(batch, now, call.Caller.User, purges))
+            {
+                end++;
+            }
+
+            if (end == first)
+            {
+                messages[first].Failure = TooLarge();
+                continue;
+            }
+
+            PublishReceipt receipt = await call.Broker.Routes.PublishAsync(new PublishRequest(partition, batch.Build(), Acks.All));
+            if (!receipt.IsOk)
+            {
+                messages[first..].ForEach(message => message.Failure = SqsException.From(receipt.Error));
+                break;
+            }
+
+            for (int i = first; i < end; i++)
+            {
+                StoredMessage stored = receipt.Find(i - first);
+                messages[i].Offset = stored.Offset;
+                if (stored.IsDuplicate)
+                {
+                    duplicates.Add(messages[i]);
+                }
+            }
+        }
+
+        return duplicates;
+    }
+
+    private async Task ScheduleAsync(List<OutgoingMessage> messages)
+    {
+        IDelayedRequests delayed = call.Broker.Delayed.By(
+            new ChangeAuthor(call.Caller.User.Length > 0 ? call.Caller.User : call.Caller.Address, IsAlwaysRecorded: false)
+        );
+        List<DelayedMessage> scheduled = [];
+        using RecordBatchBuilder single = new();
+        foreach (OutgoingMessage message in messages)
+        {
+            single.Reset();
+            if (!message.TryAppend(single, now, call.Caller.User, purges))
+            {
+                message.Failure = TooLarge();
+                continue;
+            }
+
+            using SharedBuffer batch = single.Build();
+            scheduled.Add(new DelayedMessage(new UnixMillis(delayed.Now.Value + (message.DelaySeconds * 1000L)), batch.Span.ToArray()));
+        }
+
+        if (scheduled.Count > 0 && await delayed.ScheduleAsync(partition, scheduled) is { IsOk: false } receipt)
+        {
+            messages.ForEach(message => message.Failure ??= SqsException.From(receipt.Error));
+        }
+    }
+
+    /// <summary>
+    /// Gives duplicates the ids of their originals. If another node has just purged the queue, the originals are gone, and the messages
+    /// are sent again.
+    /// </summary>
+    private async Task ResolveAsync(List<OutgoingMessage> duplicates)
+    {
+        if (
+            await call.Broker.Offsets.CatchUpAsync(CancellationToken.None) is null
+            && call.Find(queue.Name) is { } latest
+            && latest.Document.Purges != purges
+        )
+        {
+            purges = latest.Document.Purges;
+            duplicates = await PublishAsync(duplicates);
+        }
+
+        foreach (OutgoingMessage message in duplicates)
+        {
+            using FetchResult read = await call.Broker.Routes.FetchAsync(
+                new FetchRequest(partition, message.Offset, 1, TimeSpan.Zero),
+                CancellationToken.None
+            );
+            List<ReceivedMessage> original = ReceivedMessage.Read(queue, partition, read.Slices, [new(message.Offset, 1, 0, 0)], now);
+            message.Id = original is [var found] ? found.Id : message.Id; // retention may have deleted it
+        }
+    }
+
+    private SqsException TooLarge() =>
+        SqsException.Invalid($"The message exceeds the limit of {queue.Topic.Settings.MaxMessageBytes} bytes of the topic of this queue.");
+}

@@ -1,0 +1,192 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Sqs.Queues;
+using GoQueue.Sqs.Wire;
+
+namespace GoQueue.Sqs.Messages;
+
+/// <summary>One message of SendMessage or SendMessageBatch, from its parameters to its result.</summary>
+internal sealed class OutgoingMessage
+{
+    private const int MaxIdLength = 128;
+    private const string TraceAttribute = "AWSTraceHeader";
+    private const string WrongQueueType = "The request include parameter that is not valid for this queue type.";
+
+    private readonly SqsQueue queue;
+    private readonly byte[] body;
+    private readonly MessageAttribute[] attributes;
+    private readonly MessageAttribute[] systemAttributes;
+    private readonly int? delay;
+    private readonly string? group;
+    private string? deduplicationId;
+
+    /// <exception cref="SqsException">A parameter has the wrong type.</exception>
+    public OutgoingMessage(SqsQueue queue, Parameters fields)
+    {
+        this.queue = queue;
+        body = fields.Utf8("MessageBody");
+        attributes = MessageAttribute.Read(fields, "MessageAttributes");
+        systemAttributes = MessageAttribute.Read(fields, "MessageSystemAttributes");
+        delay = fields.Integer("DelaySeconds");
+        group = fields.Text("MessageGroupId");
+        deduplicationId = fields.Text("MessageDeduplicationId");
+        Size = body.Length + attributes.Sum(static attribute => attribute.Size);
+    }
+
+    /// <summary>The size that the limits of SQS refer to.</summary>
+    public int Size { get; }
+
+    /// <summary>The delay before the message is stored visibly. A FIFO queue applies its delay at delivery instead.</summary>
+    public int DelaySeconds => queue.IsFifo ? 0 : delay ?? queue.DelaySeconds;
+
+    /// <summary>A duplicate gets the id of its original.</summary>
+    public string Id { get; set; } = Guid.NewGuid().ToString();
+
+    public Offset Offset { get; set; }
+
+    /// <summary>Why the message was not stored, or null.</summary>
+    public SqsException? Failure { get; set; }
+
+    /// <summary>Checks what a FIFO queue requires. As at AWS, a violation fails a whole batch.</summary>
+    public void RequireFifoParameters(bool isBatch)
+    {
+        if (queue.IsFifo && group is null)
+        {
+            SqsException missing = SqsException.Missing("MessageGroupId");
+            throw isBatch ? SqsException.Invalid(missing.Message) : missing;
+        }
+
+        if (queue.IsFifo && deduplicationId is null)
+        {
+            deduplicationId =
+                queue.Attribute(AttributeRules.ContentBasedDeduplication) == "true"
+                    ? Convert.ToHexStringLower(SHA256.HashData(body))
+                    : throw SqsException.Invalid(
+                        "The queue should either have ContentBasedDeduplication enabled or MessageDeduplicationId provided explicitly"
+                    );
+        }
+    }
+
+    public void Validate(bool isBatch)
+    {
+        int limit = queue.Number(AttributeRules.MaximumMessageSize);
+        if (body.Length == 0)
+        {
+            throw SqsException.Missing("MessageBody");
+        }
+
+        if (Size > limit)
+        {
+            throw SqsException.Invalid(
+                $"One or more parameters {(isBatch ? "cannot be validated" : "are invalid")}. Reason: Message must be shorter than {limit} bytes."
+            );
+        }
+
+        if (!XmlText.IsValid(body))
+        {
+            throw new SqsException(
+                SqsErrorCode.InvalidMessageContents,
+                $"Invalid characters found. Valid unicode characters are {XmlText.Allowed}"
+            );
+        }
+
+        if (delay is < 0 or > AttributeRules.MaxDelaySeconds || (queue.IsFifo && delay > 0))
+        {
+            throw SqsException.Invalid(
+                "DelaySeconds",
+                delay,
+                queue.IsFifo ? WrongQueueType : $"Must be between 0 and {AttributeRules.MaxDelaySeconds}, if provided."
+            );
+        }
+
+        ValidateId("MessageGroupId", group);
+        ValidateId("MessageDeduplicationId", deduplicationId);
+        if (!queue.IsFifo && deduplicationId is not null)
+        {
+            throw SqsException.Invalid("MessageDeduplicationId", deduplicationId, WrongQueueType);
+        }
+
+        MessageAttribute.Validate(attributes);
+        foreach (MessageAttribute attribute in systemAttributes)
+        {
+            if (attribute is not { Name: TraceAttribute, Type: MessageAttribute.StringType, Value.Length: <= 4096 })
+            {
+                throw SqsException.Invalid($"The only message system attribute is {TraceAttribute}, a String of at most 4096 bytes.");
+            }
+
+            attribute.ValidateValue();
+        }
+    }
+
+    /// <summary>Returns false if the message does not fit into the batch.</summary>
+    /// <param name="purges">See <see cref="QueueDocument.Purges"/>.</param>
+    public bool TryAppend(RecordBatchBuilder batch, UnixMillis now, string sender, int purges)
+    {
+        List<RecordHeader> headers = [.. attributes.Select(static one => new RecordHeader(one.Name, one.Value))];
+        string? messageId = MessageIdOf(purges);
+        Add(SqsHeaders.Id, Id);
+        Add(SqsHeaders.Sender, sender);
+        Add(SqsHeaders.Sent, DelaySeconds > 0 ? now.Value.ToString(CultureInfo.InvariantCulture) : null);
+        Add(
+            SqsHeaders.Types,
+            string.Join(
+                '\n',
+                attributes.Where(static one => one.Type != MessageAttribute.StringType).Select(static one => $"{one.Name}:{one.Type}")
+            )
+        );
+        Add(SqsHeaders.DeduplicationId, messageId == deduplicationId ? null : deduplicationId);
+        Add(FairnessKey.HeaderName, queue.IsFifo ? null : group);
+        headers.AddRange(systemAttributes.Select(static one => new RecordHeader(SqsHeaders.Trace, one.Value)));
+        return batch.TryAppend(
+            now,
+            queue.IsFifo ? Encoding.UTF8.GetBytes(group!) : default,
+            keyIsNull: !queue.IsFifo,
+            body,
+            valueIsNull: false,
+            System.Runtime.InteropServices.CollectionsMarshal.AsSpan(headers),
+            queue.Topic.Settings.MaxMessageBytes,
+            messageId is null ? default : Encoding.UTF8.GetBytes(messageId)
+        );
+
+        void Add(string name, string? text)
+        {
+            if (!string.IsNullOrEmpty(text))
+            {
+                headers.Add(RecordHeader.OfText(name, text));
+            }
+        }
+    }
+
+    public void WriteResult(ResponseWriter to)
+    {
+        to.Write("MessageId", Id);
+        to.Write("MD5OfMessageBody", MessageAttribute.DigestOf(body));
+        to.Write("MD5OfMessageAttributes", MessageAttribute.DigestOf(attributes));
+        to.Write("MD5OfMessageSystemAttributes", MessageAttribute.DigestOf(systemAttributes));
+        to.Write("SequenceNumber", queue.IsFifo ? ReceivedMessage.SequenceNumberOf(Offset) : null);
+    }
+
+    private static void ValidateId(string parameter, string? id)
+    {
+        if (id is not null && (id.Length is 0 or > MaxIdLength || id.AsSpan().ContainsAnyExceptInRange('!', '~')))
+        {
+            throw SqsException.Invalid(
+                parameter,
+                id,
+                $"{parameter} can only include alphanumeric and punctuation characters. 1 to {MaxIdLength} in length."
+            );
+        }
+    }
+
+    /// <summary>Returns the id by which the broker deduplicates. A derived id contains a space, which a client's id cannot.</summary>
+    private string? MessageIdOf(int purges)
+    {
+        bool isPerGroup = queue.IsFifo && queue.Attribute(AttributeRules.DeduplicationScope) == "messageGroup";
+        return deduplicationId is null || (purges == 0 && !isPerGroup)
+            ? deduplicationId
+            : $"{purges} {Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes($"{(isPerGroup ? group : null)} {deduplicationId}")))}";
+    }
+}

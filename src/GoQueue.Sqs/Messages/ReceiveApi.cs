@@ -1,0 +1,102 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Sqs.Queues;
+using GoQueue.Sqs.Serving;
+using GoQueue.Sqs.Wire;
+
+namespace GoQueue.Sqs.Messages;
+
+/// <summary>ReceiveMessage.</summary>
+internal static class ReceiveApi
+{
+    /// <summary>A poll returns its first message whatever the size.</summary>
+    private const int MaxBytes = 1 << 20;
+
+    private const int MaxAttemptIdLength = 128;
+
+    /// <summary>The lease of a receive with a visibility timeout of 0, which ends before the response.</summary>
+    private static readonly TimeSpan ShortLease = TimeSpan.FromSeconds(5);
+
+    public static async Task ReceiveAsync(SqsCall call)
+    {
+        SqsQueue queue = await call.OpenAsync(AccessActions.Consume);
+        Parameters given = call.Parameters;
+        int count = given.Integer("MaxNumberOfMessages", 1, BatchEntries.MaxCount, "Must be between 1 and 10, if provided.") ?? 1;
+        int wait = given.Integer("WaitTimeSeconds", 0, AttributeRules.MaxWaitSeconds, "Must be >= 0 and <= 20, if provided.")
+            ?? queue.Number(AttributeRules.ReceiveMessageWaitTimeSeconds);
+        int visibility = given.Integer(
+            "VisibilityTimeout",
+            0,
+            AttributeRules.MaxVisibilitySeconds,
+            "Must be between 0 and 43200, if provided."
+        ) ?? queue.VisibilitySeconds;
+        string? attempt = queue.IsFifo && visibility > 0 ? given.Text("ReceiveRequestAttemptId") : null;
+        if (attempt is { Length: 0 or > MaxAttemptIdLength })
+        {
+            throw SqsException.Invalid("ReceiveRequestAttemptId", attempt, $"Must be 1 to {MaxAttemptIdLength} in length.");
+        }
+
+        MessageWriter writer = new(call, queue);
+        List<ReceivedMessage>? messages = attempt is null ? null : await RepeatAsync(call, queue, attempt, visibility);
+        if (messages is null)
+        {
+            messages = await LeaseAsync(call, queue, count, wait, visibility);
+            if (attempt is not null && messages.Count > 0)
+            {
+                call.Listener.Attempts.Add(queue.Group.Id, attempt, messages);
+            }
+        }
+
+        writer.Write(messages);
+    }
+
+    private static async Task<List<ReceivedMessage>> LeaseAsync(SqsCall call, SqsQueue queue, int count, int wait, int visibility)
+    {
+        TimeSpan lease = visibility > 0 ? TimeSpan.FromSeconds(visibility) : ShortLease;
+        PollRequest poll = new(queue.Group.Name, [queue.Topic.Name], count, MaxBytes, TimeSpan.FromSeconds(wait), lease)
+        {
+            Consumer = call.Caller.Address,
+            ExistingGroup = queue.Group.Id,
+        };
+        List<ReceivedMessage> messages;
+        using (PollResult polled = SqsException.ValueOf(await call.Caller.PollAsync(poll)))
+        {
+            UnixMillis now = call.Now;
+            messages = [.. polled.Partitions.SelectMany(one => ReceivedMessage.Read(queue, one.Partition, one.Slices, one.Leases, now))];
+        }
+
+        if (visibility == 0 && messages.Count > 0)
+        {
+            // If this fails, the messages become visible when the short lease expires.
+            await call.Broker.Groups.SettleAsync(SettleApi.ToSetVisibility(queue, ReceiptsOf(messages), 0), CancellationToken.None);
+        }
+
+        // As at AWS, the messages of one message group are adjacent.
+        return queue.IsFifo
+            ? [.. messages.GroupBy(static message => message.GroupId, StringComparer.Ordinal).SelectMany(static group => group)]
+            : messages;
+    }
+
+    /// <summary>Returns the messages of an earlier attempt that are still leased to it, with a new timeout; null if there are none.</summary>
+    private static async Task<List<ReceivedMessage>?> RepeatAsync(SqsCall call, SqsQueue queue, string attempt, int visibility)
+    {
+        if (call.Listener.Attempts.Find(queue.Group.Id, attempt) is not { } earlier)
+        {
+            return null;
+        }
+
+        SettleRequest renewal = SettleApi.ToSetVisibility(queue, ReceiptsOf(earlier), visibility);
+        IReadOnlyList<SettleOutcome> outcomes = SqsException.ValueOf(await call.Broker.Groups.SettleAsync(renewal, CancellationToken.None));
+        SqsException.ThrowIfFailed(
+            outcomes
+                .FirstOrDefault(static one => one.Error.Code is not (ErrorCode.None or ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired))
+                .Error
+        );
+        List<ReceivedMessage> leased = [.. earlier.Where((_, i) => outcomes[i].Error.Code == ErrorCode.None)];
+        return leased.Count > 0 ? leased : null;
+    }
+
+    private static List<Receipt?> ReceiptsOf(List<ReceivedMessage> messages) =>
+        messages.ConvertAll(static message => (Receipt?)message.Handle.Receipt);
+}

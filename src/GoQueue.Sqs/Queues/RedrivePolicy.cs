@@ -1,0 +1,62 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using GoQueue.Metadata.Access;
+using GoQueue.Sqs.Serving;
+using GoQueue.Sqs.Wire;
+
+namespace GoQueue.Sqs.Queues;
+
+/// <summary>The dead-letter queue of a queue. It is stored as the group's dead-letter topic and attempt limit.</summary>
+/// <param name="Target">The name that the client uses.</param>
+internal sealed record RedrivePolicy(string Target, int MaxReceiveCount)
+{
+    private const int MaxCount = 1000;
+
+    /// <summary>Returns null for a text that removes the policy.</summary>
+    public static RedrivePolicy? Parse(string text)
+    {
+        JsonObject policy =
+            text.Length == 0 ? [] : PolicyText.Parse(text) ?? throw Invalid(text, "Redrive policy is not a valid JSON map.");
+        if (policy.Count == 0)
+        {
+            return null;
+        }
+
+        string arn = Required("deadLetterTargetArn");
+        string count = Required("maxReceiveCount");
+        return policy.Count > 2 ? throw Invalid(text, "Only following attributes are supported: [deadLetterTargetArn, maxReceiveCount].")
+            : !int.TryParse(count, CultureInfo.InvariantCulture, out int limit) || limit is < 1 or > MaxCount
+                ? throw Invalid(text, $"Invalid value for maxReceiveCount, valid values are from 1 to {MaxCount} both inclusive.")
+            : new RedrivePolicy(QueueNames.FromArn(arn) ?? throw Invalid(text, "Invalid value for deadLetterTargetArn."), limit);
+
+        string Required(string name) =>
+            PolicyText.TextOf(policy[name]) ?? throw Invalid(text, $"Redrive policy does not contain mandatory attribute: {name}.");
+    }
+
+    public static RedrivePolicy? Of(SqsQueue queue, ISqsCaller caller) =>
+        queue.Settings is { DeadLetterTopic: { } target, MaxAttempts: { } count }
+            ? new RedrivePolicy(caller.ToExternal(target), count)
+            : null;
+
+    public string ToText(SqsCall call) => $$"""{"deadLetterTargetArn": "{{call.ArnOf(Target)}}", "maxReceiveCount": {{MaxReceiveCount}}}""";
+
+    /// <summary>Checks that the caller may direct a queue's messages to the target, and that the target accepts them.</summary>
+    public void Check(SqsCall call, string source)
+    {
+        string target = call.Caller.ToInternal(Target);
+        call.AuthorizeEither(AccessActions.Alter, AccessActions.Publish, ResourceKind.Topic, target);
+        SqsException.ThrowIfFailed(call.Caller.AuthorizeCopy(call.Caller.ToInternal(source), target));
+        string? problem =
+            Target == source ? "A queue cannot be its own dead-letter queue."
+            : call.Find(Target) is not { } queue ? "Dead letter target does not exist."
+            : queue.IsFifo != QueueNames.IsFifo(source) ? "Dead-letter queue must be same type of queue as the source."
+            : !RedriveAllowPolicy.Allows(queue, source) ? "The RedriveAllowPolicy of the dead-letter queue does not allow this queue."
+            : null;
+        if (problem is not null)
+        {
+            throw Invalid(ToText(call), problem);
+        }
+    }
+
+    private static SqsException Invalid(string text, string reason) => SqsException.Invalid(AttributeRules.RedrivePolicy, text, reason);
+}

@@ -1,0 +1,51 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Core;
+using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Tenants;
+
+namespace GoQueue.Sqs.Serving;
+
+/// <summary>The identity, permissions and quotas of the client that sent one request. Resource names are internal ones.</summary>
+public interface ISqsCaller
+{
+    /// <summary>Empty if authentication is off.</summary>
+    string User { get; }
+
+    /// <summary>The client's network address, which names it as a consumer.</summary>
+    string Address { get; }
+
+    /// <summary>The scheme and authority of the queue URLs for this client.</summary>
+    string Endpoint { get; }
+
+    /// <summary>The principal whose quotas are charged for the queues that the client creates.</summary>
+    Creator Creator { get; }
+
+    /// <summary>Cancelled when the client disconnects.</summary>
+    CancellationToken Gone { get; }
+
+    /// <summary>Adds the tenant prefix.</summary>
+    string ToInternal(string name);
+
+    /// <summary>Removes the tenant prefix from all names in a text.</summary>
+    string ToExternal(string text);
+
+    /// <summary>Checks a permission without recording a denial.</summary>
+    bool IsAllowed(AccessActions action, ResourceKind kind, string name);
+
+    /// <summary>Returns null if the action is allowed. Code: PermissionDenied.</summary>
+    Error? Authorize(AccessActions action, ResourceKind kind, string name);
+
+    /// <summary>Returns null if copying messages to the target lets nobody read them who cannot read the source.</summary>
+    Error? AuthorizeCopy(string source, string target);
+
+    /// <summary>Returns null if the client may see the group's message counts.</summary>
+    Error? AuthorizeLag(string group, string topic);
+
+    /// <summary>Waits for the publish quota. Returns null to proceed.</summary>
+    ValueTask<Error?> AdmitPublishAsync(long bytes);
+
+    /// <summary>
+    /// Leases messages within the client's quotas, and releases them if the response cannot be sent. The caller disposes the result.
+    /// </summary>
+    Task<Result<PollResult>> PollAsync(PollRequest request);
+}

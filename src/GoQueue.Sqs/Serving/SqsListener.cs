@@ -1,0 +1,54 @@
+using System.Buffers;
+using GoQueue.Broker;
+using GoQueue.Sqs.Messages;
+using GoQueue.Sqs.Wire;
+
+namespace GoQueue.Sqs.Serving;
+
+/// <summary>Translates SQS requests into broker operations. Any node serves any request. Thread-safe.</summary>
+/// <param name="region">The region in ARNs.</param>
+/// <param name="account">The account in ARNs and queue URLs.</param>
+public sealed class SqsListener(string region, string account, TimeProvider time)
+{
+    private uint turn;
+
+    internal string Region => region;
+
+    internal string Account => account;
+
+    internal TimeProvider Time => time;
+
+    internal FirstReceives FirstReceives { get; } = new();
+
+    internal ReceiveAttempts Attempts { get; } = new(time);
+
+    /// <summary>Returns the media type of the responses to a request.</summary>
+    public static string ContentTypeOf(bool isJson) => isJson ? "application/x-amz-json-1.0" : "text/xml";
+
+    public static void WriteError(IBufferWriter<byte> to, bool isJson, SqsErrorCode code, string message, string requestId)
+    {
+        if (isJson)
+        {
+            JsonResponseWriter.WriteError(to, code, message);
+        }
+        else
+        {
+            XmlResponseWriter.WriteError(to, code, message, requestId);
+        }
+    }
+
+    /// <summary>Runs a request and writes the body of its response.</summary>
+    /// <exception cref="SqsException">The request has failed. The output must be discarded.</exception>
+    public async Task HandleAsync(BrokerApi broker, SqsRequest request, ISqsCaller caller, IBufferWriter<byte> to, string requestId)
+    {
+        SqsOperation operation = request.Operation;
+        using ResponseWriter response = request.IsJson
+            ? new JsonResponseWriter(to)
+            : new XmlResponseWriter(to, operation.Name, operation.HasResult);
+        await operation.Handle(new SqsCall(this, broker, request, caller, response));
+        response.Complete(requestId);
+    }
+
+    /// <summary>Returns the next round-robin partition.</summary>
+    internal int NextPartition(int partitions) => partitions == 1 ? 0 : (int)(Interlocked.Increment(ref turn) % (uint)partitions);
+}
