@@ -16,6 +16,7 @@ ELSEWHERE = {
     r"(sudo |make package|docker |helm |kubectl |export TF_VAR|deploy/tf|k6 )": "install, container, chart, deploy",
     r"(git clone|dotnet )": "packages",
     r"(bin/goqueue|peers=|goqueue dev|goqueue-server)": "run, kafka, access",
+    r"(export AWS_|aws sqs )": "sqs",
     r"goqueue cluster safe-to-stop": "chart; it needs other nodes",
     r".*broker1\.example|goqueue topic list --context prod": "tls",
 }

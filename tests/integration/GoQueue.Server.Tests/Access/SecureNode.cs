@@ -34,6 +34,14 @@ internal sealed class SecureNode : IAsyncDisposable
     public static async Task<SecureNode> StartAsync(Func<RunningBroker, RunningBroker>? wrap, params string[] settings)
     {
         TempFolder folder = new();
+        using TempFolder secrets = new(); // read once, at the start
+        if (settings.Contains("sqs-port=0"))
+        {
+            string file = Path.Combine(secrets.Path, "sqs.secret");
+            await File.WriteAllTextAsync(file, new string('s', 32));
+            settings = [$"sqs.secret-file={file}", .. settings];
+        }
+
         IEnumerable<string> lastFirst = settings.Prepend("auth.enabled=true").Reverse(); // the last value of an option wins
         string[] distinct = [.. lastFirst.DistinctBy(static setting => setting.Split('=')[0])];
         return new SecureNode(folder, await TestNode.StartAsync(distinct, wrap, folder.Path));

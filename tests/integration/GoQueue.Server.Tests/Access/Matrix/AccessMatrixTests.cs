@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using GoQueue.Kafka.Protocol;
 using GoQueue.Server.Tests.Kafka;
+using GoQueue.Sqs.Serving;
 using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,12 +10,12 @@ using KafkaApi = GoQueue.Kafka.Protocol.Api;
 namespace GoQueue.Server.Tests.Access.Matrix;
 
 /// <summary>
-/// Sends a valid request of every REST route, gRPC method and Kafka API as every kind of caller. The denied callers go first, and an
+/// Sends a valid request of every REST route, gRPC method, Kafka API and SQS operation as every kind of caller. The denied callers go first, and an
 /// allowed caller then sends the same request, which must succeed. A denial therefore cannot be a validation error in disguise.
 /// </summary>
 public sealed class AccessMatrixTests(TenantCluster cluster) : IClassFixture<TenantCluster>
 {
-    private static readonly Call[] All = [.. KafkaCalls.All, .. RestCalls.All, .. GrpcCalls.All];
+    private static readonly Call[] All = [.. KafkaCalls.All, .. RestCalls.All, .. GrpcCalls.All, .. SqsCalls.All];
 
     private readonly ConcurrentQueue<string> faults = [];
 
@@ -34,10 +35,13 @@ public sealed class AccessMatrixTests(TenantCluster cluster) : IClassFixture<Ten
             .. routes,
             .. GrpcRequest.Methods(Node).Select(static method => method.FullName),
             .. KafkaApi.All.Select(static api => api.Name),
+            .. SqsOperation.All.Select(static operation => $"SQS {operation.Name}"),
         ];
         string[] listed = [.. All.Select(static call => call.Name)];
 
-        Assert.Empty(served.Except(listed).Select(static name => $"add an entry for {name} to RestCalls, GrpcCalls or KafkaCalls"));
+        Assert.Empty(
+            served.Except(listed).Select(static name => $"add an entry for {name} to RestCalls, GrpcCalls, KafkaCalls or SqsCalls")
+        );
         Assert.Empty(listed.Except(served));
     }
 

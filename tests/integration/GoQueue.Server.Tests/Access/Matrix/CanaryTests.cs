@@ -10,7 +10,7 @@ namespace GoQueue.Server.Tests.Access.Matrix;
 /// </summary>
 public sealed class CanaryTests(TenantCluster cluster) : IClassFixture<TenantCluster>
 {
-    private static readonly Call[] All = [.. KafkaCalls.All, .. RestCalls.All, .. GrpcCalls.All];
+    private static readonly Call[] All = [.. KafkaCalls.All, .. RestCalls.All, .. GrpcCalls.All, .. SqsCalls.All];
 
     private static readonly string[] GroupHeaders = ["goqueue-dlq-group", "goqueue-redrive-group"];
 
@@ -21,7 +21,7 @@ public sealed class CanaryTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task No_response_reveals_a_denied_name_or_key_and_no_call_changes_the_group_of_a_denied_topic()
     {
-        Observer withoutTopics = await ObserverAsync("topic", ["topic-", "deletedtopic-"], Scene.Key);
+        Observer withoutTopics = await ObserverAsync("topic", ["topic-", "deletedtopic-", "queue-", "deadqueue-"], Scene.Key);
         Observer[] observers =
         [
             withoutTopics,

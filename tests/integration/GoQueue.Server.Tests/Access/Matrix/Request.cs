@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace GoQueue.Server.Tests.Access.Matrix;
 
-/// <summary>A request in one of the three protocols.</summary>
+/// <summary>A request in one of the protocols.</summary>
 internal abstract partial record Request
 {
     /// <param name="key">Null: without a credential.</param>

@@ -38,6 +38,9 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
     /// <summary>The key of the user that owns the group member. Null selects the admin.</summary>
     public string? MemberKey { get; init; }
 
+    /// <summary>Replaces the owner in SQS requests, which the bootstrap key cannot sign.</summary>
+    public string? SqsKey { get; init; }
+
     private MetadataImage Image => node.Node.Host.Services.GetRequiredService<BrokerPorts>().Image;
 
     public string this[string name] => values[name];
@@ -89,7 +92,7 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
     private Task CreateAsync(string name) =>
         name switch
         {
-            "newTopic" or "newGroup" or "newTransaction" or "newSubject" => Task.FromResult(Name(name)),
+            "newTopic" or "newGroup" or "newTransaction" or "newSubject" or "newQueue" => Task.FromResult(Name(name)),
             "newTenant" or "schemaTitle" => Task.FromResult(values[name] = $"team{Number}"),
             "node" => Task.FromResult(values[name] = node.Node.Host.Services.GetRequiredService<BrokerPorts>().Self.Value),
             "topic" or "topicId" or "traceId" => CreateTopicAsync(),
@@ -143,6 +146,15 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
                 "/v1/admin/acls",
                 """{"rules":[{"user":"$newTenant","actions":["describe"],"resource":"cluster"}]}"""
             ),
+            "queue" or "deadQueue" => CreateQueuesAsync(),
+            "handle" => KeepSqsAsync(
+                name,
+                "Messages.ReceiptHandle",
+                "ReceiveMessage",
+                """{"QueueUrl":"$queue","WaitTimeSeconds":20,"VisibilityTimeout":600}"""
+            ),
+            "label" => LabelAsync(),
+            "moveTask" => StartMoveTaskAsync(),
             "tenant" => KeepAsync(name, "name", "/v1/tenants", $$"""{"name":"empty{{Number}}"}"""),
             _ => throw new ArgumentException($"a scene has no {name}", nameof(name)),
         };
@@ -211,6 +223,49 @@ internal sealed class Scene(SecureNode node, string owner, string prefix = "") :
             async () => (await count.SendAsync(node, owner)).Text.Contains("\"letters\":4", StringComparison.Ordinal),
             "four dead letters"
         );
+    }
+
+    private async Task CreateQueuesAsync()
+    {
+        await SqsAsync("CreateQueue", $$"""{"QueueName":"{{Name("deadQueue")}}"}""");
+        await SqsAsync(
+            "CreateQueue",
+            $$$"""{"QueueName":"{{{Name("queue")}}}","Attributes":{"RedrivePolicy":"{\"deadLetterTargetArn\":\"arn:aws:sqs:r:0:$deadQueue\",\"maxReceiveCount\":9}"}}"""
+        );
+        names.AddRange([$"{values["queue"]}.sqs", $"{values["deadQueue"]}.sqs"]);
+        await SqsAsync("SendMessage", $$"""{"QueueUrl":"$queue","MessageBody":"{{Secret}}"}""");
+    }
+
+    private async Task LabelAsync()
+    {
+        await SqsAsync(
+            "AddPermission",
+            """{"QueueUrl":"$queue","Label":"first","AWSAccountIds":["111111111111"],"Actions":["SendMessage"]}"""
+        );
+        values["label"] = "first";
+    }
+
+    /// <summary>The task cannot finish, because its only message is leased.</summary>
+    private async Task StartMoveTaskAsync()
+    {
+        await SqsAsync("SendMessage", """{"QueueUrl":"$deadQueue","MessageBody":"a"}""");
+        await SqsAsync("ReceiveMessage", """{"QueueUrl":"$deadQueue","WaitTimeSeconds":20,"VisibilityTimeout":600}""");
+        await KeepSqsAsync(
+            "moveTask",
+            "TaskHandle",
+            "StartMessageMoveTask",
+            """{"SourceArn":"arn:aws:sqs:r:0:$deadQueue","DestinationArn":"arn:aws:sqs:r:0:$queue"}"""
+        );
+    }
+
+    private async Task KeepSqsAsync(string name, string property, string operation, string body) =>
+        values[name] = Find(await SqsAsync(operation, body), property);
+
+    private async Task<JsonElement> SqsAsync(string operation, string body)
+    {
+        Reply reply = await new SqsCall(operation, await ExpandAsync(body)).SendAsync(node, SqsKey ?? owner);
+        Assert.True(reply.Error is null, $"{operation}: {reply.Text}");
+        return JsonSerializer.Deserialize<JsonElement>(reply.Text);
     }
 
     /// <summary>Names a value that another one creates.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace GoQueue.Server.Tests.Access.Matrix;
 
-/// <summary>A node with authentication and the Kafka port, the tenants acme and beta, and a key for each caller of the matrix.</summary>
+/// <summary>A node with authentication and the Kafka and SQS ports, the tenants acme and beta, and a key for each caller of the matrix.</summary>
 public sealed class TenantCluster : IAsyncLifetime
 {
     internal SecureNode Node { get; private set; } = null!;
@@ -19,7 +19,7 @@ public sealed class TenantCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        Node = await SecureNode.StartAsync("kafka-port=0", "groups.initial-rebalance-delay=0s");
+        Node = await SecureNode.StartAsync("kafka-port=0", "sqs-port=0", "groups.initial-rebalance-delay=0s");
         foreach (Roles role in (Roles[])[Roles.Admin, Roles.Operator, Roles.Producer, Roles.Consumer, Roles.Viewer])
         {
             Keys[role] = await CreateKeyAsync("default", role.ToString().ToLowerInvariant());
@@ -35,7 +35,7 @@ public sealed class TenantCluster : IAsyncLifetime
 
     public Task DisposeAsync() => Node.DisposeAsync().AsTask();
 
-    internal Scene DefaultScene(string? memberKey = null) => new(Node, Node.AdminKey) { MemberKey = memberKey };
+    internal Scene DefaultScene(string? memberKey = null) => new(Node, Node.AdminKey) { MemberKey = memberKey, SqsKey = Keys[Roles.Admin] };
 
     internal Scene AcmeScene() => new(Node, AcmeAdmin, "acme/");
 

@@ -1,0 +1,200 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using System.Xml.Linq;
+using GoQueue.Server.Tests.Fixtures;
+
+namespace GoQueue.Server.Tests.Sqs;
+
+/// <summary>The encodings of requests and messages, and bad input.</summary>
+public sealed class ProtocolTests(SqsNode node) : IClassFixture<SqsNode>
+{
+    private SqsClient Sqs => node.Client;
+
+    [Fact]
+    public async Task The_Query_protocol_returns_text_unchanged()
+    {
+        const string Text = "</Body><x a=\"1\">&amp;]]>\r\n\t é😀 +%";
+        XDocument created = await QueryAsync(
+            "/",
+            ("Action", "CreateQueue"),
+            ("QueueName", "query"),
+            ("Attribute.1.Name", "VisibilityTimeout"),
+            ("Attribute.1.Value", "77")
+        );
+        Assert.Equal($"{Sqs.Endpoint}000000000000/query", ValueOf(created, "QueueUrl"));
+        await QueryAsync(
+            "/000000000000/query",
+            ("Action", "SendMessageBatch"),
+            ("SendMessageBatchRequestEntry.1.Id", "a"),
+            ("SendMessageBatchRequestEntry.1.MessageBody", Text),
+            ("SendMessageBatchRequestEntry.1.MessageAttribute.1.Name", "note"),
+            ("SendMessageBatchRequestEntry.1.MessageAttribute.1.Value.DataType", "String.x"),
+            ("SendMessageBatchRequestEntry.1.MessageAttribute.1.Value.StringValue", Text)
+        );
+
+        XDocument received = await QueryAsync(
+            "/000000000000/query",
+            ("Action", "ReceiveMessage"),
+            ("WaitTimeSeconds", "20"),
+            ("MessageAttributeName.1", "All")
+        );
+
+        Assert.Equal(
+            (Text, Text, "String.x"),
+            (ValueOf(received, "Body"), ValueOf(received, "StringValue"), ValueOf(received, "DataType"))
+        );
+        Assert.Equal("77", (string?)(await Sqs.AttributesAsync("query"))["VisibilityTimeout"]);
+        Assert.Equal("InvalidAction", ValueOf(await QueryAsync("/", ("Action", "<\u0001>")), "Code"));
+    }
+
+    [Fact]
+    public async Task The_digests_are_those_of_AWS()
+    {
+        string queue = await Sqs.CreateAsync("digests");
+
+        JsonNode sent = await Sqs.CallAsync(
+            "SendMessage",
+            """{"QueueUrl":"digests","MessageBody":"derp","MessageAttributes":{"timestamp":{"DataType":"Number","StringValue":"1493147359900"}}}"""
+        );
+
+        JsonNode received = Assert.Single(await Sqs.ReceiveAsync(queue)).Json;
+        Assert.Equal("58fd9edd83341c29f1aebba81c31e257", (string?)sent["MD5OfMessageBody"]);
+        Assert.Equal("235c5c510d26fb653d073faed50ae77c", (string?)sent["MD5OfMessageAttributes"]);
+        Assert.Equal("235c5c510d26fb653d073faed50ae77c", (string?)received["MD5OfMessageAttributes"]);
+    }
+
+    [Theory]
+    [InlineData("SendMessage", "{", "MalformedInput")]
+    [InlineData("SendMessage", "[]", "MalformedInput")]
+    [InlineData("SendMessage", """{"QueueUrl":"bad","MessageBody":"a","MessageBody":"b"}""", "MalformedInput")]
+    [InlineData("SendMessage", """{"QueueUrl":"bad","MessageBody":1}""", "MalformedInput")]
+    [InlineData("SendMessage", """{"QueueUrl":"bad"}""", "MissingParameter")]
+    [InlineData("SendMessage", """{"QueueUrl":"bad","MessageBody":"\u0000"}""", "InvalidMessageContents")]
+    [InlineData("SendMessage", """{"QueueUrl":"bad","MessageBody":"\ud800"}""", "InvalidMessageContents")]
+    [InlineData("SendMessage", """{"QueueUrl":"bad","MessageBody":"a","DelaySeconds":901}""", "InvalidParameterValue")]
+    [InlineData(
+        "SendMessage",
+        """{"QueueUrl":"bad","MessageBody":"a","MessageAttributes":{"goqueue-ttl":{"DataType":"String","StringValue":"1"}}}""",
+        "InvalidParameterValue"
+    )]
+    [InlineData("SendMessage", """{"QueueUrl":"missing","MessageBody":"a"}""", "AWS.SimpleQueueService.NonExistentQueue")]
+    [InlineData(
+        "SendMessageBatch",
+        """{"QueueUrl":"bad","Entries":[{"Id":"a","MessageBody":"a"},{"Id":"a","MessageBody":"a"}]}""",
+        "AWS.SimpleQueueService.BatchEntryIdsNotDistinct"
+    )]
+    [InlineData("DeleteMessage", """{"QueueUrl":"bad","ReceiptHandle":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"}""", "ReceiptHandleIsInvalid")]
+    [InlineData("SetQueueAttributes", """{"QueueUrl":"bad","Attributes":{"KmsMasterKeyId":"alias/aws/sqs"}}""", "InvalidAttributeValue")]
+    [InlineData(
+        "SetQueueAttributes",
+        """{"QueueUrl":"bad","Attributes":{"Policy":"{\"Statement\":{\"Effect\":\"Deny\"}}"}}""",
+        "InvalidAttributeValue"
+    )]
+    [InlineData("CreateQueue", """{"QueueName":"bad","Attributes":{"DelaySeconds":"5"}}""", "QueueAlreadyExists")]
+    [InlineData("Publish", "{}", "InvalidAction")]
+    public async Task Bad_input_gets_the_error_of_AWS_and_stores_nothing(string operation, string body, string error)
+    {
+        string queue = await Sqs.CreateAsync("bad");
+
+        Assert.Equal(error, (await Sqs.TryAsync(operation, body)).Error);
+        Assert.Equal("0/0/0", await Sqs.CountsAsync(queue));
+    }
+
+    [Fact]
+    public async Task A_message_can_have_one_mebibyte_and_no_more()
+    {
+        string queue = await Sqs.CreateAsync("large");
+        string body = new('x', 1 << 20);
+
+        await Sqs.SendAsync(queue, body);
+
+        Assert.Equal(
+            "InvalidParameterValue",
+            (await Sqs.TryAsync("SendMessage", new { QueueUrl = queue, MessageBody = body + "x" })).Error
+        );
+        Assert.Equal(body, Assert.Single(await Sqs.ReceiveAsync(queue)).Body);
+    }
+
+    [Fact]
+    public async Task A_batch_reports_each_entry()
+    {
+        string queue = await Sqs.CreateAsync("batch");
+
+        JsonNode result = await Sqs.CallAsync(
+            "SendMessageBatch",
+            """{"QueueUrl":"batch","Entries":[{"Id":"now","MessageBody":"a"},{"Id":"bad","MessageBody":"\u0001"},{"Id":"later","MessageBody":"b","DelaySeconds":900}]}"""
+        );
+
+        Assert.Equal(
+            ["now", "later"],
+            result["Successful"]!.AsArray().Select(static entry => (string?)entry!["Id"]),
+            StringComparer.Ordinal
+        );
+        Assert.Equal("InvalidMessageContents", (string?)Assert.Single(result["Failed"]!.AsArray())!["Code"]);
+        Assert.Equal("1/0/1", await Sqs.CountsAsync(queue));
+    }
+
+    [Fact]
+    public async Task The_other_interfaces_share_the_messages_of_a_queue()
+    {
+        string queue = await Sqs.CreateAsync("shared");
+        await Sqs.SendAsync(queue, "from SQS");
+        RestAnswer published = await Sqs.Node.SendAsync(
+            "POST",
+            "/v1/topics/shared/publish",
+            """{"valueBase64":"AP8=","headers":{"source":"REST"}}"""
+        );
+        Assert.True(published.Status == HttpStatusCode.OK, published.Json.ToString());
+
+        SqsMessage[] received = await Sqs.ReceiveAsync(queue);
+        await Sqs.CallAsync("PurgeQueue", new { QueueUrl = queue });
+
+        Assert.Equal(["from SQS", "AP8="], received.Select(static message => message.Body), StringComparer.Ordinal);
+        Assert.Equal("base64", (string?)received[1].Json["MessageAttributes"]!["goqueue-encoding"]!["StringValue"]);
+        Assert.Equal("REST", (string?)received[1].Json["MessageAttributes"]!["source"]!["StringValue"]);
+        Assert.Equal("0/0/0", await Sqs.CountsAsync(queue));
+        RestAnswer polled = await Sqs.Node.SendAsync("POST", "/v1/groups/audit/poll", """{"topic":"shared","waitMs":20000}""");
+        Assert.Equal("from SQS", polled.Json.GetProperty("messages")[0].GetProperty("value").GetString());
+    }
+
+    [Fact]
+    public async Task DeleteQueue_deletes_only_a_topic_that_CreateQueue_has_created()
+    {
+        await Sqs.Node.SendAsync("POST", "/v1/topics", """{"name":"adopted","partitions":3}""");
+        await Sqs.Node.SendAsync("POST", "/v1/topics/adopted/publish", """{"value":"before"}""");
+        foreach (string queue in (string[])[await Sqs.CreateAsync("adopted"), await Sqs.CreateAsync("owned")])
+        {
+            await Sqs.SendAsync(queue, "after");
+            Assert.Equal("after", Assert.Single(await Sqs.ReceiveAsync(queue)).Body);
+            await Sqs.CallAsync("DeleteQueue", new { QueueUrl = queue });
+            Assert.Equal("AWS.SimpleQueueService.NonExistentQueue", (await Sqs.TryAsync("GetQueueUrl", new { QueueName = queue })).Error);
+        }
+
+        Assert.Equal(HttpStatusCode.OK, (await Sqs.Node.SendAsync("GET", "/v1/topics/adopted")).Status);
+        Assert.Equal(HttpStatusCode.NotFound, (await Sqs.Node.SendAsync("GET", "/v1/topics/owned")).Status);
+        Assert.Equal("0/0/0", await Sqs.CountsAsync(await Sqs.CreateAsync("owned")));
+    }
+
+    [Fact]
+    public async Task Concurrent_requests_create_one_queue_and_lose_no_tag()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 6).Select(_ => Sqs.CreateAsync("concurrent")));
+        await Task.WhenAll(
+            Enumerable.Range(0, 6).Select(i => Sqs.CallAsync("TagQueue", $$$"""{"QueueUrl":"concurrent","Tags":{"k{{{i}}}":"v"}}"""))
+        );
+
+        Assert.Equal(6, (await Sqs.CallAsync("ListQueueTags", new { QueueUrl = "concurrent" }))["Tags"]!.AsObject().Count);
+        await Sqs.CallAsync("DeleteQueue", new { QueueUrl = "concurrent" });
+        Assert.Equal(HttpStatusCode.NotFound, (await Sqs.Node.SendAsync("GET", "/v1/topics/concurrent")).Status);
+    }
+
+    private static string ValueOf(XDocument document, string name) =>
+        document.Descendants().Single(element => element.Name.LocalName == name).Value;
+
+    private async Task<XDocument> QueryAsync(string path, params (string Name, string Value)[] parameters)
+    {
+        using FormUrlEncodedContent form = new(parameters.ToDictionary(StringComparer.Ordinal));
+        using HttpResponseMessage response = await Sqs.Node.Http.PostAsync(new Uri(Sqs.Endpoint, path), form);
+        return XDocument.Parse(await response.Content.ReadAsStringAsync());
+    }
+}

@@ -1,0 +1,80 @@
+using System.Text.Json;
+using GoQueue.Server.Tests.Access.Matrix;
+using GoQueue.Testing;
+
+namespace GoQueue.Server.Tests.Sqs;
+
+/// <summary>Signatures, tenants and the audit log. The access matrix covers the permissions of each operation.</summary>
+public sealed class SignatureTests(TenantCluster cluster) : IClassFixture<TenantCluster>
+{
+    private SqsClient Admin => SqsClient.Of(cluster.Node, cluster.Keys[Roles.Admin]);
+
+    [Fact]
+    public async Task Only_a_current_signature_of_the_whole_request_is_accepted()
+    {
+        string queue = await Admin.CreateAsync("signed");
+        JsonElement key = await cluster.AsAdminAsync("POST", "/v1/admin/keys", """{"user":"worker","roles":["producer"],"aws":true}""");
+        SqsClient worker = new(Admin.Node, key.GetProperty("key").GetProperty("id").GetString(), key.GetProperty("awsSecret").GetString()!);
+        (SqsClient Client, string? Error)[] cases =
+        [
+            (worker, null),
+            (worker with { ClockOffset = TimeSpan.FromMinutes(-10) }, null),
+            (worker with { ClockOffset = TimeSpan.FromMinutes(-20) }, "SignatureDoesNotMatch"),
+            (worker with { ClockOffset = TimeSpan.FromMinutes(20) }, "SignatureDoesNotMatch"),
+            (worker with { Secret = Admin.Secret }, "SignatureDoesNotMatch"),
+            (worker with { ForgedBody = """{"QueueUrl":"signed","MessageBody":"b"}""" }, "SignatureDoesNotMatch"),
+            (worker with { KeyId = "unknown" }, "InvalidClientTokenId"),
+            (worker with { KeyId = null }, "MissingAuthenticationToken"),
+        ];
+
+        foreach ((SqsClient client, string? error) in cases)
+        {
+            Assert.Equal(error, (await client.TryAsync("SendMessage", new { QueueUrl = queue, MessageBody = "a" })).Error);
+        }
+
+        SqsMessage[] stored = await Admin.ReceiveAsync(queue);
+        Assert.Equal(
+            ["worker", "worker"],
+            stored.Select(static message => (string?)message.Json["Attributes"]!["SenderId"]),
+            StringComparer.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Tenants_have_their_own_queues_and_dead_letter_queues()
+    {
+        SqsClient acme = SqsClient.Of(cluster.Node, cluster.AcmeAdmin);
+        SqsClient beta = SqsClient.Of(cluster.Node, cluster.BetaAdmin);
+        foreach (SqsClient tenant in (SqsClient[])[acme, beta])
+        {
+            await tenant.CreateAsync("jobs", ("RedrivePolicy", SqsClient.RedrivePolicy(await tenant.CreateAsync("failed"), 1)));
+        }
+
+        await acme.SendAsync("jobs", "a");
+        Assert.Single(await acme.ReceiveAsync("jobs", visibility: 0));
+
+        SqsMessage letter = Assert.Single(await acme.ReceiveAsync("failed", visibility: 0));
+        Assert.Equal(SqsClient.ArnOf("jobs"), (string?)letter.Json["Attributes"]!["DeadLetterQueueSourceArn"]);
+        Assert.Equal("0/0/0", await beta.CountsAsync("failed"));
+        Assert.Equal("ReceiptHandleIsInvalid", await beta.DeleteAsync("failed", letter));
+        Assert.DoesNotContain("acme", (await acme.AttributesAsync("jobs")).ToJsonString(), StringComparison.Ordinal);
+        await acme.CallAsync("StartMessageMoveTask", new { SourceArn = SqsClient.ArnOf("failed") });
+        Assert.Equal("a", Assert.Single(await acme.ReceiveAsync("jobs")).Body);
+    }
+
+    [Fact]
+    public async Task Administrative_operations_are_audited()
+    {
+        await Admin.CallAsync("PurgeQueue", new { QueueUrl = await Admin.CreateAsync("audited") });
+
+        await Eventually.TrueAsync(
+            () =>
+                cluster
+                    .Node.AuditLines()
+                    .Any(static line =>
+                        line.Contains("SQS PurgeQueue", StringComparison.Ordinal) && line.Contains("audited", StringComparison.Ordinal)
+                    ),
+            "the purge is in the audit log"
+        );
+    }
+}
