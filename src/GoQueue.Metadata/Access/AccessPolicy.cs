@@ -87,18 +87,18 @@ public sealed class AccessPolicy
             }
         }
 
-        // A redrive consumes as a group that has the name of the dead-letter topic, and would reveal it.
+        // The groups of redrives and of SQS queues are named after their topics, and would reveal them.
         if (
             kind == ResourceKind.Group
             && HasDenyRules
-            && DeadLetterTopic.IsDeadLetterTopic(name)
+            && (DeadLetterTopic.IsDeadLetterTopic(name) ? name : QueueSettings.TopicOf(name)) is { } topic
             && Match(
                 caller,
                 new Search(
                     new AccessContext(AclOperation.None, context.Host) { IsKafkaOnly = context.IsKafkaOnly },
                     AccessActions.Describe,
                     ResourceKind.Topic,
-                    name
+                    topic
                 )
             )
                 is { Rule.IsDenied: true } hidden

@@ -24,6 +24,9 @@ public sealed record QueueSettings(int DelayMillis, string Document)
     /// <summary>Returns the name of the group that makes a topic a queue.</summary>
     public static string GroupOf(string topic) => topic + Suffix;
 
+    /// <summary>Reverses <see cref="GroupOf"/>; null for any other name.</summary>
+    public static string? TopicOf(string group) => group.EndsWith(Suffix, StringComparison.Ordinal) ? group[..^Suffix.Length] : null;
+
     /// <summary>Returns the group that makes a topic a queue, or null.</summary>
     public static GroupImage? FindGroup(MetadataImage image, string topic) =>
         image.TryGetGroup(GroupOf(topic), out GroupImage? group) && group.Settings?.Queue is not null && group.Declares(topic)

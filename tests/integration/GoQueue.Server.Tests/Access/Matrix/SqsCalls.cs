@@ -40,7 +40,8 @@ internal static class SqsCalls
             Processors,
             """{"SourceArn":"arn:aws:sqs:r:0:$deadQueue","DestinationArn":"arn:aws:sqs:r:0:$queue"}"""
         ),
-        Operation("CancelMessageMoveTask", Consumers, """{"TaskHandle":"$moveTask"}"""),
+        // The broker ignores the second parameter. It tells the scene which queue the handle names.
+        Operation("CancelMessageMoveTask", Consumers, """{"TaskHandle":"$moveTask","Encodes":"$deadQueue"}"""),
     ];
 
     private static Call Operation(string name, Roles allowed, string body) =>
