@@ -79,6 +79,7 @@ acceptance: solution ## stock tools against real brokers, and faults on real clu
 	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin --short true
 	@.ci/quiet "goqueue verify on loopback" bin/goqueue verify --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-$$$$
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
+	@.ci/quiet "goqueue verify over SQS" bin/goqueue verify --interface sqs --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-sqs-$$$$
 
 long-tests: solution build ## more simulator seeds, the seed searches for planted bugs, and the command tests with bin/goqueue
 	@$(SIMULATE) --from 11 --count 30

@@ -1,3 +1,5 @@
+using GoQueue.Chaos.Workloads;
+
 namespace GoQueue.Chaos.Clients;
 
 /// <summary>The configuration of a client process, sent as JSON in its first input line.</summary>
@@ -9,7 +11,9 @@ internal sealed record ClientProcessConfig
     /// <summary>gRPC addresses of the nodes.</summary>
     public required IReadOnlyList<string> Endpoints { get; init; }
 
-    /// <summary>HTTP addresses of the nodes.</summary>
+    public ClientInterface Interface { get; init; }
+
+    /// <summary>The REST or SQS addresses of the nodes, depending on the interface.</summary>
     public required IReadOnlyList<Uri> Addresses { get; init; }
 
     /// <summary>The names of the consumer group workloads to run.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using GoQueue.Chaos.Workloads;
 using GoQueue.Chaos.Workloads.Kafka;
+using GoQueue.Chaos.Workloads.Sqs;
 
 namespace GoQueue.Chaos.Commands;
 
@@ -10,9 +11,6 @@ internal sealed class UsageException(string message) : Exception(message);
 /// <summary>The options of <c>run</c>.</summary>
 internal sealed record ChaosOptions
 {
-    private const string Native = "native";
-    private const string Kafka = "kafka";
-
     /// <summary>The directory of goqueue-server; by default, that of this program.</summary>
     public required string Bin { get; init; }
 
@@ -117,6 +115,11 @@ internal sealed record ChaosOptions
             throw new UsageException("--attach: all addresses must use the same scheme, and --tls-ca requires https");
         }
 
+        if (options is { Workload.Interface: ClientInterface.Sqs, Attach.Count: > 0 })
+        {
+            throw new UsageException("--interface sqs cannot be combined with --attach, because nodes do not report their SQS addresses");
+        }
+
         if (options.IsSoak && (options.IsDryRun || options.Only is not null))
         {
             throw new UsageException("--dry-run and --only cannot be combined with --soak");
@@ -160,22 +163,20 @@ internal sealed record ChaosOptions
     private static WorkloadPlan WorkloadOf(Arguments given)
     {
         WorkloadPlan usual = new() { Topic = given.Text("--topic") ?? "chaos" };
-        string road = given.Text("--interface") ?? Native;
-        if (road is not (Native or Kafka))
+        (ClientInterface protocol, IReadOnlyList<string> known, string over) = given.Text("--interface") switch
         {
-            throw new UsageException(
-                $"unknown interface '{road}'; use {Native} (the client library and REST) or {Kafka} (a standard Kafka client)"
-            );
-        }
-
-        IReadOnlyList<string> known = road == Kafka ? KafkaClients.Workloads : WorkloadPlan.Names;
+            null or "native" => (ClientInterface.Native, WorkloadPlan.Names, string.Empty),
+            "kafka" => (ClientInterface.Kafka, KafkaClients.Workloads, " over Kafka"),
+            "sqs" => (ClientInterface.Sqs, SqsClients.Workloads, " over SQS"),
+            string other => throw new UsageException(
+                $"unknown interface '{other}'; use native (the client library and REST), kafka (a standard Kafka client) or sqs"
+            ),
+        };
         IReadOnlyList<string> chosen = given.List("--workloads");
         string? unknown = chosen.FirstOrDefault(name => !known.Contains(name));
         if (unknown is not null)
         {
-            throw new UsageException(
-                $"unknown workload '{unknown}'{(road == Kafka ? " over Kafka" : string.Empty)}; available workloads: {string.Join(", ", known)}"
-            );
+            throw new UsageException($"unknown workload '{unknown}'{over}; available workloads: {string.Join(", ", known)}");
         }
 
         int replicas = given.Number("--replicas", usual.Replicas, 1, 9);
@@ -187,7 +188,7 @@ internal sealed record ChaosOptions
             Rate = given.Number("--rate", usual.Rate, 1, 20_000),
             Bytes = given.Number("--bytes", usual.Bytes, 48, 1 << 20),
             Chosen = chosen.Count > 0 ? chosen : known,
-            IsOverKafka = road == Kafka,
+            Interface = protocol,
             IsTiered = given.Switch("--tiered"),
         };
     }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using GoQueue.Chaos.Clients;
 using GoQueue.Chaos.Workloads;
 using GoQueue.Chaos.Workloads.Groups;
+using GoQueue.Chaos.Workloads.Sqs;
 using GoQueue.Chaos.Workloads.Transactions;
 using GoQueue.Harness.Clusters;
 
@@ -10,7 +11,7 @@ namespace GoQueue.Chaos.Commands;
 
 /// <summary>
 /// <c>client</c>: runs a producer, a consumer, a queue worker, a group member and a pipeline in a child process that the harness kills and
-/// pauses. Exits whenever the harness does.
+/// pauses. Over SQS, it runs a sender and workers of the standard queue. Exits whenever the harness does.
 /// </summary>
 internal static class ClientCommand
 {
@@ -36,13 +37,25 @@ internal static class ClientCommand
             Topic = config.Topic,
             Partitions = config.Partitions,
             Bytes = config.Bytes,
+            Interface = config.Interface,
         };
+        using Rest rest = new(reusesConnections: false);
+        if (plan.Interface == ClientInterface.Sqs)
+        {
+            SqsNodes nodes = new(rest, () => config.Addresses);
+            await Task.WhenAll(
+                Task.Run(() => new StandardSender(nodes, plan, recorder, config.PerSecond).RunAsync(stop.Token)),
+                Task.Run(() => new SqsWorker(new RecordingSqsClient(nodes, plan, recorder), Random.Shared).RunAsync(stop.Token)),
+                Task.Run(() => new SlowSqsWorker(new RecordingSqsClient(nodes, plan, recorder), Random.Shared).RunAsync(stop.Token))
+            );
+            return 0;
+        }
+
         ProducerSender sender = new(() => config.Endpoints, plan, recorder, config.Name, Lanes, config.PerSecond);
         Dictionary<int, long> from = Enumerable
             .Range(0, config.Partitions)
             .ToDictionary(partition => partition, partition => config.Positions.GetValueOrDefault(partition));
         ConsumerPoller poller = new(() => config.Endpoints, plan, recorder, from, rack: null);
-        using Rest rest = new(reusesConnections: false);
         GroupClients groups = new(new AnyNode(rest, () => config.Addresses), plan, recorder);
         Worker? worker = config.Groups.Contains("queue") ? groups.Worker(config.Name, Random.Shared) : null;
         Member? member = config.Groups.Contains("group") ? groups.Member(Random.Shared) : null;

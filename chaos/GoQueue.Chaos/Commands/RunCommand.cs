@@ -158,11 +158,11 @@ internal sealed class RunCommand(ChaosOptions options)
     {
         if (IsAttached)
         {
-            return new AttachedCluster(options.Attach, folder, options.Workload.IsOverKafka);
+            return new AttachedCluster(options.Attach, folder, options.Workload.Interface == ClientInterface.Kafka);
         }
 
         Needs needs = trial.Kinds.Aggregate(abilities.Has(Needs.Network) ? Needs.Network : Needs.Nothing, (all, kind) => all | kind.Needs);
-        return new TestBedMaker(options.Server ?? options.Bin, folder, RunName.Own, needs, options.Settings, options.Workload.IsOverKafka)
+        return new TestBedMaker(options.Server ?? options.Bin, folder, RunName.Own, needs, options.Settings, options.Workload.Interface)
         {
             HasStore = options.Workload.IsTiered,
         };
@@ -187,7 +187,7 @@ internal sealed class RunCommand(ChaosOptions options)
                     );
                 }
             }
-            else if (kind.Scope == FaultScope.Clients && options.Workload.IsOverKafka)
+            else if (kind.Scope == FaultScope.Clients && options.Workload.Interface == ClientInterface.Kafka)
             {
                 leftOut.Add(kind.Name, "Kafka clients do not run in separate processes");
             }

@@ -43,8 +43,9 @@ internal static class Usage
                                  --hook kill='ssh {node} pkill -9 goqueue-server'
 
         Clients
-          --interface NAME       native (the client library and REST; default), or kafka (a standard Kafka client runs the workloads
-                                 log, idempotent, offsets, group and transaction)
+          --interface NAME       native (the client library and REST; default), kafka (a standard Kafka client runs the workloads
+                                 log, idempotent, offsets, group and transaction), or sqs (the workloads queue and fifo use a standard
+                                 and a FIFO queue; not with --attach)
           --workloads A,B        log, idempotent, offsets, register, queue, group, delay, transaction, pipeline, repeat, priority,
                                  limits, idle; default all
           --rate N               total messages per second across all producers; default 200

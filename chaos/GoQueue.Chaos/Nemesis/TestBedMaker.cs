@@ -3,6 +3,7 @@ using GoQueue.Chaos.Disks;
 using GoQueue.Chaos.Machine;
 using GoQueue.Chaos.Networks;
 using GoQueue.Chaos.Runs;
+using GoQueue.Chaos.Workloads;
 using GoQueue.Harness;
 using GoQueue.Harness.Clusters;
 
@@ -13,12 +14,19 @@ namespace GoQueue.Chaos.Nemesis;
 /// reverse order.
 /// </summary>
 /// <param name="settings">For all nodes, KEY=VALUE each.</param>
-/// <param name="hasKafka">Whether to enable the Kafka listeners.</param>
-internal sealed class TestBedMaker(string bin, string folder, RunName name, Needs needs, IReadOnlyList<string> settings, bool hasKafka)
-    : ITestBedMaker
+/// <param name="protocol">Selects the optional listener to enable.</param>
+internal sealed class TestBedMaker(
+    string bin,
+    string folder,
+    RunName name,
+    Needs needs,
+    IReadOnlyList<string> settings,
+    ClientInterface protocol
+) : ITestBedMaker
 {
     private const int DiskMebibytes = 384;
     private const int KafkaPort = 9092;
+    private const int SqsPort = 9324;
     private static readonly NodePorts InsidePorts = new(8080, 9000, 9090, 7000);
 
     /// <summary>
@@ -188,11 +196,13 @@ internal sealed class TestBedMaker(string bin, string folder, RunName name, Need
         address is null
             ? NodePorts.Take() with
             {
-                Kafka = hasKafka ? LoopbackPorts.Take() : 0,
+                Kafka = protocol == ClientInterface.Kafka ? LoopbackPorts.Take() : 0,
+                Sqs = protocol == ClientInterface.Sqs ? LoopbackPorts.Take() : 0,
             }
             : InsidePorts with
             {
                 Host = address,
-                Kafka = hasKafka ? KafkaPort : 0,
+                Kafka = protocol == ClientInterface.Kafka ? KafkaPort : 0,
+                Sqs = protocol == ClientInterface.Sqs ? SqsPort : 0,
             };
 }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using GoQueue.Chaos.Nemesis;
 using GoQueue.Chaos.Workloads;
 using GoQueue.Chaos.Workloads.Groups;
+using GoQueue.Chaos.Workloads.Sqs;
 using GoQueue.Client;
 using GoQueue.Harness.Clusters;
 using GoQueue.History.Bodies;
@@ -29,15 +30,16 @@ internal sealed class GroupDrain(TestBed bed, WorkloadPlan plan, IHistoryRecorde
     {
         if (plan.Chosen.Contains("queue"))
         {
-            RecordingQueueClient client = new(nodes, plan, recorder, "drain");
-            long stuck = await EmptyAsync(plan.SharedGroup, () => TakeAsync(client), cancellationToken);
+            bool isSqs = plan.Interface == ClientInterface.Sqs;
+            long stuck = await EmptyAsync(plan.SharedGroup, isSqs ? SqsConsumer() : NativeConsumer(), cancellationToken);
             recorder.Observe(
                 Operation.DeadLetters,
                 new DeadLettersValue
                 {
                     Topic = plan.Topic,
                     Group = plan.SharedGroup,
-                    Messages = await DeadLettersAsync(cancellationToken),
+                    // The SQS queues have no redrive policy, so a dead-lettered message counts as lost.
+                    Messages = isSqs ? [] : await DeadLettersAsync(cancellationToken),
                 }
             );
             recorder.Observe(
@@ -84,11 +86,37 @@ internal sealed class GroupDrain(TestBed bed, WorkloadPlan plan, IHistoryRecorde
         }
     }
 
+    private Func<Task> NativeConsumer()
+    {
+        RecordingQueueClient client = new(nodes, plan, recorder, "drain");
+        return () => TakeAsync(client);
+    }
+
+    private Func<Task> SqsConsumer()
+    {
+        RecordingSqsClient client = new(SqsNodes.Of(bed.Cluster), plan, recorder);
+        return () => TakeAsync(client);
+    }
+
     private static async Task TakeAsync(RecordingQueueClient client)
     {
         if (await client.PollAsync(MaxMessages, Wait, Visibility) is { Count: > 0 } messages)
         {
             await client.SettleAsync(Operation.Ack, messages);
+        }
+    }
+
+    private static async Task TakeAsync(RecordingSqsClient client)
+    {
+        for (int taken = 0; taken < MaxMessages; taken += SqsNodes.MaxBatch)
+        {
+            IReadOnlyList<Delivery> messages = await client.ReceiveAsync(SqsNodes.MaxBatch, (int)Visibility.TotalSeconds);
+            if (messages.Count == 0)
+            {
+                return;
+            }
+
+            await client.DeleteAsync(messages);
         }
     }
 

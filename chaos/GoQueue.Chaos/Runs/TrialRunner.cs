@@ -4,6 +4,7 @@ using GoQueue.Chaos.Nemesis;
 using GoQueue.Chaos.Schedules;
 using GoQueue.Chaos.Workloads;
 using GoQueue.Chaos.Workloads.Groups;
+using GoQueue.Chaos.Workloads.Sqs;
 using GoQueue.Client;
 using GoQueue.Harness;
 using GoQueue.Harness.Clusters;
@@ -87,6 +88,7 @@ internal sealed class TrialRunner(
                     cancellationToken
                 );
                 await JobClients.DeclareAsync(bed.Cluster, one, cancellationToken);
+                await SqsClients.CreateQueueAsync(bed.Cluster, one, cancellationToken);
             }
 
             await TopicsAsync(bed, bed.Cluster.Serving(), work, history, cancellationToken); // from now on the topic must not disappear
@@ -177,6 +179,7 @@ internal sealed class TrialRunner(
             await new GroupDrain(bed, work.Priorities, history).DrainAsync(cancellationToken);
             await new GroupDrain(bed, work.Limits, history).DrainAsync(cancellationToken);
             await new GroupDrain(bed, work.Idle, history).DrainAsync(cancellationToken);
+            await new GroupDrain(bed, work.Fifo, history).DrainAsync(cancellationToken);
             await clients.StopAsync();
         }
 
@@ -333,7 +336,9 @@ internal sealed class TrialRunner(
                         Queues = one.Chosen.Contains("queue") ? [one.SharedGroup] : [],
                         HasPriorities = one.HasPriorities,
                         Policy = one.Policy,
-                        HasDurableLeases = one.Policy?.Concurrency is not null,
+                        HasDurableLeases = one.Policy?.Concurrency is not null || one.Interface == ClientInterface.Sqs,
+                        HasOrderedKeys = one.IsFifo,
+                        IsSqsQueue = one.Interface == ClientInterface.Sqs,
                     }),
                 ],
                 Pipelines = work.Chosen.Contains("pipeline")

@@ -4,6 +4,7 @@ using GoQueue.Chaos.Machine;
 using GoQueue.Chaos.Workloads.Delays;
 using GoQueue.Chaos.Workloads.Groups;
 using GoQueue.Chaos.Workloads.Kafka;
+using GoQueue.Chaos.Workloads.Sqs;
 using GoQueue.Chaos.Workloads.Transactions;
 using GoQueue.Harness.Clusters;
 using GoQueue.History.Format;
@@ -48,11 +49,25 @@ internal sealed class AllWorkloads : IAsyncDisposable
     {
         AllWorkloads all = new();
         Random seeds = new(plan.Seed);
-        if (plan.IsOverKafka)
+        if (plan.Interface == ClientInterface.Kafka)
         {
             KafkaClients clients = new(cluster, plan, recorder, seeds);
             clients.Start(all.Run, all.RunToTheEnd);
             all.SendsPerSecond = clients.SendsPerSecond;
+            all.Run(new Observers(cluster, plan, recorder).RunAsync);
+            return all;
+        }
+
+        if (plan.Interface == ClientInterface.Sqs)
+        {
+            SqsClients clients = new(SqsNodes.Of(cluster), plan, recorder, seeds);
+            clients.Start(all.Run);
+            all.SendsPerSecond = plan.Rate;
+            if (plan.Chosen.Contains("queue"))
+            {
+                all.StartProcesses(cluster, plan, recorder);
+            }
+
             all.Run(new Observers(cluster, plan, recorder).RunAsync);
             return all;
         }
@@ -85,11 +100,7 @@ internal sealed class AllWorkloads : IAsyncDisposable
                 new ConsumerPoller(() => cluster.Endpoints, plan, recorder, new Dictionary<int, long> { [0] = 0 }, rack: null).RunAsync
             );
             all.RunToTheEnd(new ConsumerPoller(() => cluster.Endpoints, plan, recorder, every, cluster.Nodes[^1].Id).RunAsync);
-            for (int number = 1; number <= plan.ClientProcesses; number++)
-            {
-                all.Start($"c{number.ToString(CultureInfo.InvariantCulture)}", cluster, plan, recorder);
-            }
-
+            all.StartProcesses(cluster, plan, recorder);
             all.RunToTheEnd(new RestPoller(cluster, plan, recorder, new Random(seeds.Next())).RunAsync);
         }
 
@@ -234,6 +245,14 @@ internal sealed class AllWorkloads : IAsyncDisposable
         stopLast.Dispose();
     }
 
+    private void StartProcesses(Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder)
+    {
+        for (int number = 1; number <= plan.ClientProcesses; number++)
+        {
+            Start($"c{number.ToString(CultureInfo.InvariantCulture)}", cluster, plan, recorder);
+        }
+    }
+
     private void Start(string name, Cluster cluster, WorkloadPlan plan, IHistoryRecorder recorder)
     {
         ClientHost host = new(name, ClientHost.OwnProgram(), RunName.Own.ToString(), recorder, (process, positions) =>
@@ -241,7 +260,11 @@ internal sealed class AllWorkloads : IAsyncDisposable
             {
                 Name = process,
                 Endpoints = cluster.Endpoints,
-                Addresses = [.. cluster.Nodes.Select(static node => node.Ports.HttpAddress)],
+                Interface = plan.Interface,
+                Addresses =
+                [
+                    .. cluster.Nodes.Select(node => plan.Interface == ClientInterface.Sqs ? node.Ports.SqsAddress : node.Ports.HttpAddress),
+                ],
                 Groups = [.. plan.Chosen.Where(static chosen => chosen is "queue" or "group" or "pipeline")],
                 Topic = plan.Topic,
                 Partitions = plan.Partitions,

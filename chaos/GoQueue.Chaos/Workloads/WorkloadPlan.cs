@@ -3,6 +3,15 @@ using GoQueue.History.Format;
 
 namespace GoQueue.Chaos.Workloads;
 
+/// <summary>The protocol that the clients use.</summary>
+internal enum ClientInterface
+{
+    /// <summary>The client library and REST.</summary>
+    Native,
+    Kafka,
+    Sqs,
+}
+
 /// <summary>What the clients do, and how much of it.</summary>
 internal sealed record WorkloadPlan
 {
@@ -35,7 +44,7 @@ internal sealed record WorkloadPlan
     public required string Topic { get; init; }
 
     /// <summary>The group whose workers share the messages of the topic.</summary>
-    public string SharedGroup => $"{Topic}-workers";
+    public string SharedGroup => Interface == ClientInterface.Sqs ? $"{Topic}.sqs" : $"{Topic}-workers";
 
     /// <summary>The group whose members have partitions of their own.</summary>
     public string ExclusiveGroup => $"{Topic}-owners";
@@ -65,9 +74,19 @@ internal sealed record WorkloadPlan
     /// <summary>The plan of the topic that has many more workers than messages.</summary>
     public WorkloadPlan Idle => Jobs("idle", JobClients.Unlimited);
 
+    /// <summary>The plan of the SQS FIFO queue.</summary>
+    public WorkloadPlan Fifo =>
+        this with
+        {
+            Topic = $"{Topic}.fifo",
+            Partitions = 1,
+            Chosen = Chosen.Contains("fifo") ? ["queue"] : [],
+            IsFifo = true,
+        };
+
     /// <summary>The plans of all topics that are there for the whole run.</summary>
     public IReadOnlyList<WorkloadPlan> Topics =>
-        [this, .. new[] { Priorities, Inputs, Limits, Idle }.Where(static one => one.Chosen.Count > 0)];
+        [this, .. new[] { Priorities, Inputs, Limits, Idle, Fifo }.Where(static one => one.Chosen.Count > 0)];
 
     /// <summary>Topic settings other than replication.</summary>
     public IReadOnlyDictionary<string, object> Settings { get; init; } = new Dictionary<string, object>();
@@ -97,8 +116,10 @@ internal sealed record WorkloadPlan
 
     public IReadOnlyList<string> Chosen { get; init; } = Names;
 
-    /// <summary>Whether to use stock Kafka clients instead of the native client and REST.</summary>
-    public bool IsOverKafka { get; init; }
+    public ClientInterface Interface { get; init; }
+
+    /// <summary>Whether the topic is an SQS FIFO queue.</summary>
+    public bool IsFifo { get; init; }
 
     /// <summary>Whether the topics are tiered, without local retention.</summary>
     public bool IsTiered { get; init; }

@@ -90,6 +90,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
             $"{ports.Peer}",
         ];
         string[] kafka = ports.Kafka > 0 ? ["--kafka-port", $"{ports.Kafka}"] : [];
+        string[] sqs = ports.Sqs > 0 ? ["--sqs-port", $"{ports.Sqs}"] : [];
         string[] isPublic =
             System.Net.IPAddress.TryParse(ports.Host, out System.Net.IPAddress? address) && System.Net.IPAddress.IsLoopback(address)
                 ? []
@@ -100,6 +101,7 @@ internal sealed class Node(string id, NodePorts ports, string bin, string data, 
             File.Exists(bin) ? bin : Path.Combine(bin, "goqueue-server"),
             .. place,
             .. kafka,
+            .. sqs,
             .. isPublic,
             .. Arguments,
         ];

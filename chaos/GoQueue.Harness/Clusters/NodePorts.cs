@@ -8,6 +8,11 @@ internal sealed record NodePorts(int Http, int Grpc, int Metrics, int Peer)
     /// <summary>For Kafka clients; 0 for no such listener.</summary>
     public int Kafka { get; init; }
 
+    /// <summary>For SQS clients; 0 for no such listener.</summary>
+    public int Sqs { get; init; }
+
+    public Uri SqsAddress => new($"{ClusterAccess.Scheme}://{UrlHost}:{Sqs}");
+
     public string KafkaEndpoint => $"{UrlHost}:{Kafka}";
 
     public Uri HttpAddress => new($"{ClusterAccess.Scheme}://{UrlHost}:{Http}");

@@ -74,14 +74,20 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
         CancellationToken cancellationToken
     )
     {
+        using HttpRequestMessage request = new(method, new Uri(address, path));
+        request.Headers.Authorization = ClusterAccess.Authorization();
+        request.Content = body is null ? null : JsonContent.Create(body, options: JsonSerializerOptions.Web);
+        return await SendAsync(request, timeout, cancellationToken);
+    }
+
+    /// <summary>Sends the request unchanged.</summary>
+    public async Task<NodeRestResponse> SendAsync(HttpRequestMessage request, TimeSpan timeout, CancellationToken cancellationToken)
+    {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(timeout);
         using SingleAttempt? attempt = reusesConnections ? null : new SingleAttempt(ConnectTimeout);
         try
         {
-            using HttpRequestMessage request = new(method, new Uri(address, path));
-            request.Headers.Authorization = ClusterAccess.Authorization();
-            request.Content = body is null ? null : JsonContent.Create(body, options: JsonSerializerOptions.Web);
             using HttpResponseMessage response = await (
                 attempt is null ? http.SendAsync(request, limit.Token) : attempt.SendAsync(request, limit.Token)
             );

@@ -162,7 +162,12 @@ public static class AnomalyCatalog
             "Two consumers held unexpired leases on the same message. Informational across a leader change if leases do not survive "
                 + "leader changes."
         ),
-        new("Q4", "stale receipt accepted", Error, "An expired or superseded receipt settled its message."),
+        new(
+            "Q4",
+            "stale receipt accepted",
+            Error,
+            "An expired or superseded receipt settled its message. A standard SQS queue allows this."
+        ),
         new(
             "Q5",
             "wrong delivery count",

@@ -30,7 +30,7 @@ public sealed record SendValue : OperationValue
 {
     public required string Topic { get; init; }
 
-    /// <summary>Null in an invocation that leaves the choice to the product.</summary>
+    /// <summary>Null in an invocation that leaves the choice to the product, and in an outcome that does not report it.</summary>
     public int? Partition { get; init; }
 
     /// <summary>In the order of sending; offsets only when the outcome is ok.</summary>

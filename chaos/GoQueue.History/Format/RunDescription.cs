@@ -128,6 +128,13 @@ public sealed record TopicConfiguration
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasDurableLeases { get; init; }
 
+    /// <summary>
+    /// The SQS receipt rules apply (Q4). A standard queue accepts stale receipts. A FIFO queue, which has ordered keys, accepts them only to
+    /// delete a deleted message.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSqsQueue { get; init; }
+
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public QueuePolicy? Policy { get; init; }
 

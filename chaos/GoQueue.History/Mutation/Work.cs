@@ -119,11 +119,11 @@ internal sealed class Work
         from record in value.Records
         select (read, value, record);
 
-    /// <summary>Messages of acknowledged plain sends with acks=all.</summary>
+    /// <summary>Messages of acknowledged plain sends with acks=all whose partition is known.</summary>
     public IEnumerable<(HistoryEvent Outcome, SendValue Send, HistoryRecord Record)> Acknowledged() =>
         from outcome in Ok(Operation.Send)
         let send = outcome.As<SendValue>()
-        where send.Acks == SendAcks.All
+        where send is { Acks: SendAcks.All, Partition: not null }
         from record in send.Records
         select (outcome, send, record);
 

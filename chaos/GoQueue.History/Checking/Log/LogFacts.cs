@@ -364,8 +364,14 @@ internal sealed class LogFacts(CheckContext context) : Check(context)
 
     public override void Finish()
     {
-        foreach (ref readonly MessageFacts message in Messages.All)
+        foreach (ref MessageFacts message in Messages.All)
         {
+            // The response of a standard SQS queue does not name the partition.
+            if (message is { Outcome: SendOutcome.Ok, Kind: SendKind.Plain, Acks: SendAcks.All, Partition: < 0 })
+            {
+                message.Partition = message.SeenPartition;
+            }
+
             if (message.Outcome == SendOutcome.NotSent && message.Has(MessageMarks.Seen))
             {
                 Report(

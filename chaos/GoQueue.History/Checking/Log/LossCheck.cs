@@ -11,8 +11,26 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
 {
     private readonly HashSet<int> unread = [];
 
+    /// <summary>The acknowledged messages whose responses name no partition.</summary>
+    private readonly List<(MessageId Message, string Topic)> withoutPartition = [];
+
+    public override void Completed(HistoryEvent invocation, HistoryEvent outcome)
+    {
+        if (outcome is { Type: EventType.Ok, Value: SendValue { Partition: null, Acks: SendAcks.All } send })
+        {
+            withoutPartition.AddRange(
+                send.Records.Select(static record => record.Message).OfType<MessageId>().Select(id => (id, send.Topic))
+            );
+        }
+    }
+
     public override void Finish()
     {
+        foreach ((MessageId id, string topic) in withoutPartition)
+        {
+            CheckLostFromTopic(Context.Messages[Context.Messages.Number(id)], topic);
+        }
+
         foreach (ref readonly MessageFacts message in Context.Messages.All)
         {
             CheckOffset(message);
@@ -119,6 +137,25 @@ internal sealed class LossCheck(CheckContext context) : Check(context)
             offset,
             message.Acks == SendAcks.All || wasSeen ? AnomalyLevel.Error : AnomalyLevel.Information
         );
+    }
+
+    /// <summary>A message whose partition is unknown is lost if every partition of its topic was read from offset 0 without it.</summary>
+    private void CheckLostFromTopic(in MessageFacts message, string name)
+    {
+        if (message.Partition >= 0 || Context.Topic(name) is not { } topic)
+        {
+            return;
+        }
+
+        for (int index = 0; index < topic.Partitions; index++)
+        {
+            if (!IsExpectedAt(Context.Partitions.Number(name, index), 0, message))
+            {
+                return;
+            }
+        }
+
+        Report("L1", $"{message.Id} was acknowledged, but is in no partition of {name}", [message.SentEvent, message.OutcomeEvent]);
     }
 
     /// <summary>

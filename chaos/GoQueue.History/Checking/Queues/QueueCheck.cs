@@ -34,6 +34,8 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                     lease with
                     {
                         IsReleased = true,
+                        Uses = lease.Uses + 1,
+                        ExtendedUntil = 0,
                         IsOpenEnded = lease.IsOpenEnded || invocation.Operation == Operation.Extend,
                     }
                 );
@@ -239,6 +241,19 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         foreach (Lease lease in message.Known)
         {
             before += lease.Event < invocation.Index && !lease.MayBeUnstarted ? 1 : 0;
+            if (lease.Receipt != delivery.Receipt && lease.Event < invocation.Index && outcome.Time < lease.ExtendedUntil - ClockBound)
+            {
+                ReportUnlessForgotten(
+                    "Q3",
+                    $"{delivery.Message} was delivered during the extension of another lease",
+                    lease,
+                    invocation,
+                    outcome,
+                    partition,
+                    delivery.Offset
+                );
+            }
+
             if (lease.Receipt == delivery.Receipt || lease.IsReleased)
             {
                 continue;
@@ -380,7 +395,7 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
                 continue;
             }
 
-            if (wasStale)
+            if (wasStale && !AcceptsStaleReceipt(settle.Topic, outcome.Operation, message))
             {
                 Report(
                     "Q4",
@@ -398,16 +413,29 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
             if (outcome.Operation == Operation.Extend)
             {
                 long end = outcome.Time + CheckContext.Nanos(settle.LeaseMillis ?? 0); // at the latest
+                bool isSqsQueue = Context.Topic(settle.Topic) is { IsSqsQueue: true };
                 Change(message, settled.Receipt, lease =>
                     lease with
                     {
                         Length = Math.Max(lease.Length, end - lease.RespondedAt),
                         IsOpenEnded = false,
+                        ExtendedUntil =
+                            isSqsQueue && WasExtendedInTime(lease, outcome)
+                                ? invocation.Time + CheckContext.Nanos(settle.LeaseMillis ?? 0)
+                                : 0,
                     }
                 );
             }
         }
     }
+
+    /// <summary>A standard SQS queue also accepts a late extension, which may apply to another consumer's lease.</summary>
+    private bool WasExtendedInTime(in Lease lease, HistoryEvent outcome) =>
+        lease is { Uses: 1, MayBeUnstarted: false } && outcome.Time < lease.Invoked + lease.Length - ClockBound;
+
+    private bool AcceptsStaleReceipt(string topic, Operation settlement, QueuedFacts message) =>
+        Context.Topic(topic) is { IsSqsQueue: true } queue
+        && (!queue.HasOrderedKeys || (settlement == Operation.Ack && message.AckCalls > 1));
 
     private string? IsStale(QueuedFacts message, string receipt, HistoryEvent invocation)
     {

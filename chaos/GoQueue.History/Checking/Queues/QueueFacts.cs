@@ -101,4 +101,10 @@ internal readonly record struct Lease(
 {
     /// <summary>Whether the lease follows another one of its key. If the broker revokes it for that reason, it is no attempt.</summary>
     public bool MayBeUnstarted { get; init; }
+
+    /// <summary>The number of requests that have used the receipt.</summary>
+    public int Uses { get; init; }
+
+    /// <summary>The earliest expiry after an extension that is the only use of the receipt; otherwise 0.</summary>
+    public long ExtendedUntil { get; init; }
 }

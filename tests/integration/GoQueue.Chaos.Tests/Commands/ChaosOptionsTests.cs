@@ -58,6 +58,13 @@ public sealed class ChaosOptionsTests
         Assert.Equal((8, "turns-2", true), (options.PerTrial, options.Only, options.IsDryRun));
     }
 
+    [Fact]
+    public void The_sqs_interface_uses_a_standard_and_a_fifo_queue() =>
+        Assert.Equal(
+            [("chaos.sqs", false), ("chaos.fifo.sqs", true)],
+            Parse("--interface", "sqs").Workload.Topics.Select(static one => (one.SharedGroup, one.IsFifo))
+        );
+
     [Theory]
     [InlineData("expected KEY=VALUE", "--set", "metadata.engine")]
     [InlineData("expected KEY=VALUE", "--set", "=dotnext")]
@@ -69,6 +76,9 @@ public sealed class ChaosOptionsTests
     [InlineData("--seed takes a number from 0", "--seed", "-1")]
     [InlineData("--pairs is given 2 times", "--pairs", "1", "--pairs", "2")]
     [InlineData("unknown workload 'queues'", "--workloads", "queues")]
+    [InlineData("unknown workload 'log' over SQS; available workloads: queue, fifo", "--interface", "sqs", "--workloads", "log")]
+    [InlineData("unknown workload 'fifo'", "--workloads", "fifo")]
+    [InlineData("--interface sqs cannot be combined with --attach", "--interface", "sqs", "--attach", "n1=http://a:1")]
     [InlineData("unexpected argument 'kill-one'", "kill-one")]
     [InlineData("--hook requires --attach", "--hook", "kill=ssh {node} pkill goqueue-server")]
     [InlineData("expected kill|start|pause|resume|cut|heal=COMMAND", "--attach", "n1=http://a:1", "--hook", "burn={node}")]

@@ -149,6 +149,40 @@ internal static class QueueCases
         Flagged("Q4", "an ack with a replaced receipt", static h =>
             Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(100).Receive(2, 1000, Delivered("0-0", 2)).Ack(1, "0-0")
         ),
+        Clean("Q4", "a standard SQS queue accepts a replaced receipt", static h =>
+            Sqs(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(500).Receive(2, Delivered("0-0", 2)).Ack(1, "0-0")
+        ),
+        Flagged("Q4", "an SQS FIFO queue accepts an expired receipt", static h =>
+            Fifo(Sqs(h)).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(500).Ack(1, "0-0")
+        ),
+        Clean("Q4", "an SQS FIFO queue deletes a deleted message", static h =>
+            Fifo(Sqs(h)).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Ack(1, "0-0").Wait(500).Ack(1, "0-0")
+        ),
+        Flagged("Q2", "an SQS queue delivers after a late delete", static h =>
+            Sqs(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(500).Ack(1, "0-0").Receive(2, Delivered("0-0", 2))
+        ),
+        Flagged("Q3", "a late SQS receipt ends the lease of another consumer", static h =>
+            Sqs(h)
+                .Send(0, "0=0-0")
+                .Receive(1, 100, Delivered("0-0"))
+                .Wait(500)
+                .Receive(2, Delivered("0-0", 2))
+                .Settle(1, Operation.Extend, "0-0", lease: 0)
+                .Receive(3, Delivered("0-0", 3))
+        ),
+        Flagged("Q3", "an SQS extension is lost with its leader", static h =>
+            ExtendedSqsLease(h, after: 0).Leader("2", 1).Wait(500).Receive(2, Delivered("0-0", 2))
+        ),
+        Clean("Q3", "an SQS extension has ended", static h => ExtendedSqsLease(h, after: 0).Wait(1000).Receive(2, Delivered("0-0", 2))),
+        Clean("Q3", "an SQS extension was late", static h => ExtendedSqsLease(h, after: 200).Receive(2, Delivered("0-0", 2))),
+        Clean("Q3", "an SQS extension was released", static h =>
+            ExtendedSqsLease(h, after: 0).Settle(1, Operation.Extend, "0-0", lease: 0).Receive(2, Delivered("0-0", 2))
+        ),
+        Flagged("L1", "an SQS send is in no partition", static h => SqsSend(h).Final("", 0).Final("", 0, partition: 1)),
+        Flagged("L1", "an SQS send was delivered and then lost", static h => SqsSend(h).Receive(1, Delivered("0-0")).Final("", 0)),
+        Clean("L1", "retention may have removed an SQS send", static h => SqsSend(h).Final("", 0).Final("", 1, partition: 1, start: 1)),
+        Flagged("Q1", "an SQS send is stored and never delivered", static h => SqsSend(h).Queue().Final("0=0-0", 1)),
+        Clean("Q1", "an SQS send is deleted", static h => SqsSend(h).Receive(1, Delivered("0-0")).Ack(1, "0-0").Queue().Final("0=0-0", 1)),
         Clean("Q4", "it was refused", static h =>
             Queue(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(500).Fails("EXPIRED").Ack(1, "0-0")
         ),
@@ -399,6 +433,20 @@ internal static class QueueCases
         Queue(script).Configure(static run => run with { DoLeasesSurviveFaults = false, ObservationBoundMillis = 100 });
 
     private static Script Fifo(Script script) => Queue(script).Topic(static topic => topic with { HasOrderedKeys = true });
+
+    private static Script Sqs(Script script) =>
+        Forgetful(script).Topic(static topic => topic with { IsSqsQueue = true, HasDurableLeases = true });
+
+    /// <summary>A send to a standard queue, whose response has neither a partition nor an offset.</summary>
+    private static Script SqsSend(Script script)
+    {
+        SendValue send = Sending("0-0") with { Partition = null };
+        return Sqs(script).Invoke(0, Operation.Send, send).End(0, Operation.Send, send);
+    }
+
+    /// <summary>A lease of 100 ms that is extended to one second after the given time.</summary>
+    private static Script ExtendedSqsLease(Script script, int after) =>
+        Sqs(script).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(after).Settle(1, Operation.Extend, "0-0", lease: 1000);
 
     private static Delivery Redriven(long offset) => Delivered("0-0") with { Offset = offset, IsRedriven = true };
 }
