@@ -25,7 +25,8 @@ ENV PATH=/opt/goqueue:/usr/local/bin:/usr/bin:/bin \
     GOQUEUE_LOG_FORMAT=json \
     DOTNET_EnableDiagnostics=0
 VOLUME /var/lib/goqueue
-EXPOSE 8080 9000 9090 7000
+# The node listens on 9324 only with GOQUEUE_SQS_PORT=9324.
+EXPOSE 8080 9000 9090 7000 9324
 HEALTHCHECK --interval=10s --timeout=6s --start-period=60s CMD ["/opt/goqueue/goqueue-server", "--check-ready"]
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/opt/goqueue/goqueue-server"]

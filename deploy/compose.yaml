@@ -1,7 +1,7 @@
 # Three nodes on one machine, with Prometheus, and load on request:
 #   docker compose -f deploy/compose.yaml up -d --build
 #   docker compose -f deploy/compose.yaml --profile load up load
-# Only this machine reaches the published ports. The nodes tell clients their names in the compose network, so gRPC clients run inside it; REST works from outside too.
+# Only this machine reaches the published ports. The nodes tell clients their names in the compose network, so gRPC clients run inside it; REST and SQS work from outside too.
 name: goqueue
 
 x-node: &node
@@ -14,6 +14,7 @@ x-node: &node
 x-settings: &settings
   GOQUEUE_PEERS: n1=n1:7000,n2=n2:7000,n3=n3:7000
   GOQUEUE_SHUTDOWN_TIMEOUT: 30s
+  GOQUEUE_SQS_PORT: 9324
   # Without authentication, a node rejects host names that it does not know. Add any other name under which clients reach the nodes.
   GOQUEUE_HTTP_ALLOWED_HOSTS: n1,n2,n3,host.docker.internal
 
@@ -22,17 +23,17 @@ services:
   n1:
     <<: *node
     environment: { <<: *settings, GOQUEUE_NODE_ID: n1 }
-    ports: ["127.0.0.1:8080:8080"]
+    ports: ["127.0.0.1:8080:8080", "127.0.0.1:9324:9324"]
     volumes: ["n1:/var/lib/goqueue"]
   n2:
     <<: *node
     environment: { <<: *settings, GOQUEUE_NODE_ID: n2 }
-    ports: ["127.0.0.1:8081:8080"]
+    ports: ["127.0.0.1:8081:8080", "127.0.0.1:9325:9324"]
     volumes: ["n2:/var/lib/goqueue"]
   n3:
     <<: *node
     environment: { <<: *settings, GOQUEUE_NODE_ID: n3 }
-    ports: ["127.0.0.1:8082:8080"]
+    ports: ["127.0.0.1:8082:8080", "127.0.0.1:9326:9324"]
     volumes: ["n3:/var/lib/goqueue"]
 
   prometheus:

@@ -33,7 +33,7 @@ tiering:
 serviceAccountName: ""
 
 # Options of goqueue-server, as in its configuration file (docs/configuration.md). The server does not start with an unknown key
-# or an invalid value, and its log names the option. Set kafka-port here to enable and expose the Kafka listener.
+# or an invalid value, and its log names the option. Set kafka-port or sqs-port here to enable and expose that listener.
 # The chart reads the ports, the TLS options and auth.enabled from here, so give these options literal values, not ${NAME}.
 config: {}
 
@@ -50,6 +50,12 @@ peerTls:
 peerAuth:
   secretName: ""
 
+# The secret from which the nodes derive the AWS secrets of API keys: a Secret with the key sqs-secret.
+# If this is empty, authentication is on and config.sqs-port is set, the chart generates the Secret.
+# Set it if you deploy with `helm template` or Argo CD, which cannot keep a generated value.
+sqs:
+  secretName: ""
+
 # TLS for clients: a Secret with tls.crt, tls.key and ca.crt. The certificate must cover NAME.NAMESPACE.svc and
 # *.NAME-nodes.NAMESPACE.svc, where NAME is the name of the client Service, and *.DOMAIN if external.domain is set.
 # The metrics port uses TLS only if config.metrics-tls.certificate is "shared".
@@ -62,7 +68,8 @@ tls:
 # The DNS suffix of the Kubernetes cluster. The nodes accept the Services' names with this suffix in the Host header.
 clusterDomain: cluster.local
 
-# Access for Kafka and gRPC clients outside Kubernetes: one LoadBalancer Service per pod. Needs config.auth.enabled=true.
+# Access for clients outside Kubernetes: one LoadBalancer Service per pod for Kafka and gRPC, and one more for SQS.
+# Needs config.auth.enabled=true.
 external:
   domain: ""         # each pod advertises POD.DOMAIN; empty: no external access
   annotations: {}    # for every LoadBalancer Service

@@ -24,6 +24,7 @@ NETWORK = f"127.{random.randrange(1, 255)}.{random.randrange(1, 255)}"
 ADDRESSES = [f"{NETWORK}.{host}" for host in (1, 2, 3)]
 
 AUTH = ["config.auth.enabled=true"]
+SQS = ["config.sqs-port=9324"]
 TLS = ["tls.secretName=server"]
 MUTUAL_TLS = [
     *TLS,
@@ -127,6 +128,29 @@ def check_manifests() -> None:
             raise AssertionError(f"the chart renders with {values}")
 
 
+def check_sqs_manifests() -> None:
+    assert "sqs" not in json.dumps(render(*AUTH, "external.domain=mq.example")), "SQS is on by default"
+
+    external = render(*AUTH, *SQS, "external.domain=mq.example")
+    exposing = [one["metadata"]["name"] for one in of_kind(external, "Service") if "sqs" in json.dumps(one["spec"]["ports"])]
+    assert sorted(exposing) == ["shop-goqueue", "shop-goqueue-nodes", "shop-goqueue-sqs-external"], exposing
+    rules = of_kind(external, "NetworkPolicy")[0]["spec"]["ingress"]
+    assert {"port": "sqs"} in rules[0]["ports"] and {"port": "sqs"} in rules[-1]["ports"], "the NetworkPolicy blocks SQS clients"
+
+    for values, mounted in (([], None), ([*AUTH, "sqs.secretName=own"], "own"), ([*AUTH, "config.sqs.secret-file=/own"], None)):
+        manifests = render(*SQS, *values)
+        volumes = of_kind(manifests, "StatefulSet")[0]["spec"]["template"]["spec"]["volumes"]
+        assert next((volume["secret"]["secretName"] for volume in volumes if volume["name"] == "sqs"), None) == mounted, values
+        assert not any("sqs-secret" in secret["data"] for secret in of_kind(manifests, "Secret")), f"a secret is generated with {values}"
+
+
+def list_queues(pod: Pod, credentials: str, host: str = SERVICE) -> int:
+    """Returns the HTTP status of a signed SQS request. The credentials are ACCESS_KEY_ID:SECRET."""
+    headers = [f"Host: {host}", "Content-Type: application/x-amz-json-1.0", "X-Amz-Target: AmazonSQS.ListQueues"]
+    command = ["curl", "-s", "-o", os.devnull, "-w", "%{http_code}", "--aws-sigv4", "aws:amz:us-east-1:sqs", "-u", credentials, "-d", "{}"]
+    return int(succeed(pod, [*command, *(f"-H{header}" for header in headers), f"http://{pod.address}:{pod.ports['sqs']}/"]))
+
+
 def check_single_node(values: list[str], secrets: Secrets) -> None:
     manifests = render("replicas=1", "metrics.serviceMonitor=true", *values)
     with install(manifests, secrets) as (pod,):
@@ -156,19 +180,26 @@ def kafka_brokers(pod: Pod) -> set[tuple[str, int]]:
 
 
 def check_other_ports() -> None:
-    with install(render("replicas=1", "config.kafka-port=9192", "config.grpc-port=9100", "config.http-port=8180"), {}) as (pod,):
+    ports = ["config.kafka-port=9192", "config.sqs-port=9424", "config.grpc-port=9100", "config.http-port=8180"]
+    with install(render("replicas=1", *ports), {}) as (pod,):
         succeed(pod, pre_stop(pod))
         assert kafka_brokers(pod) == {(pod.address, 9192)}
+        assert list_queues(pod, "dummy:dummy") == 200
 
 
 def check_cluster() -> None:
-    """Three nodes form a cluster with the generated cluster secret, and the hook does not let a second node stop."""
-    manifests = render(*AUTH, "metrics.serviceMonitor=true", "metrics.keySecretName=scraper")
+    """Three nodes form a cluster with the generated secrets, and the hook does not let a second node stop."""
+    manifests = render(*AUTH, *SQS, "metrics.serviceMonitor=true", "metrics.keySecretName=scraper")
     with install(manifests, {}) as (first, _, last):
         succeed(first, [CLI, "topic", "create", "orders", "--partitions", "3"])
         succeed(first, [CLI, "key", "create", "prometheus", "--role", "admin", "--write", str(TMP / "scraper.key")])
         scrape(first, manifests, {"scraper": {"key": (TMP / "scraper.key").read_bytes()}})
         assert first.get("metrics", "/metrics", None, {})[0] == 401
+        printed = succeed(first, [CLI, "key", "create", "worker", "--role", "consumer", "--aws"])
+        aws = dict(line.split("=", 1) for line in printed.splitlines())
+        key = aws["AWS_ACCESS_KEY_ID"]
+        wait_for("another node accepts the AWS secret", lambda: list_queues(last, f"{key}:{aws['AWS_SECRET_ACCESS_KEY']}") == 200)
+        assert list_queues(last, f"{key}:wrong") == 403
         assert "warnings" not in json.loads(first.get("http", "/health", None, {})[1])
         succeed(first, pre_stop(first))
 
@@ -180,6 +211,7 @@ def check_cluster() -> None:
 
 def main() -> None:
     check_manifests()
+    check_sqs_manifests()
     secrets = create_secrets()
     for tls, auth in itertools.product(([], TLS, MUTUAL_TLS), ([], AUTH)):
         print("one node with", tls + auth or "the defaults", flush=True)

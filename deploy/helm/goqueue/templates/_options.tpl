@@ -39,9 +39,13 @@ ports:
   {{- if int $kafka }}
   kafka: {{ int $kafka }}
   {{- end }}
+  {{- $sqs := int (include "goqueue.option" (list . "sqs-port" "none")) }}
+  {{- if $sqs }}
+  sqs: {{ $sqs }}
+  {{- end }}
 tls:
   {{- $shared := include "goqueue.option" (list . "tls.certificate" (.Values.tls.secretName | default "none")) }}
-  {{- range $name, $default := dict "http" "shared" "grpc" "shared" "metrics" (ternary "none" "shared" (ne .Values.tls.secretName "")) }}
+  {{- range $name, $default := dict "http" "shared" "grpc" "shared" "sqs" "shared" "metrics" (ternary "none" "shared" (ne .Values.tls.secretName "")) }}
   {{- $own := include "goqueue.option" (list $ (printf "%s-tls.certificate" $name) $default) }}
   {{ $name }}: {{ not (has (ternary $shared $own (eq $own "shared")) $none) }}
   {{- end }}
@@ -52,6 +56,10 @@ clientSecret: {{ ternary (.Values.tls.clientSecretName | default .Values.tls.sec
 {{- $generates := and $auth (not (.Values.peerAuth).secretName) (has $peerTls $none) (has $ownFile $none) }}
 generatesPeerSecret: {{ $generates }}
 peerSecret: {{ ternary (printf "%s-peer-auth" (include "goqueue.name" .)) ((.Values.peerAuth).secretName | default "") $generates | quote }}
+{{- $ownSqsFile := include "goqueue.option" (list . "sqs.secret-file" "none") }}
+{{- $generatesSqs := and $auth (gt $sqs 0) (not (.Values.sqs).secretName) (has $ownSqsFile $none) }}
+generatesSqsSecret: {{ $generatesSqs }}
+sqsSecret: {{ ternary (printf "%s-sqs" (include "goqueue.name" .)) ((.Values.sqs).secretName | default "") $generatesSqs | quote }}
 {{- $scrapesWithoutKey := and $auth .Values.metrics.serviceMonitor (not .Values.metrics.keySecretName) }}
 {{- if and $scrapesWithoutKey (ne (include "goqueue.option" (list . "auth.open-metrics" true) | lower) "true") }}
 {{- fail "metrics.serviceMonitor needs metrics.keySecretName, because auth.enabled is true and auth.open-metrics is false" }}
@@ -104,6 +112,7 @@ rejects an unknown key, and a pod that is not upgraded yet reads the new ConfigM
 {{- $pod := printf "$(GOQUEUE_NODE_ID).%s-nodes.%s.svc" (include "goqueue.name" .) .Release.Namespace }}
 {{- $own := dict "GOQUEUE_HTTP_ALLOWED_HOSTS" (include "goqueue.allowedHosts" .) }}
 {{- if $server.peerSecret }}{{ $_ := set $own "GOQUEUE_PEER_AUTH_SECRET_FILE" "/etc/goqueue/peer-auth/cluster-secret" }}{{ end }}
+{{- if $server.sqsSecret }}{{ $_ := set $own "GOQUEUE_SQS_SECRET_FILE" "/etc/goqueue/sqs/sqs-secret" }}{{ end }}
 {{- with .Values.tiering }}
 {{- if and .credentialsSecretName .credentialChain }}{{ fail "set only one of tiering.credentialsSecretName and tiering.credentialChain" }}{{ end }}
 {{- range $key, $value := pick . "url" "region" "endpoint" }}

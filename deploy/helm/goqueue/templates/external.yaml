@@ -28,4 +28,24 @@ spec:
     - { name: kafka, port: {{ . }}, targetPort: kafka }
     {{- end }}
 {{- end }}
+{{- if $server.ports.sqs }}
+---
+# Any node serves any SQS request, so one address routes to all ready pods.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "goqueue.name" . }}-sqs-external
+  labels: {{- include "goqueue.labels" . | nindent 4 }}
+  annotations:
+    {{- $hostname := dict "external-dns.alpha.kubernetes.io/hostname" (printf "%s-sqs.%s" (include "goqueue.name" .) .Values.external.domain) }}
+    {{- merge (deepCopy (.Values.external.annotations | default dict)) $hostname | toYaml | nindent 4 }}
+spec:
+  type: LoadBalancer
+  {{- with .Values.external.sourceRanges }}
+  loadBalancerSourceRanges: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  selector: {{- include "goqueue.selector" . | nindent 4 }}
+  ports:
+    - { name: sqs, port: {{ $server.ports.sqs }}, targetPort: sqs }
+{{- end }}
 {{- end }}

@@ -11,3 +11,17 @@ immutable: true
 data:
   cluster-secret: {{ dig "data" "cluster-secret" (randAlphaNum 48 | b64enc) $existing | quote }}
 {{- end }}
+{{- if $server.generatesSqsSecret }}
+{{- $existing := lookup "v1" "Secret" .Release.Namespace $server.sqsSecret }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $server.sqsSecret }}
+  labels: {{- include "goqueue.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep # like the volumes, because the AWS secrets of the stored API keys are derived from it
+immutable: true
+data:
+  sqs-secret: {{ dig "data" "sqs-secret" (randAlphaNum 48 | b64enc) $existing | quote }}
+{{- end }}

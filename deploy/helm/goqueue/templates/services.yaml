@@ -13,6 +13,9 @@ spec:
     {{- with $server.ports.kafka }}
     - { name: kafka, port: {{ . }}, targetPort: kafka }
     {{- end }}
+    {{- with $server.ports.sqs }}
+    - { name: sqs, port: {{ . }}, targetPort: sqs }
+    {{- end }}
 ---
 # Gives each pod a DNS name, even before the pod is ready. Nodes use these names to find each other, and clients to reach leaders.
 apiVersion: v1

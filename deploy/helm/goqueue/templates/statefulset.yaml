@@ -109,6 +109,9 @@ spec:
             {{- if $server.peerSecret }}
             - { name: peer-auth, mountPath: /etc/goqueue/peer-auth }
             {{- end }}
+            {{- if $server.sqsSecret }}
+            - { name: sqs, mountPath: /etc/goqueue/sqs }
+            {{- end }}
             {{- if (.Values.tiering).credentialsSecretName }}
             - { name: tiering, mountPath: /etc/goqueue/tiering }
             {{- end }}
@@ -129,6 +132,10 @@ spec:
         {{- end }}
         {{- with $server.peerSecret }}
         - name: peer-auth
+          secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
+        {{- end }}
+        {{- with $server.sqsSecret }}
+        - name: sqs
           secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
         {{- end }}
         {{- with (.Values.tiering).credentialsSecretName }}
