@@ -84,11 +84,13 @@ function parse(name: Name, text: string): unknown {
 function inherited(own: Group['settings'], { name, settings }: Topic): Partial<Record<Name, string>> {
   const delays = own?.retryScheduleMs.length ?? 0;
   const ofTopic = (value: string) => `${value} (from the topic)`;
+  const attempts = delays > 0 ? `${delays + 1} (from the retry schedule)` : ofTopic(String(settings['maxAttempts']));
+  const backoff = ofTopic(`${String(settings['retryBackoffType'])} from ${exactDuration(Number(settings['retryBackoffMs']))}`);
   const deadLetters = own?.deadLetter ?? (Boolean(own?.deadLetterTopic) || settings['deadLetter'] !== false);
   return {
     visibilityMs: ofTopic(exactDuration(Number(settings['visibilityMs']))),
-    maxAttempts: delays > 0 ? `${delays + 1} (from the retry schedule)` : ofTopic(String(settings['maxAttempts'])),
-    retryScheduleMs: ofTopic(`${String(settings['retryBackoffType'])} from ${exactDuration(Number(settings['retryBackoffMs']))}`),
+    maxAttempts: own?.sqsQueue ? 'unlimited' : attempts,
+    retryScheduleMs: own?.sqsQueue ? `none for SQS clients; after a nack, ${backoff}` : backoff,
     deadLetter: own?.deadLetterTopic ? 'on' : ofTopic(deadLetters ? 'on' : 'off'),
     deadLetterTopic: deadLetters ? `${name}.dlq` : 'none',
     durableLeases: 'off',
@@ -132,6 +134,7 @@ export function GroupDialog({ group, close }: { group?: Group; close: () => void
   const unset = changes.filter(({ value }) => value === null).map(({ name }) => name);
   const name = group?.group ?? values.name.trim();
   const { type, start, order } = values;
+  const isSqsQueue = group?.settings?.sqsQueue;
   const alter = () => call(`v1/groups/${part(name)}`, { method: 'PATCH', body: { settings, unset } });
   const create = () => call('v1/groups', { method: 'POST', body: { group: name, type, start, order, settings } });
   return (
@@ -144,8 +147,8 @@ export function GroupDialog({ group, close }: { group?: Group; close: () => void
         {!group && select('start', 'Start position', ['earliest', 'latest'])}
         {input('visibilityMs', labels.visibilityMs, 'Such as 30s or 5m')}
         {input('retryScheduleMs', labels.retryScheduleMs, 'Such as 5s, 5m, 2h')}
-        {input('maxAttempts', labels.maxAttempts, '1 to 1000')}
-        {input('deadLetterTopic', labels.deadLetterTopic, 'Must end with .dlq')}
+        {input('maxAttempts', labels.maxAttempts, isSqsQueue ? '1 to 1000; empty means unlimited' : '1 to 1000')}
+        {input('deadLetterTopic', labels.deadLetterTopic, isSqsQueue ? 'The name of another queue' : 'Must end with .dlq')}
         {select('deadLetter', labels.deadLetter, switchOptions, 'Off discards failed messages')}
         {select('durableLeases', labels.durableLeases, switchOptions, 'Leases survive a leader failover')}
         {!group && select('order', 'Ordering', ['none', 'key'])}

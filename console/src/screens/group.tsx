@@ -73,10 +73,11 @@ function Overview({ name, path, session }: { name: string; path: string; session
                     state === 'dead' ? 'Dead' : 'Retrying',
                     <a href={link(['groups', name, 'jobs'], { state })} key={state}>{jobs && jobCount(jobs, state)}</a>,
                   ]),
-                  ['Type', group.type === 'shared' ? 'Shared' : 'Exclusive'],
+                  ['Type', group.settings?.sqsQueue ? 'SQS queue' : group.type === 'shared' ? 'Shared' : 'Exclusive'],
                   ['Coordinator', group.coordinator ?? 'none'],
                 ]}
               />
+              {group.settings?.sqsQueue && <SqsQueue queue={group.settings.topics[0] ?? name} deadLetters={group.settings.deadLetterTopic} />}
               {lost > 0 && <Notice mood="bad" title={`Retention deleted ${several(lost, 'message')} that this group had not processed.`}>
                 Increase the retention of the topic, or set <code>keepUnsettled</code>.
               </Notice>}
@@ -190,6 +191,7 @@ function Overview({ name, path, session }: { name: string; path: string; session
                   <p class="muted">
                     The group's committed offsets are deleted. No messages are deleted. A new group with the same name starts without
                     committed offsets.
+                    {group.settings?.sqsQueue && ' SQS clients can no longer use the queue, and its attributes and tags are deleted.'}
                   </p>
                 </PlanDialog>
               )}
@@ -200,6 +202,15 @@ function Overview({ name, path, session }: { name: string; path: string; session
     </>
   );
 }
+
+const SqsQueue = ({ queue, deadLetters }: { queue: string; deadLetters: string | null }) => (
+  <p class="muted">
+    This group serves the SQS queue <a href={link(['topics', queue])}>{queue}</a>.{' '}
+    {deadLetters
+      ? <>Its dead-letter queue is <a href={link(['topics', deadLetters])}>{deadLetters}</a>.</>
+      : 'It has no redrive policy.'}
+  </p>
+);
 
 /** Says whom it stops. */
 function Pause({ name, isPaused, path, close }: { name: string; isPaused: boolean; path: string; close: () => void }) {

@@ -20,6 +20,7 @@ interface Behind {
   state: Group['state'];
   members: number;
   retrying?: number;
+  isSqsQueue: boolean;
 }
 
 type Listed = GroupStats & { behind?: Behind };
@@ -34,7 +35,9 @@ async function look(where: string, signal: AbortSignal): Promise<Page> {
   const page = await call<Page>(where, { signal });
   const cluster = await call<ClusterInfo>('v1/admin/cluster', { signal }).catch(() => undefined); // not everybody may ask
   const isLarge = (cluster?.partitions ?? 0) > mostPartitions;
-  const groups = await Promise.all(page.groups.map(async (group): Promise<Listed> => (isLarge && (group.type === 'shared' || group.activeConsumers === 0) ? group : { ...group, behind: await behindOf(group.group, signal) })));
+  // Only its description shows whether a group named *.sqs serves a queue. That group has one topic, so it is cheap to describe.
+  const isSkipped = (group: GroupStats) => isLarge && !group.group.endsWith('.sqs') && (group.type === 'shared' || group.activeConsumers === 0);
+  const groups = await Promise.all(page.groups.map(async (group): Promise<Listed> => (isSkipped(group) ? group : { ...group, behind: await behindOf(group.group, signal) })));
   return { ...page, groups: groups.sort((one, other) => (other.behind?.seconds ?? 0) - (one.behind?.seconds ?? 0) || other.lag - one.lag) };
 }
 
@@ -47,6 +50,7 @@ async function behindOf(name: string, signal: AbortSignal): Promise<Behind | und
     seconds: Math.max(0, ...group.partitions.map((partition) => (partition.lag > 0 ? partition.lagSeconds : 0))),
     state: group.state,
     members: group.members.length,
+    isSqsQueue: group.settings?.sqsQueue ?? false,
   };
 }
 
@@ -86,7 +90,7 @@ const columns: Column<Listed>[] = [
   {
     name: 'Type',
     plainName: 'Works as',
-    cell: (group) => (group.type === 'shared' ? 'Shared' : 'Exclusive'),
+    cell: (group) => (group.behind?.isSqsQueue ? 'SQS queue' : group.type === 'shared' ? 'Shared' : 'Exclusive'),
     plain: (group) => group.type,
     isExtra: true,
   },

@@ -39,6 +39,7 @@ function LetterTopics({ session }: { session: Session }) {
           )
         }
       </Loaded>
+      <p class="muted">The dead-letter queues of SQS queues are not listed here. The page of a queue's consumer group links to its dead-letter queue.</p>
       <Redrives session={session} />
     </>
   );

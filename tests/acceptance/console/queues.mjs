@@ -1,5 +1,5 @@
-// Declared groups, purges and targeted redrives.
-export async function queues({ check, open, see, shoot, publish, poll, until, topic, rest, page, assert }) {
+// Declared groups, SQS queues, purges and targeted redrives.
+export async function queues({ check, open, see, shoot, publish, poll, until, topic, rest, page, cluster, assert }) {
   const button = (name) => page.getByRole('button', { name, exact: true });
   const confirm = async (name) => {
     await button(name).click();
@@ -25,6 +25,28 @@ export async function queues({ check, open, see, shoot, publish, poll, until, to
     await confirm('Save settings');
     const { topics, maxAttempts, retryScheduleMs, durableLeases } = (await rest('GET', '/v1/groups/couriers')).settings;
     assert.deepEqual([topics, maxAttempts, retryScheduleMs, durableLeases], [['parcels'], null, [5000, 300_000, 7_200_000], true]);
+  });
+
+  await check('the group of an SQS queue is marked, with unlimited attempts or its dead-letter queue', async () => {
+    const createQueue = async (QueueName, Attributes) => {
+      const headers = { 'content-type': 'application/x-amz-json-1.0', 'x-amz-target': 'AmazonSQS.CreateQueue' };
+      const response = await fetch(`http://${cluster.nodes[0].sqs}/`, { method: 'POST', headers, body: JSON.stringify({ QueueName, Attributes }) });
+      assert.equal(response.status, 200, await response.text());
+    };
+    const fact = (name, value) => page.locator(`dt:text-is("${name}") + dd:text-is("${value}")`).waitFor();
+    await createQueue('failed-mails', {});
+    const policy = { deadLetterTargetArn: 'arn:aws:sqs:us-east-1:000000000000:failed-mails', maxReceiveCount: 4 };
+    await createQueue('mails', { RedrivePolicy: JSON.stringify(policy) });
+    await open('groups?search=failed-mails');
+    await page.getByRole('cell', { name: 'SQS queue' }).waitFor();
+    await page.getByRole('link', { name: 'failed-mails.sqs' }).click();
+    await fact('Type', 'SQS queue');
+    await fact('Maximum attempts', 'unlimited');
+    await fact('Dead-letter topic', 'none');
+    await open('groups/mails.sqs');
+    await fact('Maximum attempts', '4');
+    await see('Its dead-letter queue is failed-mails.');
+    await shoot('sqs-queue');
   });
 
   await check('a filter and a limit are set, and the group shows what holds messages back', async () => {
