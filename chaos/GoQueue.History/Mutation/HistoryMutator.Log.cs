@@ -179,7 +179,7 @@ public static partial class HistoryMutator
         int other = work.Pick(partitions[send.Topic].Where(partition => partition != send.Partition));
         work.DropFromFinals(send.Topic, send.Partition!.Value, id);
         work.AppendToFinals(send.Topic, other, record);
-        return work.Done(MutationKind.MoveToPartition, $"{id} appears in partition {other} instead of {send.Partition}", "L2", "L4");
+        return work.Done(MutationKind.MoveToPartition, $"{id} has moved to partition {other}", work.WasPolled(id) ? "L2" : "L5", "L4");
     }
 
     /// <summary>In a poll or in a final read, of a message that was sent with a digest.</summary>

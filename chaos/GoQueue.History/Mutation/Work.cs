@@ -143,5 +143,8 @@ internal sealed class Work
             }
         );
 
+    /// <summary>L2 covers only polled messages, and not those that only a queue delivered.</summary>
+    public bool WasPolled(MessageId id) => Polled().Any(entry => entry.Partition.Records.Any(record => record.Message == id));
+
     public Mutation Done(MutationKind kind, string words, params string[] expected) => new(kind, words, expected, Events);
 }
