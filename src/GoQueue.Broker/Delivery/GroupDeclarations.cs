@@ -101,6 +101,7 @@ internal sealed class GroupDeclarations(
                 settings.Validate(before.Type)
                 ?? bypassed
                 ?? RedriveGroups.CheckSettings(image, before, settings)
+                ?? QueueSettings.CheckSettings(before.Name, settings)
                 ?? CheckTopics(image, before, settings)
             ) is
             { } invalid

@@ -168,7 +168,8 @@ internal sealed class GroupRequests : IGroupRequests
         // The quorum read in FindAsync finds a group that a redrive has just created.
         if (
             (await membership.FindAsync(group, cancellationToken)).IsOk
-            && RedriveGroups.CheckDeletion(metadata.Image, group) is { } protectedGroup
+            && (RedriveGroups.CheckDeletion(metadata.Image, group) ?? QueueSettings.CheckDeletion(metadata.Image, group))
+                is { } protectedGroup
         )
         {
             return protectedGroup;

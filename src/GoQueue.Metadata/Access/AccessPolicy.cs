@@ -118,6 +118,19 @@ public sealed class AccessPolicy
             return MatchSources(caller, context, action, name) ?? MatchWildcard(caller, context, action, name, decision);
         }
 
+        // The dead-letter queue of an SQS queue has its own allow ACLs, and inherits only denials.
+        if (
+            decision.IsAllowed
+            && HasDenyRules
+            && kind == ResourceKind.Topic
+            && action == AccessActions.Consume
+            && !context.SkipsDeniedTopics
+            && (Sources.Of(name).Count > 0 || TopicPattern.IsPattern(name))
+        )
+        {
+            return MatchSources(caller, context, action, name) ?? decision;
+        }
+
         if (decision.Rule is not null || action != AccessActions.Create || kind != ResourceKind.Topic)
         {
             return decision;

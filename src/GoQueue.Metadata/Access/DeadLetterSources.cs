@@ -71,12 +71,15 @@ public sealed class DeadLetterSources
             : Upstream(topic).Aggregate(Empty, (all, name) => all.With(name, Of(name)));
 
     /// <summary>
-    /// Like <see cref="Protecting"/>, for a topic that is restored under a name. Only a dead-letter topic in the same tenant can keep the
-    /// sources.
+    /// Like <see cref="Protecting"/>, for a topic that is restored under a name. The copy keeps the sources only in the same tenant, and the
+    /// copy of a <c>.dlq</c> topic only under such a name.
     /// </summary>
     public DeadLetterSources ProtectingCopy(string topic, string name)
     {
-        if (!DeadLetterTopic.IsDeadLetterTopic(name) || TenantName.Of(name) != TenantName.Of(topic))
+        if (
+            (DeadLetterTopic.IsDeadLetterTopic(topic) && !DeadLetterTopic.IsDeadLetterTopic(name))
+            || TenantName.Of(name) != TenantName.Of(topic)
+        )
         {
             return Empty;
         }
@@ -216,7 +219,10 @@ public sealed class DeadLetterSources
     {
         if (DeadLetterTopic.SourceOf(name) is not { } implied)
         {
-            return [];
+            // The dead-letter queue of an SQS queue can have any name.
+            return TopicPattern.IsPattern(name)
+                ? byTopic.Keys.Where(topic => !DeadLetterTopic.IsDeadLetterTopic(topic) && TopicPattern.Selects([name], topic))
+                : Of(name);
         }
 
         if (!TopicPattern.IsPattern(name))
@@ -257,7 +263,9 @@ public sealed class DeadLetterSources
 
         // A dead-letter topic downstream can still contain messages that passed through a removed one.
         IEnumerable<string> remaining = image.Topics.Select(static topic => topic.Name).Concat(restorable);
-        HashSet<string> upstream = UpstreamOfAll(remaining.Where(static name => DeadLetterTopic.IsDeadLetterTopic(name)));
+        HashSet<string> upstream = UpstreamOfAll(
+            remaining.Where(name => DeadLetterTopic.IsDeadLetterTopic(name) || byTopic.ContainsKey(name))
+        );
         string[] unused = [.. removed.Where(name => !upstream.Contains(name))];
         return unused.Length == 0 ? this : new(byTopic.RemoveRange(unused));
     }

@@ -1,3 +1,5 @@
+using GoQueue.Core;
+
 namespace GoQueue.Metadata.Groups;
 
 /// <summary>
@@ -16,6 +18,8 @@ public sealed record QueueSettings(int DelayMillis, string Document)
     /// <summary>The number of messages that one consumer of the queue can hold.</summary>
     public const int MaxInFlight = 120_000;
 
+    public const string FifoSuffix = ".fifo";
+
     private const string Suffix = ".sqs";
 
     internal bool IsValid =>
@@ -24,8 +28,30 @@ public sealed record QueueSettings(int DelayMillis, string Document)
     /// <summary>Returns the name of the group that makes a topic a queue.</summary>
     public static string GroupOf(string topic) => topic + Suffix;
 
+    public static bool IsFifo(string topic) => topic.EndsWith(FifoSuffix, StringComparison.Ordinal);
+
     /// <summary>Reverses <see cref="GroupOf"/>; null for any other name.</summary>
     public static string? TopicOf(string group) => group.EndsWith(Suffix, StringComparison.Ordinal) ? group[..^Suffix.Length] : null;
+
+    /// <summary>Returns InvalidConfiguration if the settings of a queue's group would break a guarantee of SQS, otherwise null.</summary>
+    public static Error? CheckSettings(string group, GroupSettings settings)
+    {
+        string? rule =
+            settings.Queue is null ? null
+            : settings.Topics.Any(topic => GroupOf(topic) != group) ? "cannot have other topics"
+            : !settings.DurableLeases ? "must have durable leases"
+            : settings.DeadLetter is false ? "cannot discard failed messages"
+            : (settings.MaxAttempts is null) != (settings.DeadLetterTopic is null)
+                ? "needs both an attempt limit and a dead-letter topic, or neither"
+            : null;
+        return rule is null ? null : new Error(ErrorCode.InvalidConfiguration, $"group {group} serves an SQS queue, so it {rule}");
+    }
+
+    /// <summary>Returns PreconditionFailed for the group of an existing queue, because its clients would recreate it without its messages.</summary>
+    public static Error? CheckDeletion(MetadataImage image, string group) =>
+        TopicOf(group) is { } topic && image.TryGetTopic(topic, out _) && FindGroup(image, topic) is not null
+            ? new Error(ErrorCode.PreconditionFailed, $"group {group} serves an SQS queue; use DeleteQueue, or delete the topic first")
+            : null;
 
     /// <summary>Returns the group that makes a topic a queue, or null.</summary>
     public static GroupImage? FindGroup(MetadataImage image, string topic) =>

@@ -70,6 +70,15 @@ internal sealed record MessageAttribute(string Name, string Type, byte[] Value)
     [SuppressMessage("Security", "CA5351", Justification = "The SQS API defines these checksums as MD5.")]
     public static string DigestOf(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(MD5.HashData(bytes));
 
+    /// <summary>SQS allows 38 significant digits and a magnitude of at most 10^126.</summary>
+    private static bool IsNumber(ReadOnlySpan<byte> text)
+    {
+        ReadOnlySpan<byte> digits = (text.IndexOfAny("eE"u8) is >= 0 and int end ? text[..end] : text).Trim(" +-.0"u8);
+        return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double number)
+            && Math.Abs(number) <= 1e126
+            && digits.Length - digits.Count((byte)'.') <= 38;
+    }
+
     private static MessageAttribute Read(string name, Parameters fields)
     {
         string type = fields.Text("DataType") ?? string.Empty;
@@ -112,8 +121,7 @@ internal sealed record MessageAttribute(string Name, string Type, byte[] Value)
             : Value.Length == 0 ? $"Message (user) attribute '{Name}' must contain a non-empty value of type '{Type}'."
             : !IsBinary && !XmlText.IsValid(Value)
                 ? $"Message (user) attribute '{Name}' contains invalid characters. The allowed characters are {XmlText.Allowed}."
-            : Type.StartsWith("Number", StringComparison.Ordinal)
-            && !(double.TryParse(Value, NumberStyles.Float, CultureInfo.InvariantCulture, out double number) && double.IsFinite(number))
+            : Type.StartsWith("Number", StringComparison.Ordinal) && !IsNumber(Value)
                 ? $"Can't cast the value of message (user) attribute '{Name}' to a number."
             : null;
         if (problem is not null)

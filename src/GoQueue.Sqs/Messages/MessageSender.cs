@@ -50,7 +50,7 @@ internal sealed class MessageSender(SqsCall call, SqsQueue queue)
         {
             batch.Reset();
             int end = first;
-            while (end < messages.Count && messages[end].TryAppend(batch, now, call.Caller.User, purges))
+            while (end < messages.Count && messages[end].TryAppend(batch, now, call.Caller, purges))
             {
                 end++;
             }
@@ -92,7 +92,7 @@ internal sealed class MessageSender(SqsCall call, SqsQueue queue)
         foreach (OutgoingMessage message in messages)
         {
             single.Reset();
-            if (!message.TryAppend(single, now, call.Caller.User, purges))
+            if (!message.TryAppend(single, now, call.Caller, purges))
             {
                 message.Failure = TooLarge();
                 continue;

@@ -82,6 +82,13 @@ internal sealed class MessageWriter(SqsCall call, SqsQueue queue)
         to.EndMap();
     }
 
+    private string SenderOf(ReceivedMessage message) =>
+        message.Header(SqsHeaders.Sender) is { } user
+        && message.Header(SqsHeaders.SenderProof) is { } proof
+        && call.Caller.IsSender(user, message.Body, proof)
+            ? user
+            : call.Listener.Account;
+
     private List<KeyValuePair<string, string>> SystemAttributesOf(ReceivedMessage message)
     {
         List<KeyValuePair<string, string>> values = [];
@@ -91,7 +98,7 @@ internal sealed class MessageWriter(SqsCall call, SqsQueue queue)
             return values;
         }
 
-        Add("SenderId", message.Header(SqsHeaders.Sender) ?? call.Listener.Account);
+        Add("SenderId", SenderOf(message));
         Add("SentTimestamp", message.SentAt.ToString(CultureInfo.InvariantCulture));
         Add("ApproximateReceiveCount", message.ReceiveCount.ToString(CultureInfo.InvariantCulture));
         Add("ApproximateFirstReceiveTimestamp", firstReceive.ToString(CultureInfo.InvariantCulture));
@@ -101,7 +108,12 @@ internal sealed class MessageWriter(SqsCall call, SqsQueue queue)
         if (queue.IsFifo)
         {
             Add("SequenceNumber", ReceivedMessage.SequenceNumberOf(message.Handle.Receipt.First));
-            Add("MessageDeduplicationId", message.Header(SqsHeaders.DeduplicationId) ?? message.Header(RecordId.HeaderName));
+            Add(
+                "MessageDeduplicationId",
+                message.SourceQueue is not null
+                    ? message.Id
+                    : message.Header(SqsHeaders.DeduplicationId) ?? message.Header(RecordId.HeaderName)
+            );
         }
 
         return values;

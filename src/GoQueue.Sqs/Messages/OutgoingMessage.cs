@@ -4,6 +4,7 @@ using System.Text;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Sqs.Queues;
+using GoQueue.Sqs.Serving;
 using GoQueue.Sqs.Wire;
 
 namespace GoQueue.Sqs.Messages;
@@ -123,12 +124,13 @@ internal sealed class OutgoingMessage
 
     /// <summary>Returns false if the message does not fit into the batch.</summary>
     /// <param name="purges">See <see cref="QueueDocument.Purges"/>.</param>
-    public bool TryAppend(RecordBatchBuilder batch, UnixMillis now, string sender, int purges)
+    public bool TryAppend(RecordBatchBuilder batch, UnixMillis now, ISqsCaller sender, int purges)
     {
         List<RecordHeader> headers = [.. attributes.Select(static one => new RecordHeader(one.Name, one.Value))];
         string? messageId = MessageIdOf(purges);
         Add(SqsHeaders.Id, Id);
-        Add(SqsHeaders.Sender, sender);
+        Add(SqsHeaders.Sender, sender.User);
+        Add(SqsHeaders.SenderProof, sender.ProveSender(body));
         Add(SqsHeaders.Sent, DelaySeconds > 0 ? now.Value.ToString(CultureInfo.InvariantCulture) : null);
         Add(
             SqsHeaders.Types,

@@ -55,7 +55,7 @@ internal sealed class ReceivedMessage
                 : published ?? record.Timestamp.Value;
         VisibleAt = record.Timestamp;
         ReceiveCount = earlierReceives + attempt;
-        Id = (wasMoved ? null : Header(SqsHeaders.Id))
+        Id = (wasMoved || !Guid.TryParseExact(Header(SqsHeaders.Id), "D", out _) ? null : Header(SqsHeaders.Id))
             ?? DeriveId($"{origin ?? $"{queue.Name}/{handle.Receipt.Partition.Partition}/{record.Offset}"} {SentAt}");
         GroupId =
             !queue.IsFifo ? Header(FairnessKey.HeaderName)

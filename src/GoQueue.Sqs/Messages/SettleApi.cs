@@ -36,8 +36,7 @@ internal static class SettleApi
             failures[i] = BatchEntries.Try(() => entries.Add(Read(call, queue, given[i], i, isDeletion)));
         }
 
-        // A timeout of 0 goes last, because it also ends the leases of the later messages of its message group.
-        foreach (IGrouping<int?, Entry> same in entries.GroupBy(static entry => entry.Seconds).OrderByDescending(static same => same.Key))
+        foreach (IGrouping<int?, Entry> same in entries.GroupBy(static entry => entry.Seconds))
         {
             Receipt?[] receipts = [.. same.Select(static entry => (Receipt?)entry.Receipt)];
             SettleRequest request = same.Key is { } seconds

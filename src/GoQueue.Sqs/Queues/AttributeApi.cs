@@ -116,7 +116,6 @@ internal static class AttributeApi
                     RedrivePolicy? policy = RedrivePolicy.Parse(value);
                     settings = settings with
                     {
-                        DeadLetter = policy is not null,
                         DeadLetterTopic = policy is null ? null : call.Caller.ToInternal(policy.Target),
                         MaxAttempts = policy?.MaxReceiveCount,
                     };

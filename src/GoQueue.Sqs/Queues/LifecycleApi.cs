@@ -71,6 +71,10 @@ internal static class LifecycleApi
         {
             SqsException.ValueOf(await call.Broker.Topics.DeleteAsync(queue.Topic.Name, CancellationToken.None));
         }
+        else if (queue is not null)
+        {
+            await queue.ChangeAsync(call, static _ => QueueCreation.Initial(ownsTopic: false));
+        }
 
         SqsException.ThrowIfFailed(await call.Broker.Groups.DeleteAsync(group.Name, CancellationToken.None));
     }

@@ -63,13 +63,13 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
         );
     }
 
-    private static GroupSettings Initial(bool ownsTopic) =>
+    /// <summary>Returns the settings of a group that is not yet, or no longer, a queue.</summary>
+    public static GroupSettings Initial(bool ownsTopic) =>
         new()
         {
             Queue = new QueueSettings(0, (QueueDocument.Empty with { OwnsTopic = ownsTopic }).ToJson()),
             VisibilityMillis = AttributeApi.MillisOf(AttributeRules.DefaultOf(AttributeRules.VisibilityTimeout)),
             DurableLeases = true,
-            DeadLetter = false,
         };
 
     private GroupSettings Complete(GroupSettings begun)

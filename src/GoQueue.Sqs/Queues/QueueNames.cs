@@ -1,4 +1,5 @@
 using System.Buffers;
+using GoQueue.Metadata.Groups;
 using GoQueue.Sqs.Wire;
 
 namespace GoQueue.Sqs.Queues;
@@ -6,17 +7,16 @@ namespace GoQueue.Sqs.Queues;
 /// <summary>The names of queues, and their place in URLs and ARNs.</summary>
 internal static class QueueNames
 {
-    private const string FifoSuffix = ".fifo";
     private const int MaxLength = 80;
 
     private static readonly SearchValues<char> Characters = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
     );
 
-    public static bool IsFifo(string name) => name.EndsWith(FifoSuffix, StringComparison.Ordinal);
+    public static bool IsFifo(string name) => QueueSettings.IsFifo(name);
 
     public static bool IsValid(string name) =>
-        name.Length <= MaxLength && IsIdentifier(IsFifo(name) ? name.AsSpan()[..^FifoSuffix.Length] : name);
+        name.Length <= MaxLength && IsIdentifier(IsFifo(name) ? name.AsSpan()[..^QueueSettings.FifoSuffix.Length] : name);
 
     /// <summary>The ids of batch entries and the labels of permissions follow the rule for the names of standard queues.</summary>
     public static bool IsIdentifier(ReadOnlySpan<char> text) => text.Length is > 0 and <= MaxLength && !text.ContainsAnyExcept(Characters);

@@ -23,6 +23,12 @@ public interface ISqsCaller
     /// <summary>Cancelled when the client disconnects.</summary>
     CancellationToken Gone { get; }
 
+    /// <summary>Returns the proof that this user has sent a body; null if authentication is off.</summary>
+    string? ProveSender(ReadOnlySpan<byte> body);
+
+    /// <summary>Checks the result of <see cref="ProveSender"/>. Clients of other interfaces can write any header.</summary>
+    bool IsSender(string user, ReadOnlySpan<byte> body, string proof);
+
     /// <summary>Adds the tenant prefix.</summary>
     string ToInternal(string name);
 

@@ -67,6 +67,7 @@ internal sealed class TopicRestore(
             Array.ConvertAll(intact, static one => one.Copy),
             cancellationToken
         );
+        groups = Array.ConvertAll(groups, group => FollowQueue(group, topic));
         WarnAbout(groups, cut, topic);
         if (hasSchedules && Name != topic.Name)
         {
@@ -135,6 +136,25 @@ internal sealed class TopicRestore(
         }
 
         BackupSteps.ThrowIfFailed(RestoredAccess.CheckName(Image, sources, topic.Name, Name) ?? RestoreRequests.CheckTenant(Image, Name));
+    }
+
+    /// <summary>The group of an SQS queue is named after its topic, so a copy under another name is a queue of its own.</summary>
+    private GroupImage FollowQueue(GroupImage group, TopicImage topic)
+    {
+        if (group.Settings?.Queue is null || group.Name != QueueSettings.GroupOf(topic.Name))
+        {
+            return group;
+        }
+
+        return QueueSettings.IsFifo(Name) == QueueSettings.IsFifo(topic.Name)
+            ? group with
+            {
+                Name = QueueSettings.GroupOf(Name),
+            }
+            : throw new BackupException(
+                ErrorCode.InvalidArgument,
+                $"{topic.Name} is an SQS queue; its new name must end with .fifo only if the old one does"
+            );
     }
 
     private void WarnAbout(GroupImage[] groups, StoredCut cut, TopicImage topic)

@@ -72,6 +72,26 @@ internal sealed class DurableState(DeliveryState state, GroupCursor loaded)
         return AppendAsync(record);
     }
 
+    /// <summary>
+    /// Returns the leases that a stored failure of these messages removes from the cursor, although the group keeps them. Call it before
+    /// the messages are queued, and pass the result to <see cref="ChangeAsync"/> after the failure is appended.
+    /// </summary>
+    public Receipt[] KeptFollowersOf(List<MessageRun> failed)
+    {
+        lock (gate)
+        {
+            return state.Leases.IsOrdered && state.Leases.KeepsFollowers()
+                ?
+                [
+                    .. state
+                        .Leases.DeliveriesOfKeys(failed)
+                        .SelectMany(state.Leases.Of)
+                        .Select(lease => new Receipt(partition.Partition, lease.First, lease.Count, lease.Delivery)),
+                ]
+                : [];
+        }
+    }
+
     /// <summary>Removes the stored leases of messages whose leases have ended without a settlement or a recorded failure.</summary>
     public Task<Error> ReleaseAsync(IReadOnlyList<MessageRun> ended) =>
         ReleaseAsync(lease => ended.Any(run => run.First <= lease.Message && lease.Message < run.End));

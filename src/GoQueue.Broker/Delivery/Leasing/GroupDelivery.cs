@@ -64,6 +64,7 @@ internal sealed class GroupDelivery : IHeldMessages
         this.leases = leases;
         this.partition = new GroupView(partition, group, services);
         this.services = services;
+        leases.KeepsFollowers = () => services.SettingsOf(group).Queue is not null;
         state = new DeliveryState(group, leases, this.partition, leadership, services);
         gate = state.Gate;
         reader = new GroupReader(group, this.partition, services);

@@ -25,6 +25,9 @@ internal sealed partial class GroupLeases
     /// <summary>Whether the group keeps the order of each key.</summary>
     public bool IsOrdered { get; init; }
 
+    /// <summary>Whether a returned message waits for the later leases of its key instead of revoking them, as in an SQS queue.</summary>
+    public Func<bool> KeepsFollowers { get; set; } = static () => false;
+
     /// <summary>Messages that wait for an earlier one of their key.</summary>
     public int Held { get; private set; }
 
@@ -110,6 +113,13 @@ internal sealed partial class GroupLeases
             }
         }
     }
+
+    /// <summary>Returns the deliveries that hold the keys of some active messages.</summary>
+    public IEnumerable<long> DeliveriesOfKeys(IEnumerable<MessageRun> runs) =>
+        runs.SelectMany(static run => Enumerable.Range(0, run.Count), static (run, i) => run.First + i)
+            .Select(message => keyOf.TryGetValue(message, out long key) ? keyStates[key].Delivery : null)
+            .OfType<long>()
+            .Distinct();
 
     /// <summary>Restores the failure history from a previous leader, for use when the scan reaches these messages.</summary>
     public void RestoreFailures(in MessageRun run, TimeSpan until)
@@ -277,7 +287,7 @@ internal sealed partial class GroupLeases
 
     private List<MessageRun> RevokeAfter(KeyOrderState state, long key, Offset message)
     {
-        if (state.Delivery is not { } delivery || !deliveries.TryGetValue(delivery, out List<Lease>? parts))
+        if (state.Delivery is not { } delivery || KeepsFollowers() || !deliveries.TryGetValue(delivery, out List<Lease>? parts))
         {
             return [];
         }

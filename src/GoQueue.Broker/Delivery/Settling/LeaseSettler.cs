@@ -303,13 +303,14 @@ internal sealed class LeaseSettler(
         };
         over.ForEach(one => state.Tracer.Failed(step, one.Run, operation.Reason));
         await TaskWaiting.AllAsync(
-            over.Select(async one =>
-                SettlingMessages.RecordResult(
-                    outcomes,
-                    [one],
-                    await ender.EndAsync(one.Run, operation.GroupName, reason, operation.Settlement)
+            over.OrderBy(static one => one.Run.First)
+                .Select(async one =>
+                    SettlingMessages.RecordResult(
+                        outcomes,
+                        [one],
+                        await ender.EndAsync(one.Run, operation.GroupName, reason, operation.Settlement)
+                    )
                 )
-            )
         );
 
         return outcomes;
@@ -427,7 +428,8 @@ internal sealed class LeaseSettler(
     private async ValueTask<Error> ReturnAsync(List<MessageRun> failed, SettleOperation operation)
     {
         TimeSpan rest = operation.Delay ?? services.BackoffOf(partition.Topic, state.Group, failed[0].History.Failures, failed[0].First);
-        PublishReceipt noted = await RecordFailuresAsync(failed, rest, operation.Reason);
+        Receipt[] followers = durable.KeptFollowersOf(failed);
+        PublishReceipt noted = await RecordFailuresAsync(failed, rest, operation.Reason, followers);
         state.GiveBack(failed, state.Now + rest);
         return noted.Error;
     }
@@ -446,7 +448,13 @@ internal sealed class LeaseSettler(
                     History = one.Run.History.Withdrawn() with { WasSnoozed = true },
                 }
             );
-            PublishReceipt stored = await RecordFailuresAsync(runs, delay, operation.Reason, FailureKind.Snoozed);
+            PublishReceipt stored = await RecordFailuresAsync(
+                runs,
+                delay,
+                operation.Reason,
+                durable.KeptFollowersOf(runs),
+                FailureKind.Snoozed
+            );
             kept.ForEach(one => state.Tracer.Failed(TraceStep.Moved, one.Run, $"snoozed: {operation.Reason ?? "no reason given"}", delay));
             runs.Reverse(); // so that no message of a key becomes available before an earlier one
             state.GiveBack(runs, state.Now + delay);
@@ -478,18 +486,26 @@ internal sealed class LeaseSettler(
         return others;
     }
 
-    private ValueTask<PublishReceipt> RecordFailuresAsync(
+    /// <param name="followers">See <see cref="DurableState.KeptFollowersOf"/>.</param>
+    private async ValueTask<PublishReceipt> RecordFailuresAsync(
         List<MessageRun> failed,
         TimeSpan rest,
         string? error,
+        Receipt[] followers,
         FailureKind kind = FailureKind.Failed
     )
     {
         List<FailedMessages> runs = failed.ConvertAll(run => state.FailureOf(run, run.History.Failures, error) with { Kind = kind });
-        return partition.AppendStateAsync(
+        ValueTask<PublishReceipt> stored = partition.AppendStateAsync(
             CursorRecords.Failed(state.Group, runs, new UnixMillis(state.Wall.Value + (long)rest.TotalMilliseconds), state.Wall),
             state.Leadership
         );
+        if (followers.Length > 0)
+        {
+            await durable.ChangeAsync(followers);
+        }
+
+        return await stored;
     }
 
     /// <summary>Requeues or dead-letters expired messages. Never throws; if a write fails, the messages are redelivered.</summary>
@@ -517,13 +533,15 @@ internal sealed class LeaseSettler(
         );
         if (again.Count > 0)
         {
+            Receipt[] followers = durable.KeptFollowersOf(again);
             state.GiveBack(again, state.Now); // no backoff: the visibility timeout has already elapsed
-            await RecordFailuresAsync(again, TimeSpan.Zero, ExpiryError);
+            await RecordFailuresAsync(again, TimeSpan.Zero, ExpiryError, followers);
         }
 
         await TaskWaiting.AllAsync(
             failed
                 .Except(again)
+                .OrderBy(static run => run.First) // the dead-letter topic keeps the order of each key
                 .Select(run => ender.EndAsync(run, services.NameOf(state.Group), "not settled in time", Settlement.Return).AsTask())
         );
         lock (gate)
@@ -537,7 +555,9 @@ internal sealed class LeaseSettler(
     {
         string group = services.NameOf(state.Group);
         await TaskWaiting.AllAsync(
-            revoked.Select(run => ender.EndAsync(run, group, MessageEnder.RevocationReason, Settlement.Reject).AsTask())
+            revoked
+                .OrderBy(static run => run.First)
+                .Select(run => ender.EndAsync(run, group, MessageEnder.RevocationReason, Settlement.Reject).AsTask())
         );
         lock (gate)
         {

@@ -98,7 +98,7 @@ internal sealed class MessageEnder(
     {
         // A consumer cannot know that a nack was the last one, so the nack ends the later leases of the key like any other.
         Task revoked = Task.CompletedTask;
-        if (end == Settlement.Return && leases.IsOrdered)
+        if (end == Settlement.Return && leases.IsOrdered && !leases.KeepsFollowers())
         {
             lock (gate)
             {

@@ -43,7 +43,7 @@ internal sealed class GroupDeletion(BrokerPorts broker, Authorizer access)
             return unknown;
         }
 
-        if (RedriveGroups.CheckDeletion(broker.Image, name) is { } protectedGroup)
+        if ((RedriveGroups.CheckDeletion(broker.Image, name) ?? QueueSettings.CheckDeletion(broker.Image, name)) is { } protectedGroup)
         {
             return protectedGroup;
         }

@@ -11,7 +11,8 @@ using GoQueue.Sqs.Serving;
 namespace GoQueue.Server.Api.Sqs;
 
 /// <summary>Gives one SQS request the ACLs, tenants and quotas of the other listeners.</summary>
-internal sealed class SqsCaller(HttpContext http, RestContext rest, PollEndpoint polls, SqsOptions options) : ISqsCaller
+internal sealed class SqsCaller(HttpContext http, RestContext rest, PollEndpoint polls, SqsOptions options, SenderProofs senders)
+    : ISqsCaller
 {
     /// <summary>The leases that must be released if the response cannot be sent.</summary>
     public (string Group, PollResult Polled)? Leased { get; private set; }
@@ -28,6 +29,10 @@ internal sealed class SqsCaller(HttpContext http, RestContext rest, PollEndpoint
     public Creator Creator => rest.Access.CreatorOf(http);
 
     public CancellationToken Gone => http.RequestAborted;
+
+    public string? ProveSender(ReadOnlySpan<byte> body) => User.Length == 0 ? null : senders.Create(User, body);
+
+    public bool IsSender(string user, ReadOnlySpan<byte> body, string proof) => senders.IsValid(user, body, proof);
 
     public string ToInternal(string name) => rest.Access.ToInternal(http, name);
 

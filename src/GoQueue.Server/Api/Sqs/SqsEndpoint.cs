@@ -33,6 +33,7 @@ internal sealed class SqsEndpoint(
     private const string Aborted = "aborted";
 
     private readonly SqsListener listener = new(options.Sqs.Region, options.Sqs.Account, rest.Time);
+    private readonly SenderProofs senders = new(options.SqsSecrets);
     private readonly ILogger log = logging.CreateLogger("GoQueue.Server.Sqs");
     private readonly Counter<long> requests = meters
         .Create("GoQueue.Sqs")
@@ -78,7 +79,7 @@ internal sealed class SqsEndpoint(
 
     private async Task RunAsync(HttpContext http, SqsRequest request, string requestId)
     {
-        SqsCaller caller = new(http, rest, polls, options.Sqs);
+        SqsCaller caller = new(http, rest, polls, options.Sqs, senders);
         using PooledBytes response = new(1024);
         try
         {

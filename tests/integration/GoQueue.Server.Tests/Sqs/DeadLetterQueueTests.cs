@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Sqs;
@@ -68,6 +69,34 @@ public sealed class DeadLetterQueueTests(SqsNode node) : IClassFixture<SqsNode>
         Assert.Single(await Sqs.ReceiveAsync(queue, visibility: 0));
 
         Assert.Equal(1 << 20, Assert.Single(await Sqs.ReceiveAsync(dead)).Body.Length);
+    }
+
+    [Fact]
+    public async Task A_dead_letter_topic_that_an_operator_sets_receives_the_messages()
+    {
+        string queue = await Sqs.CreateAsync("operated");
+        await Sqs.Node.SendAsync("PATCH", "/v1/groups/operated.sqs", """{"settings":{"maxAttempts":1,"deadLetterTopic":"failed.dlq"}}""");
+        await Sqs.SendAsync(queue, "a");
+
+        Assert.Single(await Sqs.ReceiveAsync(queue, visibility: 0));
+
+        RestAnswer polled = await Sqs.Node.SendAsync("POST", "/v1/groups/reader/poll", """{"topic":"failed.dlq","waitMs":20000}""");
+        Assert.Equal("a", polled.Json.GetProperty("messages")[0].GetProperty("value").GetString());
+    }
+
+    [Theory]
+    [InlineData("PATCH", """{"settings":{"maxAttempts":1}}""")]
+    [InlineData("PATCH", """{"settings":{"deadLetter":false}}""")]
+    [InlineData("PATCH", """{"settings":{"topics":["g*"]}}""")]
+    [InlineData("PUT", """{"settings":{"topics":["guarded"]}}""")]
+    [InlineData("DELETE", null)]
+    public async Task The_group_of_a_queue_rejects_changes_that_would_lose_messages(string method, string? body)
+    {
+        await Sqs.CreateAsync("guarded");
+
+        RestAnswer answer = await Sqs.Node.SendAsync(method, "/v1/groups/guarded.sqs", body);
+
+        Assert.Contains("serves an SQS queue", answer.Json.ToString(), StringComparison.Ordinal);
     }
 
     private async Task<JsonNode> MoveAsync(string source)

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using GoQueue.Server.Tests.Fixtures;
+using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Sqs;
 
@@ -34,6 +36,60 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
         SqsMessage[] again = await Sqs.ReceiveAsync(queue);
         Assert.Equal("a1 a2 a3", BodiesOf(again));
         Assert.Equal(["2", "2", "1"], again.Select(static message => message.Receives), StringComparer.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_returned_message_leaves_the_later_ones_in_flight_and_every_receive_counts()
+    {
+        string queue = await Sqs.CreateAsync("return.fifo");
+        await SendAsync(queue, "a1", "a2", "a3", "a4");
+        SqsMessage[] batch = await Sqs.ReceiveAsync(queue, count: 3);
+
+        Assert.Null(await Sqs.SetVisibilityAsync(queue, batch[0], 0));
+        Assert.Empty(await Sqs.ReceiveAsync(queue, wait: 0));
+        Assert.Null(await Sqs.DeleteAsync(queue, batch[1]));
+        Assert.Null(await Sqs.SetVisibilityAsync(queue, batch[2], 0));
+
+        SqsMessage[] again = await Sqs.ReceiveAsync(queue);
+        Assert.Equal("a1 a3 a4", BodiesOf(again));
+        Assert.Equal(["2", "2", "1"], again.Select(static message => message.Receives), StringComparer.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_leases_after_a_returned_message_survive_a_restart()
+    {
+        using TempFolder folder = new();
+        SqsMessage[] batch;
+        await using (TestNode first = await TestNode.StartAsync(["sqs-port=0"], folder: folder.Path))
+        {
+            SqsClient before = new(first);
+            await before.SendAsync(await before.CreateAsync("q.fifo"), "a1", "a");
+            await before.SendAsync("q.fifo", "a2", "a");
+            batch = await before.ReceiveAsync("q.fifo");
+            Assert.Null(await before.SetVisibilityAsync("q.fifo", batch[0], 0));
+        }
+
+        await using TestNode second = await TestNode.StartAsync(["sqs-port=0"], folder: folder.Path);
+        SqsClient after = new(second);
+
+        Assert.Empty(await after.ReceiveAsync("q.fifo", wait: 1));
+        Assert.Null(await after.DeleteAsync("q.fifo", batch[1]));
+        SqsMessage again = Assert.Single(await after.ReceiveAsync("q.fifo"));
+        Assert.Equal(("a1", "2"), (again.Body, again.Receives));
+    }
+
+    [Fact]
+    public async Task The_dead_letter_queue_keeps_the_order_of_a_group()
+    {
+        string dead = await Sqs.CreateAsync("dead.fifo");
+        string queue = await Sqs.CreateAsync("order.fifo", ("RedrivePolicy", SqsClient.RedrivePolicy(dead, 2)));
+        await SendAsync(queue, "a1", "a2", "a3", "a4");
+
+        Assert.Equal(4, (await Sqs.ReceiveAsync(queue, visibility: 1)).Length);
+        Assert.Equal(4, (await Sqs.ReceiveAsync(queue, visibility: 1)).Length);
+
+        await Sqs.WaitForCountsAsync(dead, "4/0/0");
+        Assert.Equal("a1 a2 a3 a4", BodiesOf(await Sqs.ReceiveAsync(dead)));
     }
 
     [Fact]

@@ -77,6 +77,11 @@ public sealed class ProtocolTests(SqsNode node) : IClassFixture<SqsNode>
         """{"QueueUrl":"bad","MessageBody":"a","MessageAttributes":{"goqueue-ttl":{"DataType":"String","StringValue":"1"}}}""",
         "InvalidParameterValue"
     )]
+    [InlineData(
+        "SendMessage",
+        """{"QueueUrl":"bad","MessageBody":"a","MessageAttributes":{"n":{"DataType":"Number","StringValue":"1e200"}}}""",
+        "InvalidParameterValue"
+    )]
     [InlineData("SendMessage", """{"QueueUrl":"missing","MessageBody":"a"}""", "AWS.SimpleQueueService.NonExistentQueue")]
     [InlineData(
         "SendMessageBatch",

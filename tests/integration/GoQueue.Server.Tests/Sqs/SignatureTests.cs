@@ -41,6 +41,24 @@ public sealed class SignatureTests(TenantCluster cluster) : IClassFixture<Tenant
     }
 
     [Fact]
+    public async Task A_publisher_cannot_name_another_sender()
+    {
+        string queue = await Admin.CreateAsync("senders");
+        await Admin.SendAsync(queue, "genuine");
+        JsonElement read = await cluster.AsAdminAsync("GET", "/v1/topics/senders/partitions/0/messages?offset=0");
+        JsonElement headers = read.GetProperty("messages")[0].GetProperty("headers");
+
+        await cluster.AsAdminAsync("POST", "/v1/topics/senders/publish", $$"""{"value":"forged","headers":{{headers.GetRawText()}}}""");
+
+        SqsMessage[] received = await Admin.ReceiveAsync(queue);
+        Assert.Equal(
+            ["default-admin", "000000000000"],
+            received.Select(static message => (string?)message.Json["Attributes"]!["SenderId"]),
+            StringComparer.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task Tenants_have_their_own_queues_and_dead_letter_queues()
     {
         SqsClient acme = SqsClient.Of(cluster.Node, cluster.AcmeAdmin);
@@ -60,6 +78,30 @@ public sealed class SignatureTests(TenantCluster cluster) : IClassFixture<Tenant
         Assert.DoesNotContain("acme", (await acme.AttributesAsync("jobs")).ToJsonString(), StringComparison.Ordinal);
         await acme.CallAsync("StartMessageMoveTask", new { SourceArn = SqsClient.ArnOf("failed") });
         Assert.Equal("a", Assert.Single(await acme.ReceiveAsync("jobs")).Body);
+    }
+
+    [Fact]
+    public async Task A_later_deny_ACL_on_a_queue_protects_its_dead_letter_queue()
+    {
+        string dead = await Admin.CreateAsync("open");
+        await Admin.CreateAsync("secret", ("RedrivePolicy", SqsClient.RedrivePolicy(dead, 1)));
+        SqsClient consumer = SqsClient.Of(cluster.Node, cluster.Keys[Roles.Consumer]);
+        Assert.Empty(await consumer.ReceiveAsync(dead, wait: 0));
+
+        await cluster.AsAdminAsync(
+            "POST",
+            "/v1/admin/acls",
+            """{"rules":[{"user":"default-consumer","deny":true,"actions":["all"],"resource":"topic","name":"secret"}]}"""
+        );
+
+        Assert.Equal("AccessDenied", (await consumer.TryAsync("ReceiveMessage", new { QueueUrl = dead })).Error);
+        foreach (string topic in (string[])["open", "ope*"])
+        {
+            await Admin.SendAsync(dead, Scene.Secret);
+            RestRequest poll = new("POST", "/v1/groups/reader/poll", $$"""{"topic":"{{topic}}","waitMs":500}""");
+            Reply reply = await poll.SendAsync(cluster.Node, cluster.Keys[Roles.Consumer]);
+            Assert.DoesNotContain(Scene.Secret, reply.Text, StringComparison.Ordinal);
+        }
     }
 
     [Fact]

@@ -7,6 +7,7 @@ using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using static GoQueue.Broker.Tests.Backups.BackupSite;
 
@@ -55,6 +56,29 @@ public sealed class TopicRestoreTests
             (await RunAsync(broker, Copy with { At = new UnixMillis(1) })).Error.Detail,
             StringComparison.Ordinal
         );
+    }
+
+    [Fact]
+    public async Task The_copy_of_an_SQS_queue_is_a_queue_with_the_same_backlog()
+    {
+        await using TestBroker broker = site.Open();
+        await BackupSafetyTests.FillAsync(broker, "orders", new TopicSettingsPatch());
+        GroupSettings queue = new()
+        {
+            Topics = ["orders"],
+            Queue = new QueueSettings(0, "{}"),
+            DurableLeases = true,
+        };
+        (await broker.GroupAdmin.DeclareAsync(new DeclareGroupRequest("orders.sqs", DeclareMode.Create, _ => queue), default)).Require();
+        await BackUpAsync(broker);
+
+        Assert.Equal(ErrorCode.InvalidArgument, (await RunAsync(broker, Copy with { NewName = "copy.fifo" })).Error.Code);
+        Assert.Empty((await RunAsync(broker, Copy)).Require().Warnings);
+
+        Assert.Equal(queue with { Topics = ["copy"] }, QueueSettings.FindGroup(broker.Metadata.Image, "copy")?.Settings);
+        List<string> backlog = [.. await new Worker(broker.Groups, "orders.sqs", "orders").ValuesAsync()];
+        Assert.Contains("orders-secret", backlog);
+        Assert.Equal(backlog, await new Worker(broker.Groups, "copy.sqs", "copy").ValuesAsync());
     }
 
     [Fact]
