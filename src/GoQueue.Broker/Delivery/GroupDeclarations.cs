@@ -207,6 +207,19 @@ internal sealed class GroupDeclarations(
             }
         }
 
+        if (
+            settings is { Queue: not null, DeadLetterTopic: { } queue }
+            && queue != before.Settings?.DeadLetterTopic
+            && !DeadLetterTopic.IsDeadLetterTopic(queue)
+            && !QueueSettings.Exists(image, queue)
+        )
+        {
+            return new Error(
+                ErrorCode.InvalidConfiguration,
+                $"group {before.Name} serves an SQS queue, so its dead-letter topic must be a queue or end with .dlq"
+            );
+        }
+
         return settings.DeadLetterTopic is not { } target ? null
             : settings.Topics.Append(before.Name).Any(name => TenantName.Of(name) != TenantName.Of(target))
                 ? new Error(ErrorCode.InvalidConfiguration, "a dead-letter topic must belong to the tenant of the group and of its topics")

@@ -172,6 +172,14 @@ internal static class DeadLetterCommands
                 throw;
             }
 
+            if (await IsSqsQueueAsync(client, topic, session.Cancel))
+            {
+                throw CommandFailure.Refused(
+                    $"{topic} is an SQS queue, and the dlq commands do not manage SQS dead-letter queues",
+                    "use `aws sqs receive-message` or `aws sqs start-message-move-task` on the dead-letter queue"
+                );
+            }
+
             session.Notices.Info($"topic {topic} has no dead letters");
             HashSet<string> defaults = [.. all.Select(static one => one.Name + ".dlq")];
             if (group is null && all.Any(one => GoQueueDeadLetters.IsDeadLetterTopic(one.Name) && !defaults.Contains(one.Name)))
@@ -195,4 +203,17 @@ internal static class DeadLetterCommands
         text is null ? "-"
         : text.Length <= 60 ? text
         : text[..59] + "…";
+
+    private static async Task<bool> IsSqsQueueAsync(GoQueueClient client, string topic, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.Groups.DescribeAsync($"{topic}.sqs", cancellationToken) is { Settings.SqsQueue: true };
+        }
+        catch (GoQueueException failure)
+            when (failure.Code is ErrorCode.UnknownGroup or ErrorCode.InvalidGroupName or ErrorCode.PermissionDenied)
+        {
+            return false;
+        }
+    }
 }

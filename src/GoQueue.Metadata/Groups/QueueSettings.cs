@@ -30,6 +30,9 @@ public sealed record QueueSettings(int DelayMillis, string Document)
 
     public static bool IsFifo(string topic) => topic.EndsWith(FifoSuffix, StringComparison.Ordinal);
 
+    /// <summary>Returns whether both the topic and the group of a queue exist.</summary>
+    public static bool Exists(MetadataImage image, string topic) => image.TryGetTopic(topic, out _) && FindGroup(image, topic) is not null;
+
     /// <summary>Reverses <see cref="GroupOf"/>; null for any other name.</summary>
     public static string? TopicOf(string group) => group.EndsWith(Suffix, StringComparison.Ordinal) ? group[..^Suffix.Length] : null;
 
@@ -49,7 +52,7 @@ public sealed record QueueSettings(int DelayMillis, string Document)
 
     /// <summary>Returns PreconditionFailed for the group of an existing queue, because its clients would recreate it without its messages.</summary>
     public static Error? CheckDeletion(MetadataImage image, string group) =>
-        TopicOf(group) is { } topic && image.TryGetTopic(topic, out _) && FindGroup(image, topic) is not null
+        TopicOf(group) is { } topic && Exists(image, topic)
             ? new Error(ErrorCode.PreconditionFailed, $"group {group} serves an SQS queue; use DeleteQueue, or delete the topic first")
             : null;
 

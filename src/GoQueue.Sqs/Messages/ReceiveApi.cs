@@ -53,7 +53,7 @@ internal static class ReceiveApi
 
     private static async Task<List<ReceivedMessage>> LeaseAsync(SqsCall call, SqsQueue queue, int count, int wait, int visibility)
     {
-        TimeSpan lease = visibility > 0 ? TimeSpan.FromSeconds(visibility) : ShortLease;
+        TimeSpan lease = visibility > 0 ? queue.LeaseFor(visibility) : ShortLease;
         PollRequest poll = new(queue.Group.Name, [queue.Topic.Name], count, MaxBytes, TimeSpan.FromSeconds(wait), lease)
         {
             Consumer = call.Caller.Address,

@@ -21,7 +21,7 @@ internal static class SettleApi
     /// <summary>A timeout of 0 is a nack without a backoff, because SQS counts every receive and a release would count none.</summary>
     public static SettleRequest ToSetVisibility(SqsQueue queue, IReadOnlyList<Receipt?> receipts, int seconds) =>
         seconds > 0
-            ? new(queue.Group.Name, Settlement.Extend, receipts, TimeSpan.FromSeconds(seconds))
+            ? new(queue.Group.Name, Settlement.Extend, receipts, queue.LeaseFor(seconds))
             : new(queue.Group.Name, Settlement.Return, receipts, TimeSpan.Zero, "the consumer set the visibility timeout to 0");
 
     private static async Task SettleAsync(SqsCall call, bool isDeletion, bool isBatch)

@@ -29,6 +29,14 @@ internal sealed record SqsQueue(string Name, TopicImage Topic, GroupImage Group)
             ? new SqsQueue(name, topic, group)
             : null;
 
+    /// <summary>A FIFO lease ends with the retention period, because its expired message would block the rest of its message group.</summary>
+    public TimeSpan LeaseFor(int seconds) =>
+        IsFifo
+        && Topic.Settings is { RetentionMillis: > 0 and long retention, KeepUnsettled: false }
+        && Topic.Settings.CleanupPolicy.Deletes()
+            ? TimeSpan.FromMilliseconds(Math.Min(seconds * 1000L, retention))
+            : TimeSpan.FromSeconds(seconds);
+
     /// <summary>Returns a stored attribute or its default; empty if it has neither.</summary>
     public string Attribute(string name) => Document.Attributes.GetValueOrDefault(name) ?? AttributeRules.DefaultOf(name);
 

@@ -120,7 +120,7 @@ internal sealed class DeliveryServices(
             || (
                 settings is { Queue: not null, DeadLetterTopic: { } target }
                 && !DeadLetterTopic.IsDeadLetterTopic(target)
-                && !image.TryGetTopic(target, out _)
+                && !QueueSettings.Exists(image, target)
             );
         return isUnlimited ? int.MaxValue : settings.MaxAttemptsIn(partition.Topic);
     }

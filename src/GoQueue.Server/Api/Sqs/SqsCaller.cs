@@ -23,12 +23,15 @@ internal sealed class SqsCaller(HttpContext http, RestContext rest, PollEndpoint
 
     public string Endpoint =>
         options.Advertised is { } advertised
-            ? $"{http.Request.Scheme}://{new HostString(advertised.Host, advertised.Port > 0 ? advertised.Port : http.Connection.LocalPort)}"
-            : $"{http.Request.Scheme}://{(http.Request.Host.HasValue ? http.Request.Host : new HostString($"{http.Connection.LocalIpAddress}", http.Connection.LocalPort))}";
+            ? $"{Scheme}://{new HostString(advertised.Host, advertised.Port > 0 ? advertised.Port : http.Connection.LocalPort)}"
+            : $"{Scheme}://{(http.Request.Host.HasValue ? http.Request.Host : new HostString($"{http.Connection.LocalIpAddress}", http.Connection.LocalPort))}";
 
     public Creator Creator => rest.Access.CreatorOf(http);
 
     public CancellationToken Gone => http.RequestAborted;
+
+    /// <summary>The header of a proxy that terminates TLS needs no trust, because it affects only the URLs in this response.</summary>
+    private string Scheme => http.Request.Headers["X-Forwarded-Proto"] == Uri.UriSchemeHttps ? Uri.UriSchemeHttps : http.Request.Scheme;
 
     public string? ProveSender(ReadOnlySpan<byte> body) => User.Length == 0 ? null : senders.Create(User, body);
 

@@ -3,6 +3,7 @@ using GoQueue.Core.Text;
 using GoQueue.Server.Security;
 using GoQueue.Sqs.Serving;
 using GoQueue.Sqs.Wire;
+using Microsoft.Extensions.Primitives;
 
 namespace GoQueue.Server.Protocols.Sqs;
 
@@ -15,14 +16,14 @@ internal static class SqsReply
     public static string Begin(HttpContext http)
     {
         IHeaderDictionary headers = http.Response.Headers;
-        if (!headers.ContainsKey(RequestIdHeader))
+        if (!headers.TryGetValue(RequestIdHeader, out StringValues id))
         {
-            headers[RequestIdHeader] = Guid.NewGuid().ToString();
+            headers[RequestIdHeader] = id = Guid.NewGuid().ToString();
             headers.ContentType = SqsListener.ContentTypeOf(IsJson(http));
             headers.XContentTypeOptions = "nosniff";
         }
 
-        return headers[RequestIdHeader].ToString();
+        return id.ToString();
     }
 
     public static async Task WriteErrorAsync(HttpContext http, SqsErrorCode code, string message)

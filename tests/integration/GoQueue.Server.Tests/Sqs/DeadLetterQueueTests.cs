@@ -51,6 +51,7 @@ public sealed class DeadLetterQueueTests(SqsNode node) : IClassFixture<SqsNode>
         string dead = await Sqs.CreateAsync("deleted");
         string queue = await Sqs.CreateAsync("deleted-source", ("RedrivePolicy", SqsClient.RedrivePolicy(dead, 1)));
         await Sqs.CallAsync("DeleteQueue", new { QueueUrl = dead });
+        await Sqs.Node.SendAsync("POST", "/v1/topics", """{"name":"deleted"}"""); // SQS clients cannot read it
         await Sqs.SendAsync(queue, "a");
 
         for (int receives = 1; receives <= 3; receives++)
@@ -89,6 +90,7 @@ public sealed class DeadLetterQueueTests(SqsNode node) : IClassFixture<SqsNode>
     [InlineData("PATCH", """{"settings":{"deadLetter":false}}""")]
     [InlineData("PATCH", """{"settings":{"topics":["g*"]}}""")]
     [InlineData("PUT", """{"settings":{"topics":["guarded"]}}""")]
+    [InlineData("PATCH", """{"settings":{"maxAttempts":1,"deadLetterTopic":"plain"}}""")]
     [InlineData("DELETE", null)]
     public async Task The_group_of_a_queue_rejects_changes_that_would_lose_messages(string method, string? body)
     {

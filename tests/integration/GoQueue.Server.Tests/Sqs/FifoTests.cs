@@ -93,6 +93,26 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    public async Task An_expired_message_in_flight_does_not_block_its_group()
+    {
+        string queue = await Sqs.CreateAsync("retention.fifo");
+        await SendAsync(queue, "a1");
+        SqsMessage message = Assert.Single(await Sqs.ReceiveAsync(queue));
+        await Sqs.Node.SendAsync("PATCH", "/v1/topics/retention.fifo", """{"retentionMs":2000}""");
+
+        Assert.Null(await Sqs.SetVisibilityAsync(queue, message, 600));
+
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                await SendAsync(queue, $"a{Guid.NewGuid()}");
+                return (await Sqs.ReceiveAsync(queue, wait: 1)).Any(static next => next.Body != "a1");
+            },
+            "a later message of the group is delivered"
+        );
+    }
+
+    [Fact]
     public async Task A_duplicate_gets_the_id_of_its_original_until_a_purge()
     {
         string queue = await Sqs.CreateAsync("duplicates.fifo");

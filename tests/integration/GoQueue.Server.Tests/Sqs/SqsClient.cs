@@ -173,7 +173,7 @@ internal sealed record SqsMessage(JsonNode Json)
 {
     public string Id => (string)Json["MessageId"]!;
 
-    public string Body => (string)Json["Body"]!;
+    public string Body => (string)Json[nameof(Body)]!;
 
     public string Handle => (string)Json["ReceiptHandle"]!;
 
