@@ -1,7 +1,5 @@
 using System.Buffers;
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using GoQueue.Core.Fields;
 using GoQueue.Sqs.Wire;
@@ -64,11 +62,8 @@ internal sealed record MessageAttribute(string Name, string Type, byte[] Value)
             encoded.WriteBlob(attribute.Value);
         }
 
-        return DigestOf(encoded.WrittenSpan);
+        return Digests.Md5(encoded.WrittenSpan);
     }
-
-    [SuppressMessage("Security", "CA5351", Justification = "The SQS API defines these checksums as MD5.")]
-    public static string DigestOf(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(MD5.HashData(bytes));
 
     /// <summary>SQS allows 38 significant digits and a magnitude of at most 10^126.</summary>
     private static bool IsNumber(ReadOnlySpan<byte> text)

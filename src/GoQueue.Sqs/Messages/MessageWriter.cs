@@ -34,7 +34,7 @@ internal sealed class MessageWriter(SqsCall call, SqsQueue queue)
             to.BeginItem();
             to.Write("MessageId", message.Id);
             to.Write("ReceiptHandle", message.Handle.ToText(queue));
-            to.Write("MD5OfBody", MessageAttribute.DigestOf(message.Body));
+            to.Write("MD5OfBody", Digests.Md5(message.Body));
             to.Write("Body", message.Body);
             to.WriteMap("Attributes", "Attribute", "Name", SystemAttributesOf(message));
             WriteAttributes([

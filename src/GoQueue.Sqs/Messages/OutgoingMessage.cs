@@ -64,7 +64,7 @@ internal sealed class OutgoingMessage
         {
             deduplicationId =
                 queue.Attribute(AttributeRules.ContentBasedDeduplication) == "true"
-                    ? Convert.ToHexStringLower(SHA256.HashData(body))
+                    ? Digests.Sha256(body)
                     : throw SqsException.Invalid(
                         "The queue should either have ContentBasedDeduplication enabled or MessageDeduplicationId provided explicitly"
                     );
@@ -165,7 +165,7 @@ internal sealed class OutgoingMessage
     public void WriteResult(ResponseWriter to)
     {
         to.Write("MessageId", Id);
-        to.Write("MD5OfMessageBody", MessageAttribute.DigestOf(body));
+        to.Write("MD5OfMessageBody", Digests.Md5(body));
         to.Write("MD5OfMessageAttributes", MessageAttribute.DigestOf(attributes));
         to.Write("MD5OfMessageSystemAttributes", MessageAttribute.DigestOf(systemAttributes));
         to.Write("SequenceNumber", queue.IsFifo ? ReceivedMessage.SequenceNumberOf(Offset) : null);

@@ -128,12 +128,14 @@ public sealed class Signature
         }
     }
 
-    public byte[] DeriveSigningKey(string secretAccessKey) =>
-        Scope
-            .Split('/')
-            .Aggregate(Encoding.UTF8.GetBytes("AWS4" + secretAccessKey), static (key, part) =>
-                HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(part))
-            );
+    public HmacKey DeriveSigningKey(string secretAccessKey) =>
+        new(
+            Scope
+                .Split('/')
+                .Aggregate(Encoding.UTF8.GetBytes("AWS4" + secretAccessKey), static (key, part) =>
+                    HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(part))
+                )
+        );
 
     /// <summary>Returns the text that the client has signed. It covers the body, whatever <c>x-amz-content-sha256</c> says.</summary>
     public byte[] BuildStringToSign(ReadOnlySpan<byte> body)
@@ -161,15 +163,15 @@ public sealed class Signature
             canonical.Append(name).Append(':').AppendJoin(' ', words).Append('\n');
         }
 
-        canonical.Append('\n').Append(signedHeaders).Append('\n').Append(Hash(body));
-        return Encoding.UTF8.GetBytes($"{Algorithm}\n{Format(time)}\n{Scope}\n{Hash(Encoding.UTF8.GetBytes(canonical.ToString()))}");
+        canonical.Append('\n').Append(signedHeaders).Append('\n').Append(Digests.Sha256(body));
+        return Encoding.UTF8.GetBytes(
+            $"{Algorithm}\n{Format(time)}\n{Scope}\n{Digests.Sha256(Encoding.UTF8.GetBytes(canonical.ToString()))}"
+        );
     }
 
     /// <summary>Compares in constant time.</summary>
-    public bool Matches(byte[] signingKey, byte[] stringToSign) =>
-        CryptographicOperations.FixedTimeEquals(HMACSHA256.HashData(signingKey, stringToSign), claimed);
-
-    private static string Hash(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes));
+    public bool Matches(HmacKey signingKey, byte[] stringToSign) =>
+        CryptographicOperations.FixedTimeEquals(signingKey.Compute(stringToSign), claimed);
 
     private static string Format(DateTime time) => time.ToString(TimeFormat, CultureInfo.InvariantCulture);
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using GoQueue.Server.Configuration.Credentials;
+using GoQueue.Sqs.Wire;
 
 namespace GoQueue.Server.Api.Sqs;
 
@@ -10,13 +11,15 @@ internal sealed class SenderProofs(ClusterSecretFile? secrets)
 {
     private const int ProofBytes = 15;
 
-    public string? Create(string user, ReadOnlySpan<byte> body) => secrets is null ? null : Compute(secrets.Current[0], user, body);
+    private readonly HmacKey[] keys = [.. secrets?.Current.Select(static secret => new HmacKey(secret.Mac("goqueue sqs sender"u8))) ?? []];
+
+    public string? Create(string user, ReadOnlySpan<byte> body) => keys.Length == 0 ? null : Compute(keys[0], user, body);
 
     public bool IsValid(string user, ReadOnlySpan<byte> body, string proof)
     {
-        foreach (ClusterSecret secret in secrets?.Current ?? [])
+        foreach (HmacKey key in keys)
         {
-            if (CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(Compute(secret, user, body)), Encoding.UTF8.GetBytes(proof)))
+            if (CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(Compute(key, user, body)), Encoding.UTF8.GetBytes(proof)))
             {
                 return true;
             }
@@ -25,6 +28,6 @@ internal sealed class SenderProofs(ClusterSecretFile? secrets)
         return false;
     }
 
-    private static string Compute(ClusterSecret secret, string user, ReadOnlySpan<byte> body) =>
-        Convert.ToBase64String(secret.Mac([.. Encoding.UTF8.GetBytes($"goqueue sqs sender {user.Length} {user}"), .. body]), 0, ProofBytes);
+    private static string Compute(HmacKey key, string user, ReadOnlySpan<byte> body) =>
+        Convert.ToBase64String(key.Compute(Encoding.UTF8.GetBytes($"{user.Length} {user}"), body), 0, ProofBytes);
 }

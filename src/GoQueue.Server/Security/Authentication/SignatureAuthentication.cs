@@ -36,14 +36,14 @@ internal sealed class SignatureAuthentication(ServerOptions options, IMetadataVi
     {
         byte[] signed = signature.BuildStringToSign(body);
         ref SigningKey? slot = ref cache[(uint)HashCode.Combine(key.Id, signature.Scope) % cache.Length];
-        if (slot is { } known && known.Salt == key.Salt && known.Scope == signature.Scope && signature.Matches(known.Bytes, signed))
+        if (slot is { } known && known.Salt == key.Salt && known.Scope == signature.Scope && signature.Matches(known.Key, signed))
         {
             return;
         }
 
         foreach (ClusterSecret secret in options.SqsSecrets?.Current ?? [])
         {
-            byte[] derived = signature.DeriveSigningKey(Derive(secret, key));
+            HmacKey derived = signature.DeriveSigningKey(Derive(secret, key));
             if (signature.Matches(derived, signed))
             {
                 slot = new SigningKey(key.Salt, signature.Scope, derived);
@@ -63,5 +63,5 @@ internal sealed class SignatureAuthentication(ServerOptions options, IMetadataVi
         Convert.ToHexStringLower(secret.Mac([.. "goqueue sqs secret "u8, .. Encoding.ASCII.GetBytes(key.Id), .. key.Salt]))[..SecretLength];
 
     /// <param name="Salt">Identifies the API key by reference.</param>
-    private sealed record SigningKey(byte[] Salt, string Scope, byte[] Bytes);
+    private sealed record SigningKey(byte[] Salt, string Scope, HmacKey Key);
 }
