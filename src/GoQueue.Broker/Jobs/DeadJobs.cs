@@ -67,7 +67,7 @@ internal sealed class DeadJobs(BrokerEnvironment environment, IMetadataLog metad
         LeaderEpoch leadership = partition.LeadingEpoch;
         Error error = await partition.ConfirmStateAsync(leadership);
         MetadataImage image = metadata.Image;
-        GroupId redrives = image.TryGetGroup(image.NameOf(partition.Partition.Topic), out GroupImage? group) ? group.Id : default;
+        GroupId redrives = RedriveGroups.IdFor(image, image.NameOf(partition.Partition.Topic));
         if (
             error.Code != ErrorCode.None
             || !(

@@ -318,11 +318,7 @@ internal sealed class JobRequests(
             return [];
         }
 
-        GroupImage? redrives =
-            image.TryGetGroup(target.Name, out GroupImage? named) && DeadLetterTopic.IsDeadLetterTopic(target.Name)
-                ? named
-                : QueueSettings.FindGroup(image, target.Name);
-        JobQuery query = new(redrives?.Id ?? default, selection) { Source = topic.Id, SourceGroup = group.Name };
+        JobQuery query = new(RedriveGroups.IdFor(image, target.Name), selection) { Source = topic.Id, SourceGroup = group.Name };
         return target.PartitionIds().Select(partition => (partition, query));
     }
 

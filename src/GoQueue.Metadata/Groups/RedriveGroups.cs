@@ -14,6 +14,12 @@ public static class RedriveGroups
     public static bool AwaitsRestore(MetadataImage image, string group) =>
         DeadLetterTopic.IsDeadLetterTopic(group) && image.DeletedTopics.Named(group).Any();
 
+    /// <summary>Returns the group whose settlements show which dead letters of a topic are no longer pending; default if it has none.</summary>
+    public static GroupId IdFor(MetadataImage image, string topic) =>
+        DeadLetterTopic.IsDeadLetterTopic(topic) && image.TryGetGroup(topic, out GroupImage? own)
+            ? own.Id
+            : QueueSettings.FindGroup(image, topic)?.Id ?? default;
+
     /// <summary>Returns whether lists omit the group. A group that an application has declared or joined is listed.</summary>
     public static bool IsHidden(MetadataImage image, string group) =>
         (Includes(image, group) || AwaitsRestore(image, group))

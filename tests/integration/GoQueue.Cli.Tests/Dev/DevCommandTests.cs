@@ -35,7 +35,7 @@ public sealed class DevCommandTests : IDisposable
         Assert.Contains("http://127.0.0.1:18080", outcome.Text, StringComparison.Ordinal);
         Assert.Contains("goqueue topic create orders --server 127.0.0.1:19000", outcome.Text, StringComparison.Ordinal);
         Assert.Matches(
-            $"arguments --data {folder.Path}/data --bind 127.0.0.1 --http-port 0 --grpc-port 0 --metrics-port 0 --peer-port 0 --kafka-port 0 --log-level debug",
+            $"arguments --data {folder.Path}/data --bind 127.0.0.1 --http-port 0 --grpc-port 0 --metrics-port 0 --peer-port 0 --kafka-port 0 --sqs-port 0 --log-level debug",
             outcome.Error
         );
     }

@@ -9,6 +9,7 @@ using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
 using static GoQueue.Broker.Tests.Backups.TestBackup;
@@ -197,6 +198,8 @@ public sealed class BackupRoundTripTests
             null or IConvertible => Convert.ToString(value, CultureInfo.InvariantCulture)!,
             TopicId id => image.TryGetTopic(id, out TopicImage? topic) ? topic.Name : id.ToString(),
             GroupId id => image.TryGetGroup(id, out GroupImage? group) ? group.Name : id.ToString(),
+            // This outcome refers to its copy by a topic id, which a backup omits.
+            RangeOutcome { Kind: OutcomeKind.DeadLettered } dead => Format(dead with { Kind = OutcomeKind.Unknown }, image),
             ReadOnlyMemory<byte> bytes => Convert.ToHexString(bytes.Span),
             byte[] bytes => Convert.ToHexString(bytes),
             long[] numbers => string.Join(' ', numbers),
