@@ -61,7 +61,7 @@ internal static class Welcome
             text.AppendLine();
             text.AppendLine(
                 CultureInfo.InvariantCulture,
-                $"  aws sqs create-queue --queue-name jobs --endpoint-url http://{ready.Sqs} --region us-east-1 --no-sign-request"
+                $"  aws sqs create-queue --queue-name uploads --endpoint-url http://{ready.Sqs} --region us-east-1 --no-sign-request"
             );
         }
 
