@@ -335,7 +335,11 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
             (JobAction.Cancel, JobState.Settled or JobState.Unknown, true) => new(job with { State = JobState.Cancelled }, true, null),
 
             // The transaction has committed, even if its marker has not arrived yet.
-            (JobAction.DeadLetter, not JobState.Dead, true) => new(new Job(job.Partition, job.Offset, JobState.Dead), true, null),
+            (JobAction.DeadLetter, not JobState.Dead, true) when !operation.IsDryRun => new(
+                new Job(job.Partition, job.Offset, JobState.Dead) { MaxAttempts = job.MaxAttempts },
+                true,
+                null
+            ),
             _ => new(job, isChanged, detail),
         };
 

@@ -39,7 +39,15 @@ public sealed class RequestMemoryTests
         {
             GrpcDuplex call = await host.Client.OpenAsync(GrpcWireClient.Service + "PublishStream");
             await call.Response;
-            await call.WriteAsync(Partial);
+            try
+            {
+                await call.WriteAsync(Partial);
+            }
+            catch (OperationCanceledException)
+            {
+                // HttpClient cancels the write if the broker ends the call before the last bytes.
+            }
+
             return call;
         }
     }
