@@ -42,7 +42,8 @@ export async function queues({ check, open, see, shoot, publish, poll, until, to
     await page.getByRole('link', { name: 'failed-mails.sqs' }).click();
     await fact('Type', 'SQS queue');
     await fact('Maximum attempts', 'unlimited');
-    await fact('Dead-letter topic', 'none');
+    await fact('Dead-letter topic', 'failed-mails.dlq'); // for jobs that other interfaces reject
+    await see('It has no redrive policy.');
     await open('groups/mails.sqs');
     await fact('Maximum attempts', '4');
     await see('Its dead-letter queue is failed-mails.');
