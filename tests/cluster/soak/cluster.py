@@ -12,7 +12,7 @@ import time
 import urllib.request
 
 NODES = ("n1", "n2", "n3")
-LISTENERS = ("http", "grpc", "kafka", "metrics", "peer")
+LISTENERS = ("http", "grpc", "kafka", "sqs", "metrics", "peer")
 MEMORY_LIMIT = 512 << 20
 
 
@@ -40,8 +40,9 @@ class Cluster:
         subprocess.run(
             ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "30", "-subj", "/CN=soak",
              "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", work / "node.key", "-out", self.certificate], check=True, capture_output=True)
-        (work / "secret").touch(0o600)
-        (work / "secret").write_text(secrets.token_hex(32))
+        for secret in (work / "secret", work / "sqs-secret"):
+            secret.touch(0o600)
+            secret.write_text(secrets.token_hex(32))
         self.tls = ssl.create_default_context(cafile=self.certificate)
         self.headers = {"content-type": "application/json"}
 
@@ -57,6 +58,7 @@ class Cluster:
         settings = {
             "auth.enabled": "true", "auth.admin-key-file": self.key_file, "peer-auth.secret-file": self.work / "secret",
             "tls.certificate": self.certificate, "tls.key": self.work / "node.key", "tiering.url": (self.work / "store").as_uri(),
+            "sqs.secret-file": self.work / "sqs-secret",
             "topics.deleted-retention": "1m",  # with the default, deleted topics would accumulate for a day
         }
         arguments = [self.programs / "goqueue-server", "--node-id", node, "--cluster-id", "soak", "--data", self.work / node,
@@ -110,16 +112,18 @@ class Cluster:
 class Rest:
     """One connection, which moves to the next node after a failure. Not thread-safe."""
 
+    listener = "http"
+
     def __init__(self, cluster, node):
         self.cluster, self.turn, self.connection = cluster, NODES.index(node), None
 
     def call(self, method, path, body=None):
         """Returns the status and the body. The status is 0 if the node did not respond."""
         if self.connection is None:
-            port = self.cluster.ports[NODES[self.turn % len(NODES)]]["http"]
+            port = self.cluster.ports[NODES[self.turn % len(NODES)]][self.listener]
             self.connection = http.client.HTTPSConnection("127.0.0.1", port, timeout=30, context=self.cluster.tls)
         try:
-            self.connection.request(method, path, None if body is None else json.dumps(body), self.cluster.headers)
+            self.send(method, path, body)
             response = self.connection.getresponse()
             text = response.read()
             return response.status, json.loads(text) if text else None
@@ -127,6 +131,9 @@ class Rest:
             self.connection.close()
             self.connection, self.turn = None, self.turn + 1
             return 0, {"detail": str(failure)}
+
+    def send(self, method, path, body):
+        self.connection.request(method, path, None if body is None else json.dumps(body), self.cluster.headers)
 
     def insist(self, method, path, body=None, accepted=()):
         """Retries a request until it succeeds, or until it returns an accepted status."""
