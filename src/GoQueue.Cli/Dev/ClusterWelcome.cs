@@ -38,9 +38,12 @@ internal static class ClusterWelcome
         text.AppendLine();
         foreach ((DevNode node, ReadyLine ready) in nodes.Zip(lines))
         {
+            string kafka = ready.Kafka is null ? string.Empty : $"  Kafka {ready.Kafka}";
+            string sqs = ready.Sqs is null ? string.Empty : $"  SQS {http}://{ready.Sqs}";
             text.AppendLine(
                 CultureInfo.InvariantCulture,
-                $"  {node.Plan.Id}  gRPC {ready.Grpc}  HTTP {http}://{ready.Http}{(ready.Kafka is null ? string.Empty : $"  Kafka {ready.Kafka}")}{(ready.Sqs is null ? string.Empty : $"  SQS {http}://{ready.Sqs}")}  metrics {http}://{ready.Metrics}/metrics  (process {node.Server.ProcessId})"
+                $"  {node.Plan.Id}  gRPC {ready.Grpc}  HTTP {http}://{ready.Http}{kafka}{sqs}"
+                    + $"  metrics {http}://{ready.Metrics}/metrics  (process {node.Server.ProcessId})"
             );
         }
 

@@ -23,8 +23,9 @@ internal static class JobOutput
             .Tables[0]
             .Add(
                 "jobs",
-                $"{Estimate(counts, counts.Waiting)} waiting, {Text(counts.Running)} running, {Text(counts.Retrying)} retrying, {Estimate(counts, counts.Delayed)} delayed, "
-                    + $"{Estimate(counts, counts.Throttled)} throttled, {Text(counts.Dead)}{(counts.HasMoreDead ? "+" : string.Empty)} dead"
+                $"{Estimate(counts, counts.Waiting)} waiting, {Text(counts.Running)} running, {Text(counts.Retrying)} retrying, "
+                    + $"{Estimate(counts, counts.Delayed)} delayed, {Estimate(counts, counts.Throttled)} throttled, "
+                    + $"{Text(counts.Dead)}{(counts.HasMoreDead ? "+" : string.Empty)} dead"
             );
     }
 

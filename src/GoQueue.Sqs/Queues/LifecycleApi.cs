@@ -23,7 +23,8 @@ internal static class LifecycleApi
         {
             throw SqsException.Invalid(
                 wantsFifo
-                    ? "The name of a FIFO queue can only include alphanumeric characters, hyphens, or underscores, must end with .fifo suffix and be 1 to 80 in length."
+                    ? "The name of a FIFO queue can only include alphanumeric characters, hyphens, or underscores, "
+                        + "must end with .fifo suffix and be 1 to 80 in length."
                     : "Can only include alphanumeric characters, hyphens, or underscores. 1 to 80 in length"
             );
         }

@@ -4,7 +4,7 @@ using GoQueue.Sqs.Wire;
 
 namespace GoQueue.Sqs.Queues;
 
-/// <summary>The names of queues, and their place in URLs and ARNs.</summary>
+/// <summary>Validates queue names, and reads them from URLs and ARNs.</summary>
 internal static class QueueNames
 {
     private const int MaxLength = 80;

@@ -41,7 +41,7 @@ public interface ISqsCaller
     /// <summary>Returns null if the action is allowed. Code: PermissionDenied.</summary>
     Error? Authorize(AccessActions action, ResourceKind kind, string name);
 
-    /// <summary>Returns null if copying messages to the target lets nobody read them who cannot read the source.</summary>
+    /// <summary>Returns null if copying messages to the target bypasses no ACL of the source.</summary>
     Error? AuthorizeCopy(string source, string target);
 
     /// <summary>Returns null if the client may see the group's message counts.</summary>

@@ -53,7 +53,8 @@ internal sealed class SignatureAuthentication(ServerOptions options, IMetadataVi
 
         throw new SqsException(
             SqsErrorCode.SignatureDoesNotMatch,
-            "The request signature we calculated does not match the signature you provided. Check your AWS Secret Access Key, and that all nodes have the same sqs.secret-file."
+            "The request signature we calculated does not match the signature you provided. "
+                + "Check your AWS Secret Access Key, and that all nodes have the same sqs.secret-file."
         );
     }
 

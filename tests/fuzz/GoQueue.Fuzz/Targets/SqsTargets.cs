@@ -14,14 +14,18 @@ internal sealed class SqsRequestTarget(bool isJson) : IFuzzTarget
 {
     private static readonly string[] JsonSeeds =
     [
-        """{"QueueUrl":"http://h/0/q","MessageBody":"a<b>\r\u00e9","DelaySeconds":5,"MessageAttributes":{"n":{"DataType":"Number","StringValue":"1"},"b":{"DataType":"Binary.x","BinaryValue":"AAE="}}}""",
+        """{"QueueUrl":"http://h/0/q","MessageBody":"a<b>\r\u00e9","DelaySeconds":5,"MessageAttributes":"""
+            + """{"n":{"DataType":"Number","StringValue":"1"},"b":{"DataType":"Binary.x","BinaryValue":"AAE="}}}""",
         """{"Entries":[{"Id":"a","MessageBody":"x"},{"Id":"b","VisibilityTimeout":"3"}],"AttributeNames":["All"]}""",
-        """{"Attributes":{"DelaySeconds":"1","RedrivePolicy":"{\"deadLetterTargetArn\":\"arn:aws:sqs:r:0:d\",\"maxReceiveCount\":2}","Policy":"{\"Statement\":[{\"Effect\":\"Allow\"}]}","RedriveAllowPolicy":"{\"redrivePermission\":\"byQueue\",\"sourceQueueArns\":[\"arn:aws:sqs:r:0:q\"]}"}}""",
+        """{"Attributes":{"DelaySeconds":"1","RedrivePolicy":"{\"deadLetterTargetArn\":\"arn:aws:sqs:r:0:d\",\"maxReceiveCount\":2}","Policy":"""
+            + """ "{\"Statement\":[{\"Effect\":\"Allow\"}]}","RedriveAllowPolicy":"""
+            + """ "{\"redrivePermission\":\"byQueue\",\"sourceQueueArns\":[\"arn:aws:sqs:r:0:q\"]}"}}""",
     ];
 
     private static readonly string[] QuerySeeds =
     [
-        "Action=SendMessage&MessageBody=a%3Cb+%0D%C3%A9&DelaySeconds=5&MessageAttribute.1.Name=n&MessageAttribute.1.Value.DataType=Number&MessageAttribute.1.Value.StringValue=1",
+        "Action=SendMessage&MessageBody=a%3Cb+%0D%C3%A9&DelaySeconds=5"
+            + "&MessageAttribute.1.Name=n&MessageAttribute.1.Value.DataType=Number&MessageAttribute.1.Value.StringValue=1",
         "Action=SendMessageBatch&SendMessageBatchRequestEntry.1.Id=a&SendMessageBatchRequestEntry.1.MessageBody=x&AttributeName.1=All",
         "Action=CreateQueue&QueueName=q&Attribute.1.Name=DelaySeconds&Attribute.1.Value=1&Attribute.2.Name=Policy&Attribute.2.Value=%7B%7D&Tag.Key=k",
     ];
