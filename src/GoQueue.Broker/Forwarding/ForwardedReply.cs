@@ -11,6 +11,7 @@ namespace GoQueue.Broker.Forwarding;
 /// </param>
 /// <param name="Second">The timestamp for a publish, otherwise the high watermark.</param>
 /// <param name="Third">For a fetch, the log start offset. For an offsets request, the high watermark minus the last stable offset.</param>
+/// <param name="Replicas">For an offsets request, the last epoch plus 1, because older nodes send 0.</param>
 /// <param name="LastEpoch">For a fetch, the leader epoch of the record before the next offset; -1 if unknown.</param>
 internal readonly record struct ForwardedReply(
     Error Error,
@@ -43,7 +44,14 @@ internal readonly record struct ForwardedReply(
 
     public static ForwardedReply Of(Result<PartitionOffsets> result) =>
         result.TryGet(out PartitionOffsets offsets, out Error error)
-            ? new(default, offsets.LogStart.Value, offsets.HighWatermark.Value, offsets.HighWatermark - offsets.LastStable, 0, false)
+            ? new(
+                default,
+                offsets.LogStart.Value,
+                offsets.HighWatermark.Value,
+                offsets.HighWatermark - offsets.LastStable,
+                offsets.LastEpoch.Value + 1,
+                false
+            )
             : Refused(error);
 
     public static ForwardedReply Of(Result<Offset> result) =>
@@ -55,6 +63,9 @@ internal readonly record struct ForwardedReply(
     public static ForwardedReply Refused(Error error) => new(error, Offset.None.Value, Offset.None.Value, Offset.None.Value, 0, false);
 
     public PublishReceipt ToReceipt() => new(Error, new Offset(First), new UnixMillis(Second), Replicas, Flushed);
+
+    public PartitionOffsets ToOffsets() =>
+        new(new Offset(First), new Offset(Second)) { LastStable = new Offset(Second - Third), LastEpoch = new LeaderEpoch(Replicas - 1) };
 
     /// <param name="isFetch">Whether to write the leader epoch in the field that a publish uses for the replica count.</param>
     public SharedBuffer Write(bool isFetch = false)

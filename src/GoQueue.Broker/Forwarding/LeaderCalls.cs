@@ -134,12 +134,7 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
     {
         ForwardedMessage message = new(ForwardedCall.Offsets, partition, metadataVersion, TraceParent());
         Result<ForwardedReply> response = await QueryAsync(leader, message, cancellationToken);
-        return response.TryGet(out ForwardedReply reply, out Error error)
-            ? new PartitionOffsets(new Offset(reply.First), new Offset(reply.Second))
-            {
-                LastStable = new Offset(reply.Second - reply.Third),
-            }
-            : error;
+        return response.TryGet(out ForwardedReply reply, out Error error) ? reply.ToOffsets() : error;
     }
 
     public ValueTask<Result<Offset>> LogStartAsync(

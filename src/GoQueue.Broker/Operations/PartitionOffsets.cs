@@ -9,4 +9,7 @@ public readonly record struct PartitionOffsets(Offset LogStart, Offset HighWater
     /// Where readers of committed messages have to stop: the first message of the earliest open transaction, else the high watermark.
     /// </summary>
     public Offset LastStable { get; init; } = HighWatermark;
+
+    /// <summary>The leader epoch of the record before <see cref="LastStable"/>; None if unknown.</summary>
+    public LeaderEpoch LastEpoch { get; init; } = LeaderEpoch.None;
 }

@@ -137,9 +137,18 @@ internal sealed class Reader(
             reason = isProved ? CheckEndKnown(status) : LeadershipProofs.NotProved(partition, epoch);
         }
 
-        return reason.Code != ErrorCode.None
-            ? reason
-            : new PartitionOffsets(status.LogStart, status.ReadableEnd) { LastStable = status.StableEnd };
+        if (reason.Code != ErrorCode.None)
+        {
+            return reason;
+        }
+
+        LeaderEpoch last = EpochBefore(status.StableEnd);
+        Interlocked.MemoryBarrier();
+        return new PartitionOffsets(status.LogStart, status.ReadableEnd)
+        {
+            LastStable = status.StableEnd,
+            LastEpoch = replica.Status.TruncationVersion == status.TruncationVersion ? last : LeaderEpoch.None,
+        };
     }
 
     public Result<Offset> FirstOffset()

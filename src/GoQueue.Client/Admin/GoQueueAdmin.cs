@@ -441,6 +441,14 @@ public sealed class GoQueueAdmin : IGoQueueAdmin
         int partition,
         DateTimeOffset? time = null,
         CancellationToken cancellationToken = default
+    ) => (await GetOffsetsAndEpochAsync(topic, partition, time, cancellationToken).ConfigureAwait(false)).Offsets;
+
+    /// <summary>Also returns the leader epoch of the record before the last stable offset, or -1 if it is unknown.</summary>
+    internal async Task<(PartitionOffsets Offsets, int LastEpoch)> GetOffsetsAndEpochAsync(
+        string topic,
+        int partition,
+        DateTimeOffset? time,
+        CancellationToken cancellationToken
     )
     {
         GetOffsetsRequest request = new() { Topic = topic, Partition = partition };
@@ -449,7 +457,7 @@ public sealed class GoQueueAdmin : IGoQueueAdmin
             request.TimeMs = at.ToUnixTimeMilliseconds();
         }
 
-        return await GetOffsetsAsync(request, cancellationToken).ConfigureAwait(false);
+        return await GetOffsetsAndEpochAsync(request, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -540,12 +548,18 @@ public sealed class GoQueueAdmin : IGoQueueAdmin
                 .ConfigureAwait(false)
         ).Messages!.Value;
 
-    internal async Task<PartitionOffsets> GetOffsetsAsync(GetOffsetsRequest request, CancellationToken cancellationToken)
+    internal async Task<PartitionOffsets> GetOffsetsAsync(GetOffsetsRequest request, CancellationToken cancellationToken) =>
+        (await GetOffsetsAndEpochAsync(request, cancellationToken).ConfigureAwait(false)).Offsets;
+
+    private async Task<(PartitionOffsets Offsets, int LastEpoch)> GetOffsetsAndEpochAsync(
+        GetOffsetsRequest request,
+        CancellationToken cancellationToken
+    )
     {
         GetOffsetsResponse response = await caller
             .CallAsync("GetOffsets", request, GetOffsetsResponse.Parser, isRepeatable: true, cancellationToken)
             .ConfigureAwait(false);
-        return new PartitionOffsets(
+        PartitionOffsets offsets = new(
             response.LogStartOffset,
             response.HighWatermark,
             response.HasOffsetForTime ? response.OffsetForTime : null
@@ -558,6 +572,7 @@ public sealed class GoQueueAdmin : IGoQueueAdmin
                 : request.CountMessages ? response.HighWatermark - response.LogStartOffset
                 : null,
         };
+        return (offsets, response.HasLastEpoch ? response.LastEpoch : -1);
     }
 
     /// <summary>A fresh identity for an idempotent producer.</summary>

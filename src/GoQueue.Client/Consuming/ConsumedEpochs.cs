@@ -26,6 +26,13 @@ internal sealed class ConsumedEpochs
     public int LastEpoch => entries is [.., var last] ? last.Epoch : -1;
 
     /// <summary>
+    /// Returns the history of a consumer that starts at <paramref name="position"/>. A start at the end has an epoch before the first
+    /// subscription, because the log can be truncated between the lookup and the subscription.
+    /// </summary>
+    public static ConsumedEpochs At(long position, PartitionOffsets offsets, int lastEpoch) =>
+        position == offsets.LastStable ? Empty.With(lastEpoch, position - 1) : Empty;
+
+    /// <summary>
     /// Returns the history extended by a record of <paramref name="epoch"/> at <paramref name="offset"/>. Allocates only for a new epoch.
     /// </summary>
     public ConsumedEpochs With(int epoch, long offset)

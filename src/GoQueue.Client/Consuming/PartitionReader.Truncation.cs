@@ -80,7 +80,9 @@ internal sealed partial class PartitionReader
 
         try
         {
-            PartitionOffsets offsets = await context.Admin.GetOffsetsAsync(Topic, Partition, null, stopping.Token).ConfigureAwait(false);
+            (PartitionOffsets offsets, int lastEpoch) = await context
+                .Admin.GetOffsetsAndEpochAsync(Topic, Partition, null, stopping.Token)
+                .ConfigureAwait(false);
             long to = context.Options.OnOutOfRange == OffsetResetPolicy.Latest && !wantsBound ? EndOf(offsets) : offsets.LogStart;
             if (to == position)
             {
@@ -89,7 +91,7 @@ internal sealed partial class PartitionReader
 
             context.Options.OnReset?.Invoke(new OffsetReset(Topic, Partition, position, to));
             position = to;
-            epochs = ConsumedEpochs.Empty;
+            epochs = ConsumedEpochs.At(to, offsets, lastEpoch);
             context.Progress(Partition).Jumped(to, epochs);
             return true;
         }

@@ -163,7 +163,9 @@ internal sealed partial class PartitionReader
     private async Task FindStartAsync(long? knownEnd)
     {
         DateTimeOffset? time = start.Kind == StartKind.Time ? DateTimeOffset.FromUnixTimeMilliseconds(start.Value) : null;
-        PartitionOffsets offsets = await context.Admin.GetOffsetsAsync(Topic, Partition, time, stopping.Token).ConfigureAwait(false);
+        (PartitionOffsets offsets, int lastEpoch) = await context
+            .Admin.GetOffsetsAndEpochAsync(Topic, Partition, time, stopping.Token)
+            .ConfigureAwait(false);
         end = context.Options.StopAtEnd ? knownEnd ?? EndOf(offsets) : long.MaxValue;
         position = start.Kind switch
         {
@@ -172,7 +174,8 @@ internal sealed partial class PartitionReader
             StartKind.Time => offsets.ForTime ?? EndOf(offsets),
             _ => start.Value,
         };
-        context.Progress(Partition).Started(position, end, offsets);
+        epochs = start.Kind is StartKind.Latest or StartKind.Time ? ConsumedEpochs.At(position, offsets, lastEpoch) : epochs;
+        context.Progress(Partition).Started(position, epochs, end, offsets);
     }
 
     /// <summary>Reads until the target end offset. Throws if the subscription fails first.</summary>

@@ -49,11 +49,12 @@ internal sealed class PartitionState(int partition)
         }
     }
 
-    public void Started(long at, long end, PartitionOffsets offsets)
+    public void Started(long at, ConsumedEpochs before, long end, PartitionOffsets offsets)
     {
         lock (gate)
         {
             position = at;
+            epochs = before;
             End ??= end;
             highWatermark = offsets.HighWatermark;
             logStart = offsets.LogStart;

@@ -388,6 +388,8 @@ public sealed class ReplicationTests
         Assert.Equal((3L, cluster.Image.LeaderEpoch), (before.NextOffset.Value, before.LastEpoch));
         using FetchResult atEnd = await ReadAsync("n1", 3, cluster.Image.LeaderEpoch, before.LastEpoch);
         Assert.Equal((ErrorCode.None, before.LastEpoch), (atEnd.Error.Code, atEnd.LastEpoch));
+        PartitionOffsets offsets = cluster["n1"].Offsets(cluster.Partition).Value;
+        Assert.Equal((3L, before.LastEpoch), (offsets.LastStable.Value, offsets.LastEpoch));
 
         LeaderEpoch oldEpoch = cluster.Image.LeaderEpoch;
         await cluster["n1"].StopAsync();

@@ -23,6 +23,11 @@ internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes part
             HighWatermark = offsets.HighWatermark.Value,
             LastStableOffset = offsets.LastStable.Value,
         };
+        if (offsets.LastEpoch.Value >= 0)
+        {
+            response.LastEpoch = offsets.LastEpoch.Value;
+        }
+
         if (request.HasTimeMs)
         {
             Offset found = (await partitions.OffsetForTimeAsync(partition, new UnixMillis(request.TimeMs), cancellationToken)).OrThrowRpc(

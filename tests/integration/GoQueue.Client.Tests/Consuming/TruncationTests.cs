@@ -126,6 +126,44 @@ public sealed class TruncationTests
         Assert.Equal(ErrorCode.LogTruncated, (await Assert.ThrowsAsync<GoQueueException>(() => first)).Code);
     }
 
+    [Theory]
+    [InlineData("latest")]
+    [InlineData("time")]
+    [InlineData("reset")]
+    public async Task E7_a_truncation_between_the_lookup_of_the_end_and_the_subscription_is_reported(string start)
+    {
+        await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
+        ScriptedPartition stored = Stored(fixture, (1, "a"), (1, "b"));
+        fixture.Server.OnCall = method =>
+        {
+            if (method == "Subscribe" && fixture.Server.SubscribeRequests.LastOrDefault()?.Offset == 2 && stored.End.Value == 2)
+            {
+                LoseUncleanly(stored, 1, (2, "x"), (2, "y"));
+            }
+
+            return ErrorCode.None;
+        };
+        GoQueueConsumer consumer = fixture.Consumer(
+            new ConsumerOptions
+            {
+                Topic = "t",
+                OnOutOfRange = OffsetResetPolicy.Latest,
+                Start = start switch
+                {
+                    "latest" => StartPosition.Latest,
+                    "time" => StartPosition.AtTime(DateTimeOffset.UnixEpoch.AddDays(1)),
+                    _ => StartPosition.AtOffset(100),
+                },
+            }
+        );
+
+        for (int enumeration = 0; enumeration < 2; enumeration++)
+        {
+            GoQueueException failure = await Assert.ThrowsAsync<GoQueueException>(async () => await consumer.ReadAsync().FirstAsync());
+            Assert.Equal(new LogTruncation("t", 0, ReadTo: 2, DivergesAt: 1, LastEpoch: 1), failure.Truncation);
+        }
+    }
+
     [Fact]
     public async Task Reading_to_the_end_ends_at_the_end_of_the_shorter_log()
     {

@@ -277,6 +277,11 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
                 }
 
                 GetOffsetsResponse offsets = new() { LogStartOffset = partition.Start.Value, HighWatermark = partition.End.Value };
+                if (partition.EndOf(int.MaxValue) is { Epoch: >= 0 } newest)
+                {
+                    offsets.LastEpoch = newest.Epoch;
+                }
+
                 if (asked.HasTimeMs && partition.OffsetForTime(asked.TimeMs) is { } at)
                 {
                     offsets.OffsetForTime = at;

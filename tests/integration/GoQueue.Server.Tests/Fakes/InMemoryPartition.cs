@@ -24,7 +24,7 @@ internal sealed class InMemoryPartition
         {
             lock (gate)
             {
-                return new PartitionOffsets(start, end);
+                return new PartitionOffsets(start, end) { LastEpoch = end > start ? Epoch : LeaderEpoch.None };
             }
         }
     }

@@ -82,7 +82,7 @@ public sealed class ForwardingTests
         Assert.Equal(["first", "second"], Values(read));
         Assert.Equal((new Offset(2), new Offset(2), Offset.Zero), (read.NextOffset, read.HighWatermark, read.LogStartOffset));
         Assert.Equal(
-            new PartitionOffsets(Offset.Zero, new Offset(2)),
+            new PartitionOffsets(Offset.Zero, new Offset(2)) { LastEpoch = LeaderEpoch.Zero },
             (await routes.OffsetsAsync(ForwardingWorld.Partition, CancellationToken.None)).Value
         );
         Assert.Equal(Offset.Zero, (await routes.LogStartAsync(ForwardingWorld.Partition, CancellationToken.None)).Value);

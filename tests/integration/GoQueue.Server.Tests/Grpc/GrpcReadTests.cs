@@ -289,6 +289,7 @@ public sealed partial class GrpcReadTests
             }
         );
         Assert.Equal("3", (await atEnd.Response).Headers.GetValues("goqueue-last-epoch").Single());
+        Assert.Equal(3, (await host.Client.UnaryAsync<GetOffsetsResponse>("GetOffsets", new GetOffsetsRequest { Topic = "t" })).LastEpoch);
 
         host.Broker[Partition(host)].LoseNewest(1);
         host.Broker[Partition(host)].Epoch = new LeaderEpoch(4);

@@ -32,7 +32,8 @@ public sealed class StoredBackupTests
         Assert.InRange(report.LocalBytes, 1, 10_000);
         Assert.Contains("leaves them empty: local", Assert.Single(report.Warnings), StringComparison.Ordinal);
         Assert.Empty(await second.ReadAllAsync(second.PartitionsOf("local")[0]));
-        Assert.Equal(await first.OffsetsAsync(orders), await second.OffsetsAsync(orders));
+        (PartitionOffsets before, PartitionOffsets after) = (await first.OffsetsAsync(orders), await second.OffsetsAsync(orders));
+        Assert.Equal((before.LogStart, before.LastStable, before.HighWatermark), (after.LogStart, after.LastStable, after.HighWatermark));
         Assert.Equal(await first.ReadAllAsync(orders), await second.ReadAllAsync(orders));
 
         await second.PublishAsync(orders, Batches.Of(new string('y', 200_000)));
