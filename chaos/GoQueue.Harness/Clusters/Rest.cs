@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using System.Text.Json;
 
@@ -38,6 +39,8 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
+    private readonly ConcurrentDictionary<string, ConcurrentStack<SingleAttempt>> idle = new();
+
     private readonly HttpClient http = new(
         new SocketsHttpHandler
         {
@@ -49,6 +52,9 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
     {
         Timeout = Timeout.InfiniteTimeSpan,
     };
+
+    /// <summary>Whether single attempts keep their connections. A TLS handshake for each request would overload a small machine.</summary>
+    public bool PoolsAttempts { get; init; } = ClusterAccess.IsEncrypted;
 
     public Task<NodeRestResponse> GetAsync(Node node, string path, CancellationToken cancellationToken) =>
         SendAsync(node, HttpMethod.Get, path, null, WaitTimeout, cancellationToken);
@@ -85,13 +91,23 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(timeout);
-        using SingleAttempt? attempt = reusesConnections ? null : new SingleAttempt(ConnectTimeout);
+        ConcurrentStack<SingleAttempt> pool = idle.GetOrAdd(request.RequestUri!.Authority, static _ => new());
+        SingleAttempt? attempt =
+            reusesConnections ? null
+            : pool.TryPop(out SingleAttempt? kept) ? kept
+            : new SingleAttempt(ConnectTimeout);
         try
         {
             using HttpResponseMessage response = await (
                 attempt is null ? http.SendAsync(request, limit.Token) : attempt.SendAsync(request, limit.Token)
             );
             byte[] bytes = await response.Content.ReadAsByteArrayAsync(limit.Token);
+            if (attempt is not null && PoolsAttempts)
+            {
+                pool.Push(attempt);
+                attempt = null;
+            }
+
             return new NodeRestResponse((int)response.StatusCode, Parse(bytes));
         }
         catch (Exception failure)
@@ -99,7 +115,11 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
                 || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested)
             )
         {
-            return new NodeRestResponse(0, default) { IsUnsent = attempt?.HasConnected == false };
+            return new NodeRestResponse(0, default) { IsUnsent = attempt?.MayHaveSent == false };
+        }
+        finally
+        {
+            attempt?.Dispose();
         }
     }
 
@@ -128,7 +148,14 @@ internal sealed class Rest(bool reusesConnections) : IDisposable
         }
     }
 
-    public void Dispose() => http.Dispose();
+    public void Dispose()
+    {
+        http.Dispose();
+        foreach (SingleAttempt attempt in idle.Values.SelectMany(static pool => pool))
+        {
+            attempt.Dispose();
+        }
+    }
 
     private static JsonElement Parse(byte[] bytes)
     {

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 namespace GoQueue.Harness.Clusters;
 
 /// <summary>
-/// Sends one request on a dedicated connection and blocks any second connection. The runtime otherwise retries when the server closes
-/// without responding, and a failed reconnect would wrongly suggest that nothing was sent.
+/// Sends one request at a time on a dedicated connection, and blocks a second connection for the same request. The runtime otherwise
+/// retries when the server closes without responding, and a failed reconnect would wrongly suggest that nothing was sent.
 /// </summary>
 internal sealed class SingleAttempt : IDisposable
 {
@@ -22,17 +22,21 @@ internal sealed class SingleAttempt : IDisposable
         );
     }
 
-    /// <summary>Whether a connection was established, so that the request may have been sent.</summary>
-    public bool HasConnected { get; private set; }
+    /// <summary>Whether the last request has established a connection or written to one.</summary>
+    public bool MayHaveSent { get; private set; }
 
-    public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-        invoker.SendAsync(request, cancellationToken);
+    /// <summary>Call this again only after a complete response.</summary>
+    public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        MayHaveSent = false;
+        return invoker.SendAsync(request, cancellationToken);
+    }
 
     public void Dispose() => invoker.Dispose();
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {
-        if (HasConnected)
+        if (MayHaveSent)
         {
             throw new IOException("the connection ended without an answer");
         }
@@ -41,13 +45,22 @@ internal sealed class SingleAttempt : IDisposable
         try
         {
             await socket.ConnectAsync(context.DnsEndPoint, cancellationToken);
-            HasConnected = true;
-            return new NetworkStream(socket, ownsSocket: true);
+            MayHaveSent = true;
+            return new ObservedStream(socket, this);
         }
         catch
         {
             socket.Dispose();
             throw;
+        }
+    }
+
+    private sealed class ObservedStream(Socket socket, SingleAttempt owner) : NetworkStream(socket, ownsSocket: true)
+    {
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            owner.MayHaveSent = true;
+            return base.WriteAsync(buffer, cancellationToken);
         }
     }
 }

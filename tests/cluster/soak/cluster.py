@@ -69,6 +69,7 @@ class Cluster:
             arguments += ["--set", f"{name}={value}"]
         # The runtime sizes its heap as in a container with this memory limit.
         environment = os.environ | {"DOTNET_GCTotalPhysicalMemory": f"{MEMORY_LIMIT:x}", "DOTNET_GCHeapHardLimit": f"{MEMORY_LIMIT * 3 // 4:x}"}
+        environment.pop("GOQUEUE_BIN", None)  # the server would warn about an unknown option
         with open(self.work / f"{node}.log", "ab") as log:
             self.running[node] = subprocess.Popen(arguments, stdout=log, stderr=log, env=environment)
         (self.work / f"{node}.pid").write_text(str(self.running[node].pid))

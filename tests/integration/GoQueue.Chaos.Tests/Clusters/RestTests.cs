@@ -12,14 +12,16 @@ public sealed class RestTests : IDisposable
     /// Found by a run of kill-all: a DELETE was carried out, the node was killed, and the runtime repeated the request on a new connection,
     /// which was refused. "No connection" was then taken for "never sent", and the deleted topic for an anomaly.
     /// </summary>
-    [Fact]
-    public async Task A_request_that_was_received_never_counts_as_unsent()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_request_that_was_received_never_counts_as_unsent(bool poolsAttempts)
     {
         listener.Start();
         int port = ((IPEndPoint)listener.LocalEndpoint).Port;
         await using Node node = new("n1", new NodePorts(port, 0, 0, 0), "", "", "") { IsRemote = true };
-        using Rest rest = new(reusesConnections: false);
-        Task<int> serving = ServeAsync();
+        using Rest rest = new(reusesConnections: false) { PoolsAttempts = poolsAttempts };
+        Task<(int, bool)> serving = ServeAsync();
 
         Assert.True((await rest.GetAsync(node, "/first", CancellationToken.None)).IsOk);
         NodeRestResponse second = await rest.SendAsync(
@@ -30,7 +32,7 @@ public sealed class RestTests : IDisposable
             TimeSpan.FromSeconds(20),
             CancellationToken.None
         );
-        Assert.Equal(2, await serving);
+        Assert.Equal((2, poolsAttempts), await serving);
         Assert.False(second.IsUnsent);
 
         NodeRestResponse third = await rest.SendAsync(
@@ -46,8 +48,8 @@ public sealed class RestTests : IDisposable
 
     public void Dispose() => listener.Dispose();
 
-    /// <summary>Answers the first request and keeps the connection open, takes the second and is gone. Answers how many it took.</summary>
-    private async Task<int> ServeAsync()
+    /// <summary>Answers the first request and keeps the connection open, takes the second and is gone.</summary>
+    private async Task<(int Requests, bool OnOneConnection)> ServeAsync()
     {
         byte[] buffer = new byte[4096];
         Socket first = await listener.AcceptSocketAsync();
@@ -67,6 +69,6 @@ public sealed class RestTests : IDisposable
         }
 
         await ((Task)accepting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return bytes > 0 ? 2 : 1;
+        return (bytes > 0 ? 2 : 1, await receiving > 0);
     }
 }
