@@ -32,7 +32,7 @@ internal static class Usage
           --nodes N              3 to 9; default 3, or more if a fault requires it
           --set KEY=VALUE        goqueue-server setting for all nodes, such as metadata.engine=dotnext; repeatable
           --tiered               use tiered topics without local retention, and a directory as the object store
-          --plain                only kill and pause processes on loopback, as when running without root
+          --plain                run on loopback, and inject only the faults that need no root
           --bin DIR              directory that contains goqueue-server; default: the directory of this program
           --server PROGRAM       run this program instead of goqueue-server (goqueue-chaos run only; used by make chaos-bugs)
           --attach A,B,...       HTTP addresses of all nodes of a running cluster: n1=http://host:8080,...

@@ -33,8 +33,8 @@ public sealed record Claim(string Api, string Words, string NotClaimed, IReadOnl
         ),
         new(
             "publish, acks=leader",
-            "An acknowledged message survives a crash of the leader's process.",
-            "Surviving the loss of the leader's machine: the next leader may lack the message.",
+            "With replication factor 1, an acknowledged message survives a crash of the broker's process.",
+            "Surviving a leader change, including one that follows a process crash. The next leader may lack the message.",
             ["L3", "L4", "L6", "L7"],
             static trial => trial.Traits.HasAcksLeader
         ),
@@ -47,8 +47,8 @@ public sealed record Claim(string Api, string Words, string NotClaimed, IReadOnl
         ),
         new(
             "fetch",
-            "Consumers receive only committed messages, in offset order and without gaps. Reading an offset again returns the same "
-                + "bytes. A message that a consumer has read is never rolled back.",
+            "Consumers receive only committed messages, in offset order. The broker skips no message. Reading an offset again "
+                + "returns the same bytes. A message that a consumer has read is never rolled back.",
             "Freshness: a follower can lag, but it serves only committed messages.",
             ["L2", "L3", "L7", "L8", "L9", "L12", "L13"],
             static trial => Ok(trial, Operation.Poll)

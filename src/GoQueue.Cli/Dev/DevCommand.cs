@@ -61,7 +61,7 @@ internal sealed class DevCommand
     private readonly Option<long?> kafkaPort = OptionOf.Whole(
         "--kafka-port",
         [],
-        "Kafka port; 0 selects a free port. Default: 9092, or a free port if 9092 is in use or --http-port is 0.",
+        $"Kafka port; 0 selects a free port. Default: {DefaultKafkaPort}, or a free port if {DefaultKafkaPort} is in use or --http-port is 0.",
         "PORT",
         0,
         65535
@@ -69,7 +69,8 @@ internal sealed class DevCommand
     private readonly Option<long?> sqsPort = OptionOf.Whole(
         "--sqs-port",
         [],
-        "Amazon SQS port; 0 selects a free port. Default: 9324, or a free port if 9324 is in use or --http-port is 0.",
+        $"Amazon SQS port; 0 selects a free port. Default: {DefaultSqsPort}, or a free port if {DefaultSqsPort} is in use "
+            + "or --http-port is 0.",
         "PORT",
         0,
         65535

@@ -31,7 +31,7 @@ internal static class VerifyCommand
                     + "2.\n\n"
                     + "Without --faults, --pairs, --mixtures or --soak, the run is one trial with a mixture of all faults. As root, each node "
                     + "gets its own network, disk and clock, which are removed at the end, even after Ctrl-C. Without root, the nodes run on "
-                    + "loopback and are only killed and paused, and the output lists the skipped faults.",
+                    + "loopback, and the output lists the skipped faults.",
                 ("goqueue verify", "run all faults that this machine supports for one minute"),
                 ("goqueue verify list", "list the faults and whether this machine supports them"),
                 ("goqueue verify --faults kill-all,power-all --seconds 180", "run two trials of three minutes each"),
@@ -146,7 +146,7 @@ internal static class VerifyCommand
             OptionOf.Whole("--nodes", [], "Number of nodes. Default: 3, or more if a fault requires it.", "COUNT", 3, 9),
             new Option<string[]>("--set") { Description = "goqueue-server setting for all nodes. Repeatable.", HelpName = "KEY=VALUE" },
             OptionOf.Flag("--tiered", "Use tiered topics without local retention, and a directory as the object store."),
-            OptionOf.Flag("--plain", "Only kill and pause processes on loopback, as when running without root."),
+            OptionOf.Flag("--plain", "Run on loopback, and inject only the faults that need no root."),
             OptionOf.Text("--bin", "Directory that contains goqueue-server. Default: the directory of goqueue.", "DIR"),
             OptionOf.Text("--attach", "Test a running cluster with these HTTP addresses: n1=http://host:8080,...", "NODES"),
             new Option<string[]>("--hook")

@@ -221,6 +221,20 @@ public sealed class FailureTests
         }
     }
 
+    [Theory]
+    [InlineData(TopicFlushMode.Flush, Acks.Leader)]
+    [InlineData(TopicFlushMode.Interval, Acks.All)]
+    [InlineData(TopicFlushMode.None, Acks.All)]
+    public async Task An_acknowledged_message_survives_a_process_crash(TopicFlushMode mode, Acks acks)
+    {
+        await using TestBroker before = TestBroker.Open();
+        TopicPartition partition = await before.CreateAsync("orders", new() { FlushMode = mode });
+        Assert.True((await before.PublishAsync(partition, Batches.Of("a"), acks)).IsOk);
+        before.Disk.Crash(CrashMode.KeepAll);
+        await using TestBroker after = TestBroker.Open(before.Disk);
+        Assert.Equal(["0=a"], await after.ReadAllAsync(partition));
+    }
+
     [Fact]
     public async Task Interval_flushing_acknowledges_first_and_flushes_when_the_interval_is_over()
     {

@@ -458,6 +458,20 @@ public sealed class ReplicationTests
                 );
     }
 
+    [Theory]
+    [InlineData(TopicFlushMode.Interval)]
+    [InlineData(TopicFlushMode.None)]
+    public async Task Without_fsync_a_message_survives_a_power_loss_on_the_leader(TopicFlushMode mode)
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync(TopicSettings.Default with { FlushMode = mode });
+        Assert.True((await cluster["n1"].PublishAsync(Batches.Of("a"))).IsOk);
+        await cluster["n1"].CrashAsync();
+        await cluster.FenceAsync("n1");
+        await Eventually.TrueAsync(() => cluster.Leader.Offsets(cluster.Partition).IsOk, "the next leader leads");
+        Assert.Equal(["0=a"], await cluster.Leader.ReadAllAsync());
+    }
+
     [Fact]
     public async Task A_forgotten_producer_state_doubles_a_repeat()
     {

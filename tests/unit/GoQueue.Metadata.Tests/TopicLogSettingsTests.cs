@@ -76,6 +76,14 @@ public sealed class TopicLogSettingsTests
         Assert.Equal(expected, KafkaHints.TryParse(text, out KafkaHints hints) ? hints.ToString() : null);
 
     [Fact]
+    public void The_batch_limit_is_at_most_64_MiB()
+    {
+        TopicSettings largest = TopicSettings.Default with { MaxMessageBytes = 64 << 20, SegmentBytes = 1 << 30 };
+        Assert.Null(largest.Validate());
+        Assert.NotNull((largest with { MaxMessageBytes = (64 << 20) + 1 }).Validate());
+    }
+
+    [Fact]
     public void Every_Kafka_hint_can_be_marked_as_explicit()
     {
         string names = string.Join(',', KafkaHint.All.Select(static hint => hint.Name).Order(StringComparer.Ordinal));

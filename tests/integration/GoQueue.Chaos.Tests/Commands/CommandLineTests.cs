@@ -29,6 +29,18 @@ public sealed class CommandLineTests : IDisposable
         Assert.False(Directory.Exists(target));
     }
 
+    [Fact]
+    public async Task List_report_and_mutate_succeed()
+    {
+        string history = Path.Combine(folder, "history.jsonl");
+        string report = Path.Combine(folder, "report.html");
+        Assert.Equal(0, ModelCommand.Run(new Arguments(["--operations", "2000", "--to", history])));
+        Assert.Equal(0, ReportCommand.Run(new Arguments([history, "--to", report])));
+        Assert.Contains("valid", await File.ReadAllTextAsync(report), StringComparison.Ordinal);
+        Assert.Equal(0, MutateCommand.Run(new Arguments([history])));
+        Assert.Equal(0, await ListCommand.RunAsync());
+    }
+
     [Theory]
     [InlineData("run", "--plain", "--faults", "kill-one", "--server", "{file}", "--out", "{file}/below")]
     [InlineData("model", "--operations", "100", "--to", "{file}/below")]

@@ -468,7 +468,7 @@ public sealed class ConsumerTests
         return all;
     }
 
-    private static byte[] Batch(int records, string value, CompressionCodec codec = CompressionCodec.None, long at = 1, long? ttl = null)
+    internal static byte[] Batch(int records, string value, CompressionCodec codec = CompressionCodec.None, long at = 1, long? ttl = null)
     {
         using RecordBatchBuilder builder = new();
         builder.Reset(codec: codec);

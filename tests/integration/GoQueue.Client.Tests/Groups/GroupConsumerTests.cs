@@ -351,6 +351,17 @@ public sealed class GroupConsumerTests
     }
 
     [Fact]
+    public async Task A_corrupt_batch_fails_the_group_consumer()
+    {
+        await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
+        byte[] batch = Consuming.ConsumerTests.Batch(1, "bad");
+        batch[^1] ^= 1;
+        fixture.Server.AddTopic("t")[0].AppendRaw(batch);
+        GoQueueException error = await Assert.ThrowsAsync<GoQueueException>(() => FirstAsync(fixture.GroupConsumer()));
+        Assert.Equal(ErrorCode.CorruptBatch, error.Code);
+    }
+
+    [Fact]
     public async Task Acknowledging_allocates_nothing_per_message()
     {
         await using ClientFixture fixture = await StartAsync(1000);

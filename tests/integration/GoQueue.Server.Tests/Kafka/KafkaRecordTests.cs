@@ -17,7 +17,7 @@ public sealed class KafkaRecordTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        node = await TestNode.StartAsync(["kafka-port=0"]);
+        node = await TestNode.StartAsync(["kafka-port=0", "sqs-port=0"]);
         client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         await node.CreateTopicAsync("orders", partitions: 1);
         await node.ReadAsync("orders"); // waits until the partition has a leader
@@ -106,6 +106,17 @@ public sealed class KafkaRecordTests : IAsyncLifetime
         Assert.Equal(3, (await ProduceAsync(With(Batch([20]), RecordBatchLayout.MaxTimestamp, -1))).Offset);
         Assert.Equal(4, (await ProduceAsync(With(Batch([0]), RecordBatchLayout.BaseTimestamp, -1))).Offset);
         Assert.Equal(4, (await ListAsync(21)).Offset);
+    }
+
+    [Fact]
+    public async Task An_SQS_message_is_readable_over_Kafka_and_gRPC()
+    {
+        Sqs.SqsClient sqs = new(node);
+        await sqs.SendAsync(await sqs.CreateAsync("orders"), "from SQS"); // adopts the topic
+        Assert.True((await FetchAsync(0)).Records[0].Span.IndexOf("from SQS"u8) >= 0);
+        await using Client.GoQueueClient grpc = Client.GoQueueClient.Connect(node.Host.Addresses.Grpc.ToString());
+        await using Client.GoQueueConsumer consumer = grpc.CreateConsumer(new Client.ConsumerOptions { Topic = "orders" });
+        Assert.Equal("from SQS", (await consumer.ReadAsync().FirstAsync()).ValueText);
     }
 
     [Fact]

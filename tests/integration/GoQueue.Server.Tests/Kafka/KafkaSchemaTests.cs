@@ -18,6 +18,20 @@ public sealed class KafkaSchemaTests
     public static TheoryData<string> Requests => [.. KafkaApi.All.Select(static api => api.Name)];
 
     [Theory]
+    [InlineData("Produce", 7)]
+    [InlineData("Fetch", 10)]
+    [InlineData("ListOffsets", 4)]
+    [InlineData("Metadata", 7)]
+    [InlineData("OffsetCommit", 6)]
+    [InlineData("OffsetFetch", 5)]
+    [InlineData("JoinGroup", 3)]
+    public void The_versions_of_Kafka_2_1_are_supported(string name, int version)
+    {
+        KafkaApi api = KafkaApi.All.Single(one => one.Name == name);
+        Assert.InRange(version, api.Oldest, api.Newest);
+    }
+
+    [Theory]
     [MemberData(nameof(Requests))]
     public async Task A_message_is_read_as_it_was_written(string name)
     {

@@ -99,6 +99,16 @@ public sealed class WatchdogTests
     }
 
     [Fact]
+    public void An_isolated_node_is_unavailable()
+    {
+        using TestMembers members = ThreeVoters();
+        Assert.Empty(members[2].Member.Unavailability);
+        members.Kill(2, isNoticed: false); // only cuts its links
+        members.Until(() => members[2].Member.Unavailability.Any(), 8000, "the node reports its isolation");
+        Assert.Contains(members[2].Member.Unavailability, static why => why.Contains("no controller responds", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void No_node_withdraws_while_all_disks_hang_but_all_report_it()
     {
         using TestMembers members = ThreeVoters();
