@@ -14,11 +14,23 @@ internal sealed class Observers(Cluster cluster, WorkloadPlan plan, IHistoryReco
 
     public async Task RunAsync(CancellationToken stop)
     {
+        // An unresponsive node must not delay the others, because the checker assumes that it learns of a leader change promptly.
+        Dictionary<Node, Task> running = [];
         while (!stop.IsCancellationRequested)
         {
-            await Task.WhenAll(cluster.Nodes.Where(node => node.Serves).Select(LookAsync));
+            foreach (Node node in cluster.Nodes.Where(node => node.Serves).ToArray())
+            {
+                if (running.GetValueOrDefault(node, Task.CompletedTask) is { IsCompleted: true } last)
+                {
+                    await last;
+                    running[node] = LookAsync(node);
+                }
+            }
+
             await Task.Delay(Between, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        await Task.WhenAll(running.Values);
     }
 
     /// <summary>Records one node's view, if it responds.</summary>
