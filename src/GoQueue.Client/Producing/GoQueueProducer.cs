@@ -39,6 +39,7 @@ public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
     {
         this.context = context;
         loops = [.. Enumerable.Range(0, context.Options.Connections).Select(_ => new PublishLoop(context, OnBufferFreed))];
+        context.DraftsReleased += () => Array.ForEach(loops, static loop => loop.SendDrafts());
         TimeSpan interval = TimeSpan.FromTicks(
             Math.Clamp(context.Options.MaxBlock.Ticks / 20, TimeSpan.TicksPerMillisecond * 10, TimeSpan.TicksPerSecond)
         );
@@ -49,6 +50,8 @@ public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
     public ProducerStatistics Statistics => context.Counters.Snapshot(context.Memory.Used, context.WaitingSends);
 
     internal ProducerContext Context => context;
+
+    private bool IsQueueFull => context.WaitingSends >= context.Options.MaxWaitingSends;
 
     /// <summary>
     /// Sends a message and completes when it is acknowledged. Awaiting each message before sending the next prevents batching. Instead,
@@ -119,15 +122,19 @@ public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
     )
     {
         Task<DeliveryReport>[] pending = new Task<DeliveryReport>[messages.Count];
-        for (int i = 0, awaited = 0; i < pending.Length; i++)
+        for (int i = 0, awaited = 0; i < pending.Length; )
         {
             // A list that exceeds the buffer waits for its own earlier messages instead of failing with Overloaded.
-            while (awaited < i && context.WaitingSends >= context.Options.MaxWaitingSends)
+            while (awaited < i && IsQueueFull)
             {
                 await ((Task)pending[awaited++]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            pending[i] = SendAsync(topic, messages[i], cancellationToken).AsTask();
+            using ProducerContext.DraftHold hold = context.KeepLingering(pending.Length - i);
+            do
+            {
+                pending[i] = SendAsync(topic, messages[i], cancellationToken).AsTask();
+            } while (++i < pending.Length && !IsQueueFull);
         }
 
         DeliveryReport[] reports = new DeliveryReport[pending.Length];
@@ -266,22 +273,14 @@ public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
     /// </summary>
     internal int EnqueueTogether(string topic, IReadOnlyList<ProducerMessage> messages, int from, long firstTag)
     {
-        context.HoldDrafts(1);
-        try
+        using ProducerContext.DraftHold hold = context.HoldDrafts();
+        int next = from;
+        while (next < messages.Count && TryEnqueue(topic, messages[next], firstTag + next))
         {
-            int next = from;
-            while (next < messages.Count && TryEnqueue(topic, messages[next], firstTag + next))
-            {
-                next++;
-            }
+            next++;
+        }
 
-            return next;
-        }
-        finally
-        {
-            context.HoldDrafts(-1);
-            Array.ForEach(loops, static loop => loop.SendDrafts());
-        }
+        return next;
     }
 
     private async Task FlushAllAsync(CancellationToken cancellationToken)

@@ -51,5 +51,28 @@ internal sealed class ProducerContext(
     /// <summary>Whether batches are held open while a caller enqueues a list of messages.</summary>
     public bool HoldsDrafts => Volatile.Read(ref draftHolds) > 0;
 
-    public void HoldDrafts(int change) => Interlocked.Add(ref draftHolds, change);
+    /// <summary>Raised when a hold ends.</summary>
+    public event Action? DraftsReleased;
+
+    /// <summary>Holds batches open until the result is disposed. Do not wait in between.</summary>
+    public DraftHold HoldDrafts()
+    {
+        Interlocked.Increment(ref draftHolds);
+        return new DraftHold(this);
+    }
+
+    /// <summary>Keeps the default linger time from ending early while several messages are appended.</summary>
+    public DraftHold KeepLingering(int messages) => options.SendsWhenIdle && messages > 1 ? HoldDrafts() : default;
+
+    internal readonly struct DraftHold(ProducerContext? context) : IDisposable
+    {
+        public void Dispose()
+        {
+            if (context is not null)
+            {
+                Interlocked.Decrement(ref context.draftHolds);
+                context.DraftsReleased?.Invoke();
+            }
+        }
+    }
 }

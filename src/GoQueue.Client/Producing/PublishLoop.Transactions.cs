@@ -17,7 +17,14 @@ internal sealed partial class PublishLoop
     }
 
     /// <summary>Schedules the batches that were held open. Thread-safe.</summary>
-    public void SendDrafts() =>
+    public void SendDrafts()
+    {
+        if (context.Options.Linger > TimeSpan.Zero)
+        {
+            signal.Set(); // the loop finds them among the lingering batches
+            return;
+        }
+
         Post(() =>
         {
             TakeNewPartitions();
@@ -26,6 +33,7 @@ internal sealed partial class PublishLoop
                 Schedule(partition);
             }
         });
+    }
 
     private void EndBrokenTransaction()
     {

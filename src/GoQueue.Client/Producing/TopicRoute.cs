@@ -73,6 +73,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
 
         lock (gate)
         {
+            using ProducerContext.DraftHold together = context.KeepLingering(destination is null ? 0 : waiting.Count);
             EndHolds();
             while (waiting.TryPeek(out WaitingSend? send))
             {

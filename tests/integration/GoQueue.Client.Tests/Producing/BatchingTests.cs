@@ -133,6 +133,21 @@ public sealed class BatchingTests
     }
 
     [Fact]
+    public async Task A_list_is_one_batch_on_an_idle_connection()
+    {
+        await using ClientFixture fixture = await ClientFixture.StartAsync();
+        ScriptedPartition[] stored = fixture.Server.AddTopic("t");
+        GoQueueProducer producer = fixture.Producer(new ProducerOptions());
+
+        for (int list = 0; list < 200; list++) // the first list waits for the metadata
+        {
+            await producer.SendBatchAsync("t", Messages(0, 99));
+        }
+
+        Assert.Equal(Enumerable.Repeat(99, 200), stored[0].Headers().Select(static header => header.Records));
+    }
+
+    [Fact]
     public async Task Linger_zero_sends_at_once_and_batches_what_comes_while_the_connection_is_busy()
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();
@@ -200,7 +215,7 @@ public sealed class BatchingTests
     [InlineData(CompressionCodec.Zstd)]
     public async Task Compressed_batches_arrive_whole(CompressionCodec codec)
     {
-        await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
+        await using ClientFixture fixture = await ClientFixture.StartAsync();
         ScriptedPartition[] stored = fixture.Server.AddTopic("t");
         GoQueueProducer producer = fixture.Producer(new ProducerOptions { Compression = codec });
 
