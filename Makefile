@@ -70,7 +70,7 @@ quick: solution ## the fast tests, the contracts and one seed of each simulator 
 
 test: solution ## all unit and integration tests and the simulator; needs only the .NET SDK
 	@.ci/quiet "tests" $(TEST) $(SLN) --filter 'Speed!=SeedSearch'
-	@$(SIMULATE) --count 10
+	@$(SIMULATE) --count 3
 
 acceptance: solution ## stock tools against real brokers, and faults on real clusters
 	@tests/acceptance/run --prepare & trap wait EXIT; $(MAKE) --no-print-directory build
@@ -81,9 +81,9 @@ acceptance: solution ## stock tools against real brokers, and faults on real clu
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
 	@.ci/quiet "goqueue verify over SQS" bin/goqueue verify --interface sqs --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-sqs-$$$$
 
-long-tests: solution build ## more simulator seeds, the seed searches for planted bugs, and the command tests with bin/goqueue
-	@$(SIMULATE) --from 11 --count 30
-	@.ci/quiet "seed searches for planted bugs" $(TEST) tests/simulation/GoQueue.Simulation.Tests --filter 'Speed=SeedSearch'
+long-tests: solution build ## more simulator seeds, the seed searches for planted bugs and nondeterminism, and the command tests with bin/goqueue
+	@$(SIMULATE) --from 4 --count 37
+	@.ci/quiet "seed searches" $(TEST) tests/simulation/GoQueue.Simulation.Tests --filter 'Speed=SeedSearch'
 	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
 
 nightly: long-tests chaos-bugs solution ## the long checks: planted bugs, a rolling upgrade, tests with stalled threads, installation (hours, as root)

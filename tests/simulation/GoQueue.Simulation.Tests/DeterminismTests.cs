@@ -8,6 +8,9 @@ namespace GoQueue.Simulation.Tests;
 /// <summary>A seed names one run, for ever and everywhere; without that a failure could not be replayed.</summary>
 public sealed class DeterminismTests
 {
+    /// <summary>One process runs every scenario twice, because JIT compilation costs more than a run.</summary>
+    private static readonly Lazy<Task<string>> Elsewhere = new(static () => RunElsewhereAsync("14"));
+
     public static TheoryData<string, int> Seeds
     {
         get
@@ -27,6 +30,7 @@ public sealed class DeterminismTests
     public static TheoryData<string> Scenarios => [.. AllScenarios.List.Select(static scenario => scenario.Name)];
 
     [Theory]
+    [Trait("Speed", "SeedSearch")]
     [MemberData(nameof(Seeds))]
     public void One_seed_gives_one_trace(string scenario, int seed)
     {
@@ -44,10 +48,11 @@ public sealed class DeterminismTests
     public async Task One_seed_gives_one_trace_in_another_process(string scenario)
     {
         SeedOutcome here = SeedRunner.Run(AllScenarios.Named(scenario)[0], 14, new RunOptions());
-        string there = await RunElsewhereAsync($"{scenario}-14");
+        string there = await Elsewhere.Value;
 
         Assert.Null(here.Failure);
         Assert.Contains(here.Report!.Digest.ToString("x16"), there, StringComparison.Ordinal);
+        Assert.DoesNotContain($"the second run of seed {scenario}-14", there, StringComparison.Ordinal);
     }
 
     /// <summary>What a failure prints is enough to see it again: here, and in another process by the one command.</summary>
