@@ -99,6 +99,15 @@ internal static class Pipelines
         QuotaGate quotas = branch.ApplicationServices.GetRequiredService<QuotaGate>();
         StaleMetadataGuard stale = branch.ApplicationServices.GetRequiredService<StaleMetadataGuard>();
         BrokerPorts broker = branch.ApplicationServices.GetRequiredService<BrokerPorts>();
+        Func<object, Task> countTooLarge = state =>
+        {
+            if (state is HttpContext { Response.StatusCode: StatusCodes.Status413PayloadTooLarge } call && RestContext.Publishes(call))
+            {
+                broker.IfOpen?.PublishRefused?.Invoke(ErrorCode.MessageTooLarge); // rejected before reaching a partition
+            }
+
+            return Task.CompletedTask;
+        };
         branch.Use(
             async (context, next) =>
             {
@@ -118,6 +127,7 @@ internal static class Pipelines
                     return;
                 }
 
+                context.Response.OnStarting(countTooLarge, context);
                 try
                 {
                     try
@@ -133,11 +143,6 @@ internal static class Pipelines
                 {
                     await access.EndedAsync(context, "unknown: the request was aborted or failed");
                     throw;
-                }
-
-                if (context.Response.StatusCode == StatusCodes.Status413PayloadTooLarge && RestContext.Publishes(context))
-                {
-                    broker.IfOpen?.PublishRefused?.Invoke(ErrorCode.MessageTooLarge); // rejected before reaching a partition
                 }
 
                 await access.EndedAsync(
