@@ -108,7 +108,7 @@ public sealed class ReaderProcessTests : IAsyncLifetime
         // Who led last comes back without its disk: nobody has them any more, and the first leads again.
         await KillAsync(second);
         Start(first);
-        (await running[first].ReadyAsync()).Dispose();
+        (await running[first].ReadyAsync(TimeSpan.FromSeconds(80))).Dispose(); // the longest wait for an absent node after a restart
         Directory.Delete(Path.Combine(folder.Path, second), recursive: true);
         Start(second);
         (await running[second].ReadyAsync()).Dispose();

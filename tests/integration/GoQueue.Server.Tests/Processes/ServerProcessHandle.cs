@@ -75,9 +75,10 @@ internal sealed class ServerProcessHandle : IDisposable
         ["--data", folder, "--http-port", "0", "--grpc-port", "0", "--metrics-port", "0", "--peer-port", "0", .. more];
 
     /// <summary>The announcement; fails with what the process said when it ends instead.</summary>
-    public async Task<HttpClient> ReadyAsync()
+    /// <param name="plannedWait">How long the node waits by design.</param>
+    public async Task<HttpClient> ReadyAsync(TimeSpan plannedWait = default)
     {
-        string? line = await Process.StandardOutput.ReadLineAsync().WaitAsync(Patience);
+        string? line = await Process.StandardOutput.ReadLineAsync().WaitAsync(plannedWait + Patience);
         Assert.True(line is not null, Errors);
         JsonElement ready = JsonSerializer.Deserialize<JsonElement>(line);
         Assert.Equal("ready", ready.GetProperty("event").GetString());
