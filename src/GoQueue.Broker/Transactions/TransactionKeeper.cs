@@ -24,11 +24,14 @@ internal sealed class TransactionKeeper(
     private const int ChecksPerRetention = 1000;
     private const int MaxForgotten = 1000;
 
+    private static readonly TimeSpan RemovedTopicCheckInterval = TimeSpan.FromMinutes(1);
+
     private readonly Coordinators coordinators = new(self);
     private readonly HashSet<TransactionId> ending = [];
     private Dictionary<(TransactionId, TransactionState), Seen> seen = [];
     private TimeSpan? lastTick;
     private TimeSpan lastIdleCheck;
+    private TimeSpan lastRemovedTopicCheck;
 
     private TimeSpan Now => environment.Time.GetElapsedTime(0);
 
@@ -69,7 +72,14 @@ internal sealed class TransactionKeeper(
         if (Now - lastIdleCheck > options.IdleRetention / ChecksPerRetention)
         {
             lastIdleCheck = Now;
-            ForgetIdle(image, UnixMillis.From(environment.Time));
+            long oldest = UnixMillis.From(environment.Time).Value - (long)options.IdleRetention.TotalMilliseconds;
+            Expire(image, known.Idle.TakeWhile(idle => idle.LastUsed.Value < oldest));
+        }
+
+        if (Now - lastRemovedTopicCheck > RemovedTopicCheckInterval)
+        {
+            lastRemovedTopicCheck = Now;
+            Expire(image, known.Idle.Where(idle => DeadLettersRemovedTopic(image, idle.Name)));
         }
     }
 
@@ -158,10 +168,16 @@ internal sealed class TransactionKeeper(
         _ = ended.Value.IsEnding ? markers.WriteAsync(ended.Value) : Task.CompletedTask;
     }
 
-    private void ForgetIdle(MetadataImage image, UnixMillis now)
+    /// <summary>Returns true for the dead-lettering id of a permanently deleted partition, which is never used again.</summary>
+    private static bool DeadLettersRemovedTopic(MetadataImage image, string name) =>
+        name.StartsWith(TransactionName.DeadLettersPrefix, StringComparison.Ordinal)
+        && name.Split('/') is [_, var topic, _]
+        && TopicId.TryParse(topic, out TopicId id)
+        && image.IsRemoved(id);
+
+    private void Expire(MetadataImage image, IEnumerable<TransactionImage> unused)
     {
-        long oldest = now.Value - (long)options.IdleRetention.TotalMilliseconds;
-        foreach (TransactionImage idle in image.Transactions.Idle.TakeWhile(idle => idle.LastUsed.Value < oldest).Take(MaxForgotten))
+        foreach (TransactionImage idle in unused.Take(MaxForgotten))
         {
             if (IsMine(image, idle))
             {

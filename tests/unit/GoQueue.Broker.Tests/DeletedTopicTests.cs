@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Topics;
@@ -91,6 +92,37 @@ public sealed class DeletedTopicTests
 
         await PassAsync(broker, TimeSpan.FromMinutes(20));
         await Eventually.TrueAsync(async () => (await broker.OffsetsAsync(partition)).LogStart == new Offset(1), "its hour is over");
+    }
+
+    [Fact]
+    public async Task The_transactional_id_for_dead_letters_expires_with_its_permanently_deleted_topic()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        List<string> ids = [];
+        foreach (string name in new[] { "erased", "restorable", "live" })
+        {
+            TopicPartition partition = await broker.CreateAsync(name);
+            await broker.PublishAsync(partition, Batches.Of("a"));
+            Worker worker = new(broker.Groups, "billing", name);
+            Assert.Equal([ErrorCode.None], await worker.SettleAsync(Settlement.Reject, await worker.PollAsync()));
+            ids.Add($"{TransactionName.DeadLettersPrefix}{partition.Topic}/0");
+        }
+
+        Assert.True(ids.TrueForAll(Exists));
+        await broker.Topics.DeleteAsync("restorable", default);
+        Assert.Null(await broker.DeletedTopics.EraseAsync("erased", default));
+        int minutes = 0;
+        await Eventually.TrueAsync(
+            () =>
+            {
+                broker.Time.Advance(TimeSpan.FromMinutes(minutes++ < 600 ? 1 : 0)); // less than the retention of deleted topics
+                return !Exists(ids[0]);
+            },
+            "the id expires"
+        );
+        Assert.Equal([false, true, true], ids.Select(Exists));
+
+        bool Exists(string id) => broker.Metadata.Image.Transactions.TryGet(id, out _);
     }
 
     [Fact]
