@@ -60,6 +60,7 @@ class Cluster:
             "tls.certificate": self.certificate, "tls.key": self.work / "node.key", "tiering.url": (self.work / "store").as_uri(),
             "sqs.secret-file": self.work / "sqs-secret",
             "topics.deleted-retention": "1m",  # with the default, deleted topics would accumulate for a day
+            "storage.tail-cache": "512KiB",  # with the default, this cache would keep filling for longer than an hour
         }
         arguments = [self.programs / "goqueue-server", "--node-id", node, "--cluster-id", "soak", "--data", self.work / node,
                      "--peers", ",".join(f"{one}=127.0.0.1:{self.ports[one]['peer']}" for one in NODES)]

@@ -14,6 +14,8 @@ RESOURCES = {
     "process_threads": 10,
     "metadata_snapshot_bytes": 32 << 10,
 }
+# The metadata remembers this many deleted topics. An hour of churn does not reach the limit.
+REMEMBERED_DELETIONS, BYTES_PER_DELETION = 10_000, 24
 
 
 class Growth:
@@ -41,7 +43,7 @@ class Growth:
         snapshots = sorted((self.cluster.work / node / "metadata").glob("snapshot-" + "[0-9]" * 20))
         return {"metadata_snapshot_bytes": snapshots[-1].stat().st_size} if snapshots else {}
 
-    def judge(self, node):
+    def judge(self, node, deleted_topics):
         """Returns a line for each resource of a node that never restarted, and the problems.
 
         Caches fill in the first third of the run. The lowest values of the other two thirds are compared, because garbage and
@@ -50,6 +52,8 @@ class Growth:
         third = (time.monotonic() - self.began) / 3
         lines, problems = [], []
         for name, noise in RESOURCES.items():
+            if name == "metadata_snapshot_bytes":  # the compared snapshots are at most half of the run apart
+                noise += BYTES_PER_DELETION * min(deleted_topics // 2, REMEMBERED_DELETIONS)
             middle, last = ([value for at, value in self.samples[node, name] if i * third <= at < (i + 1) * third] for i in (1, 2))
             if not middle or not last:
                 problems.append(f"{name} of {node} has too few samples; run for longer")
