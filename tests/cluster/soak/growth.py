@@ -1,6 +1,7 @@
 """Samples the resources of the nodes, and decides whether one of them keeps growing."""
 import collections
 import http.client
+import statistics
 import threading
 import time
 
@@ -46,8 +47,8 @@ class Growth:
     def judge(self, node, deleted_topics):
         """Returns a line for each resource of a node that never restarted, and the problems.
 
-        Caches fill in the first third of the run. The lowest values of the other two thirds are compared, because garbage and
-        the periodic trials only add to them.
+        Caches fill in the first third of the run. The medians of the other two thirds are compared, because the trials add
+        connections for a while, and a fault can move the workers to other nodes for a while.
         """
         third = (time.monotonic() - self.began) / 3
         lines, problems = [], []
@@ -58,8 +59,9 @@ class Growth:
             if not middle or not last:
                 problems.append(f"{name} of {node} has too few samples; run for longer")
                 continue
-            lines.append(f"{node} {name}: {min(middle):.0f}, then {min(last):.0f}; peak {max(middle + last):.0f}")
-            if min(last) > min(middle) * 1.1 + noise:
+            before, after = statistics.median(middle), statistics.median(last)
+            lines.append(f"{node} {name}: {before:.0f}, then {after:.0f}; peak {max(middle + last):.0f}")
+            if after > before * 1.1 + noise:
                 problems.append(f"{name} of {node} keeps growing")
         for one in NODES:
             if any(value > MEMORY_LIMIT for _, value in self.samples[one, "process_resident_memory_bytes"]):
