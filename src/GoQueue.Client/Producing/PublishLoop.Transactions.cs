@@ -16,24 +16,16 @@ internal sealed partial class PublishLoop
         return left.Task;
     }
 
-    /// <summary>Schedules the batches that were held open. Thread-safe.</summary>
-    public void SendDrafts()
-    {
-        if (context.Options.Linger > TimeSpan.Zero)
-        {
-            signal.Set(); // the loop finds them among the lingering batches
-            return;
-        }
-
+    /// <summary>Sends the batches that were held open. With a linger time, the loop finds them in its queue. Thread-safe.</summary>
+    public void SendDrafts() =>
         Post(() =>
         {
             TakeNewPartitions();
-            foreach (PartitionQueue partition in partitions)
+            foreach (PartitionQueue partition in context.Options.Linger == TimeSpan.Zero ? partitions : [])
             {
                 Schedule(partition);
             }
         });
-    }
 
     private void EndBrokenTransaction()
     {
