@@ -28,7 +28,8 @@ public sealed class IntegrationTests
         GoQueueResource broker = DistributedApplication.CreateBuilder().AddGoQueue("broker").Resource;
 
         Assert.True(broker.TryGetContainerImageName(out string? image));
-        Assert.Equal("goqueue:latest", image);
+        bool isRelease = Environment.GetEnvironmentVariable("GOQUEUE_PACKAGES") is not null; // its packages name the image of the release
+        Assert.Equal((isRelease ? Environment.GetEnvironmentVariable("GOQUEUE_IMAGE") : null) ?? "goqueue:latest", image);
         Assert.Equal(
             "Address={broker.bindings.grpc.host}:{broker.bindings.grpc.port};DirectConnection=true;Http={broker.bindings.http.url}",
             broker.ConnectionStringExpression.ValueExpression
