@@ -8,7 +8,7 @@ namespace GoQueue.Server.Tests.Processes;
 /// <summary>The real program in a process of its own, as people start it.</summary>
 internal sealed class ServerProcessHandle : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentQueue<string> errors = new();
 
@@ -78,7 +78,7 @@ internal sealed class ServerProcessHandle : IDisposable
     /// <param name="plannedWait">How long the node waits by design.</param>
     public async Task<HttpClient> ReadyAsync(TimeSpan plannedWait = default)
     {
-        string? line = await Process.StandardOutput.ReadLineAsync().WaitAsync(plannedWait + Patience);
+        string? line = await Process.StandardOutput.ReadLineAsync().WaitAsync(plannedWait + WaitTimeout);
         Assert.True(line is not null, Errors);
         JsonElement ready = JsonSerializer.Deserialize<JsonElement>(line);
         Assert.Equal("ready", ready.GetProperty("event").GetString());
@@ -97,8 +97,8 @@ internal sealed class ServerProcessHandle : IDisposable
     /// <summary>The exit code, and what was on standard output after what was read.</summary>
     public async Task<(int ExitCode, string Output)> EndAsync()
     {
-        string output = await Process.StandardOutput.ReadToEndAsync().WaitAsync(Patience);
-        await Process.WaitForExitAsync().WaitAsync(Patience);
+        string output = await Process.StandardOutput.ReadToEndAsync().WaitAsync(WaitTimeout);
+        await Process.WaitForExitAsync().WaitAsync(WaitTimeout);
         return (Process.ExitCode, output);
     }
 
