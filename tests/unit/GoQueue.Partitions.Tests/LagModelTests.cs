@@ -94,6 +94,30 @@ public sealed class LagModelTests
         Assert.Equal(0, state.Cursors.CountUnsettled(cursor, Offset.Zero, new Offset(end)));
     }
 
+    [Fact]
+    public void Replaying_a_transaction_allocates_no_more_after_many_others()
+    {
+        long[] allocated = new long[3];
+        for (int round = 0; round < allocated.Length; round++)
+        {
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            for (int i = 0; i < 1000; i++)
+            {
+                Write(1, 1);
+                End(1, isCommit: true);
+            }
+
+            allocated[round] = GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+
+        Assert.InRange(allocated[^1], 0, 2 * allocated[0]);
+        Assert.Equal(new Offset(2), state.Transactions.Stable.At(new Offset(3)));
+        state.Transactions.Committed(new Offset(end - 3));
+        Assert.Equal([end - 4, end - 2, end - 2, end], Enumerable.Range(-3, 4).Select(back => StableAt(end + back)));
+    }
+
+    private long StableAt(long highWatermark) => state.Transactions.Stable.At(new Offset(highWatermark)).Value;
+
     /// <param name="producer">0 writes outside of transactions.</param>
     private void Write(long producer, int count)
     {
