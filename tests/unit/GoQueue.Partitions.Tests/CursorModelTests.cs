@@ -60,15 +60,13 @@ public sealed class CursorModelTests
 
             GroupCursor cursor = log.Cursor(Group);
             long[] open = [.. log.Messages.Where(offset => !settled.Contains(offset))];
-            Assert.Equal(open, log.Messages.Where(offset => !IsSettled(cursor, offset)));
+            HashSet<long> ahead = [.. cursor.Settled.SelectMany(range => Offsets(range.First, range.End))];
+            Assert.Equal(open, log.Messages.Where(offset => offset >= cursor.Start.Value && !ahead.Contains(offset)).ToArray());
             Assert.Equal(open.Length, log.State.Cursors.CountUnsettled(cursor, Offset.Zero, new Offset(log.End)));
-            foreach (long offset in open)
-            {
-                Assert.Equal(
-                    failures.GetValueOrDefault(offset),
-                    cursor.Failures.FirstOrDefault(run => run.First.Value <= offset && offset < run.End.Value).Failures
-                );
-            }
+            Dictionary<long, int> counted = cursor
+                .Failures.SelectMany(run => Offsets(run.First, run.End).Select(offset => (offset, run.Failures)))
+                .ToDictionary();
+            Assert.Equal(Array.ConvertAll(open, failures.GetValueOrDefault), Array.ConvertAll(open, counted.GetValueOrDefault));
         }
 
         Result<PartitionState> restored = PartitionState.ReadSnapshot(
@@ -196,6 +194,9 @@ public sealed class CursorModelTests
         Assert.Equal(new Offset(400), log.Cursor(Group).Start);
         Assert.Null(log.State.SnapshotRecordDue(Now, new Offset(log.End), 1 << 20));
     }
+
+    private static IEnumerable<long> Offsets(Offset first, Offset end) =>
+        Enumerable.Range(0, (int)(end.Value - first.Value)).Select(index => first.Value + index);
 
     private static bool IsSettled(GroupCursor cursor, long offset) =>
         offset < cursor.Start.Value || cursor.Settled.Any(range => range.First.Value <= offset && offset < range.End.Value);

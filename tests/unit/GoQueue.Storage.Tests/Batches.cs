@@ -27,7 +27,7 @@ internal static class Batches
         {
             string text = $"{baseOffset + index}/{epoch}/{seed}:";
             byte[] value = new byte[Math.Max(valueBytes, text.Length)];
-            new Random(HashCode.Combine(baseOffset + index, seed)).NextBytes(value);
+            Fill(value, (uint)HashCode.Combine(baseOffset + index, seed));
             Encoding.ASCII.GetBytes(text, value);
             Assert.True(builder.TryAppend(new UnixMillis(timestamp ?? (Now.Value + baseOffset + index)), "key"u8, value, int.MaxValue));
         }
@@ -101,4 +101,14 @@ internal static class Batches
     }
 
     public static Offset BaseOffset(byte[] batch) => new RecordBatchHeader(batch).BaseOffset;
+
+    /// <summary>A linear congruential generator, because a seeded <see cref="Random"/> is too slow for the crash tests.</summary>
+    private static void Fill(Span<byte> value, ulong state)
+    {
+        foreach (ref byte one in value)
+        {
+            state = (state * 6364136223846793005) + 1442695040888963407;
+            one = (byte)(state >> 56);
+        }
+    }
 }

@@ -115,14 +115,14 @@ public abstract class LogDirectoryContract : IDisposable
 
             byte[] end = new byte[Math.Min(wanted.Count, 20_000) + 64];
             int read = file.Read(wanted.Count - (end.Length - 64), end);
-            Assert.Equal(wanted[^(end.Length - 64)..], end[..(end.Length - 64)]);
+            Assert.Equal(wanted[^(end.Length - 64)..].ToArray().AsSpan(), end.AsSpan(..^64));
             Assert.All(end[(end.Length - 64)..read], behind => Assert.Equal(0, behind));
         }
 
         file.Flush();
         byte[] all = new byte[wanted.Count];
         Assert.Equal(all.Length, file.Read(0, all));
-        Assert.Equal(wanted, all);
+        Assert.Equal(wanted.ToArray().AsSpan(), all.AsSpan());
     }
 
     [Fact]
