@@ -13,11 +13,15 @@ export DOTNET_NOLOGO := 1
 
 # What the executables are built from; a change of any of these makes `make build` do work.
 SOURCES := $(shell find src proto chaos -type f \( -name '*.cs' -o -name '*.csproj' -o -name '*.proto' -o -name '*.json' -o -name '*.yml' -o -name '*.yaml' -o -name '*.html' -o -name '*.js' -o -name '*.css' -o -name '*.txt' -o -name '*.resx' \) -not -path '*/obj/*' -not -path '*/bin/*') Directory.Build.props Directory.Packages.props global.json .editorconfig .ci/programs.proj $(shell find console -type f -not -path '*/node_modules/*' -not -path '*/dist*/*' -not -name '*.md')
+# For programs that live for seconds: compiling their code again for speed takes up to half of their processor time. The runtime reads the number of calls before that as hexadecimal.
+SHORT_LIVED := env DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=2000
+# The compiler and the test hosts live for minutes, so they optimize their code sooner.
+DOTNET := env DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400 dotnet
 # Analyzers take half of the time of a build. Only `make lint` runs them; the other targets share one incremental build.
 ANALYZERS ?= false
-BUILD := dotnet build -c Release -p:RunAnalyzers=$(ANALYZERS)
-TEST := env DOTNET_TieredPGO=0 dotnet test -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
-SIMULATE := dotnet tests/simulation/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll
+BUILD := $(DOTNET) build -c Release -p:RunAnalyzers=$(ANALYZERS)
+TEST := $(DOTNET) test -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
+SIMULATE := $(DOTNET) tests/simulation/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll
 # The release that `make upgrade-test` upgrades from.
 PREVIOUS_RELEASE := 2fd11a71
 
@@ -26,9 +30,6 @@ SIM_ARGS := $(SEED)
 else
 SIM_ARGS := --fresh --seconds $(SIM_SECONDS)
 endif
-
-# For programs that live for seconds: compiling their code again for speed takes up to half of their processor time. The runtime reads the number of calls before that as hexadecimal.
-SHORT_LIVED := env DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=2000
 
 # The engine of the metadata quorum in `make chaos...`; the default one when it is not given.
 ENGINE ?=
@@ -43,7 +44,7 @@ build: bin/.built ## Release builds of bin/goqueue-server, bin/goqueue and bin/g
 
 bin/.built: $(SOURCES)
 	@mkdir -p bin
-	@.ci/quiet "build bin/goqueue-server and bin/goqueue" dotnet msbuild .ci/programs.proj -restore -m -v:m -p:Configuration=Release -p:_IsPublishing=true $(if $(filter false,$(ANALYZERS)),-p:RunAnalyzers=false)
+	@.ci/quiet "build bin/goqueue-server and bin/goqueue" $(DOTNET) msbuild .ci/programs.proj -restore -m -v:m -p:Configuration=Release -p:_IsPublishing=true $(if $(filter false,$(ANALYZERS)),-p:RunAnalyzers=false)
 	@touch $@
 
 console-tools: ## install Node.js and npm, which the build needs for the web console
@@ -81,9 +82,9 @@ acceptance: solution ## stock tools against real brokers, and faults on real clu
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
 	@.ci/quiet "goqueue verify over SQS" bin/goqueue verify --interface sqs --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-sqs-$$$$
 
-long-tests: solution build ## more simulator seeds, the seed searches for planted bugs and nondeterminism, and the command tests with bin/goqueue
+long-tests: solution build ## more simulator seeds, the seed searches, and the command tests with bin/goqueue
 	@$(SIMULATE) --from 4 --count 37
-	@.ci/quiet "seed searches" $(TEST) tests/simulation/GoQueue.Simulation.Tests --filter 'Speed=SeedSearch'
+	@.ci/quiet "seed searches" $(TEST) $(SLN) --filter 'Speed=SeedSearch'
 	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
 
 nightly: long-tests chaos-bugs solution ## the long checks: planted bugs, a rolling upgrade, tests with stalled threads, installation (hours, as root)
@@ -95,7 +96,7 @@ contracts: solution ## record the public contracts in tests/contracts again, aft
 	@for suite in Architecture Server; do GOQUEUE_RECORD_CONTRACTS=1 .ci/quiet "record contracts ($$suite)" $(TEST) tests/*/GoQueue.$$suite.Tests --filter Kind=Contract; done
 
 lint: check-format ## the format check and all analyzers, with warnings as errors
-	@.ci/quiet "analyzers (warnings are errors)" dotnet build $(SLN) -c Release
+	@.ci/quiet "analyzers (warnings are errors)" $(DOTNET) build $(SLN) -c Release
 
 acceptance-test: build ## some acceptance tests by name: `make acceptance-test TESTS="rest metrics"`
 	@tests/acceptance/run $(TESTS) $(JUDGES)
@@ -166,7 +167,7 @@ fmt: ## format the C# code with CSharpier
 
 check-format: ## fail when the code is not formatted
 	@dotnet tool restore >/dev/null
-	@.ci/quiet "format" dotnet csharpier check src tests chaos examples
+	@.ci/quiet "format" $(DOTNET) csharpier check src tests chaos examples
 
 hooks: ## check format and architecture before every commit in this clone
 	@install -m 755 .ci/pre-commit "$$(git rev-parse --git-path hooks)/pre-commit" && echo "pre-commit hook installed"

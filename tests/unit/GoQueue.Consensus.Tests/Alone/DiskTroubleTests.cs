@@ -147,9 +147,14 @@ public sealed class DiskTroubleTests
             { CrashMode.KeepAll, 1 },
             { CrashMode.DropUnflushed, 1 },
             { CrashMode.Tear, 1 },
-            { CrashMode.Tear, 2 },
-            { CrashMode.Tear, 3 },
         };
+
+    [Theory]
+    [Trait("Speed", "SeedSearch")]
+    [InlineData(2)]
+    [InlineData(3)]
+    public Task Torn_writes_of_further_seeds_lose_no_answered_command(int seed) =>
+        Cut_at_every_operation_the_log_keeps_every_answered_command_and_a_prefix_of_all(CrashMode.Tear, seed);
 
     /// <summary>
     /// Goal: at whatever operation the machine dies, what was answered is there and what is there is a prefix of what was proposed. Method:
