@@ -157,10 +157,11 @@ public sealed class DevCommandTests : IDisposable
         using GoQueueProcess dev = Start($"echo $$ > {pidFile}; {Ready}; {Forever}");
         await ReadyAsync(dev);
         int server = int.Parse(await File.ReadAllTextAsync(pidFile));
+        Assert.False(HasExited(server));
 
         dev.Signal("KILL");
 
-        await Eventually.TrueAsync(() => !Directory.Exists($"/proc/{server}"), "the server ended with its parent");
+        await Eventually.TrueAsync(() => HasExited(server), "the server ended with its parent");
     }
 
     [Fact]
@@ -198,6 +199,19 @@ public sealed class DevCommandTests : IDisposable
     }
 
     public void Dispose() => folder.Dispose();
+
+    /// <summary>An orphan stays a zombie where no init process reaps it, as in many containers.</summary>
+    private static bool HasExited(int pid)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{pid}/status").Contains("State:\tZ", StringComparison.Ordinal);
+        }
+        catch (IOException)
+        {
+            return !Directory.Exists($"/proc/{pid}");
+        }
+    }
 
     private static Task ReadyAsync(GoQueueProcess dev) =>
         Eventually.TrueAsync(() => dev.OutputSoFar.Contains("GoQueue is running", StringComparison.Ordinal), "dev said that it runs");

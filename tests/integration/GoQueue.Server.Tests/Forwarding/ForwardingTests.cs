@@ -256,7 +256,8 @@ public sealed class ForwardingTests
         await isGone.Task.WaitAsync(TimeSpan.FromSeconds(30)); // what leaves before has an unknown outcome
         Task<PublishReceipt> publish = world[N2].Routes.PublishAsync(Publish("later")).AsTask();
         world.Elect(N3);
-        world.ShowAll();
+        world[N3].Metadata.Show(world.Image); // before the sender, or the new leader can reject the first attempt
+        world[N2].Metadata.Show(world.Image);
         Assert.True((await publish).IsOk);
         Assert.Equal(1, world[N3].Here.Publishes);
     }
