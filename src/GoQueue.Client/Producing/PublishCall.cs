@@ -24,6 +24,7 @@ internal sealed class PublishCall : IAsyncDisposable
     private readonly ConcurrentQueue<PublishResponseFrame> responses = new();
     private readonly Task running;
     private Task writing = Task.CompletedTask;
+    private volatile bool isWriting; // cleared before the signal is set; the task completes only after it
     private volatile GoQueueException? failure;
 
     public PublishCall(GrpcChannel channel, AsyncSignal signal)
@@ -41,7 +42,7 @@ internal sealed class PublishCall : IAsyncDisposable
     }
 
     /// <summary>Whether the stream is open and idle, so that <see cref="Write"/> may be called.</summary>
-    public bool CanWrite => call.IsOpen && failure is null && writing.IsCompleted;
+    public bool CanWrite => call.IsOpen && failure is null && !isWriting;
 
     /// <summary>The reason the call ended, or null while it is active. Responses received earlier must still be drained.</summary>
     public GoQueueException? Failure => failure;
@@ -120,6 +121,7 @@ internal sealed class PublishCall : IAsyncDisposable
 
     private async Task WriteAsync(ReadOnlyMemory<byte> frames)
     {
+        isWriting = true;
         try
         {
             await call.WriteAsync(frames, stopping.Token).ConfigureAwait(false);
@@ -131,6 +133,7 @@ internal sealed class PublishCall : IAsyncDisposable
             End(channel.Translate(problem));
         }
 
+        isWriting = false;
         signal.Set();
     }
 

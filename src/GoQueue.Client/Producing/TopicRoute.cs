@@ -352,28 +352,41 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
             }
             catch (Exception failure)
             {
-                if (failure is not GoQueueException { IsRetriable: true } retriable)
-                {
-                    Fail(
-                        failure as GoQueueException
-                            ?? new GoQueueException(
-                                ErrorCode.Internal,
-                                $"fetching the metadata of topic '{topic}' failed: {failure.Message}",
-                                failure
-                            )
+                GoQueueException error =
+                    failure as GoQueueException
+                    ?? new GoQueueException(
+                        ErrorCode.Internal,
+                        $"fetching the metadata of topic '{topic}' failed: {failure.Message}",
+                        failure
                     );
+                if (TryEndLoading(error, mayRetry: failure is GoQueueException { IsRetriable: true }))
+                {
                     return;
                 }
 
-                if (waitingCount == 0)
-                {
-                    return; // also covers disposal, which fails the waiting sends
-                }
-
-                context.Nodes.Log.Retrying("Publishing to topic", topic, retriable);
+                context.Nodes.Log.Retrying("Publishing to topic", topic, error);
             }
 
             await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Ends a failed metadata request unless a send waits for its retry. No send waits after disposal.</summary>
+    private bool TryEndLoading(GoQueueException error, bool mayRetry)
+    {
+        lock (gate)
+        {
+            if (!mayRetry)
+            {
+                Fail(error);
+            }
+            else if (waitingCount > 0)
+            {
+                return false;
+            }
+
+            loading = null; // cleared under the lock, so that the next send starts another request
+            return true;
         }
     }
 
