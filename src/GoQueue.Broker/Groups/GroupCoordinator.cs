@@ -36,6 +36,7 @@ internal sealed class GroupCoordinator(
     private readonly Lock gate = new();
     private readonly AsyncSignal woken = new();
     private readonly SortedDictionary<GroupId, CoordinatedGroup> groups = [];
+    private volatile bool isProposing; // cleared before the loop is woken; the task completes only after that
 
     // Accessed only by the loop.
     private MetadataImage seen = MetadataImage.Empty;
@@ -82,7 +83,7 @@ internal sealed class GroupCoordinator(
     {
         using CancellationTokenSource watching = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task images = WatchImagesAsync(watching.Token);
-        proposing = Task.CompletedTask;
+        (proposing, isProposing) = (Task.CompletedTask, false);
         try
         {
             while (true)
@@ -164,7 +165,7 @@ internal sealed class GroupCoordinator(
             foreach (CoordinatedGroup group in groups.Values)
             {
                 TimeSpan gathering = group.GathersUntil - Now;
-                if (proposing.IsCompleted && group.IsDue && gathering <= TimeSpan.Zero)
+                if (!isProposing && group.IsDue && gathering <= TimeSpan.Zero)
                 {
                     due.Add((group, group.Take(Now)));
                 }
@@ -255,6 +256,7 @@ internal sealed class GroupCoordinator(
         CancellationToken cancellationToken
     )
     {
+        isProposing = true;
         UnixMillis at = UnixMillis.From(environment.Time);
         List<(CoordinatedGroup Group, GroupProposal Proposal, Task<Result<MetadataOutcome>> Decision)> proposals = [];
         foreach ((CoordinatedGroup group, GroupProposal proposal) in due)
@@ -284,6 +286,7 @@ internal sealed class GroupCoordinator(
             }
         }
 
+        isProposing = false;
         woken.Set();
     }
 
