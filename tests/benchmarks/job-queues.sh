@@ -5,10 +5,19 @@ job_queues() {
   local seconds=${BENCH_SECONDS:-3} tools=$scratch/tools
   install_peers && prepare_job_clients || { tail "$scratch/errors" >&2; return 1; }
   fact seconds "$seconds" && fact version.bullmq "$(jq -r .dependencies.bullmq "$here/job-queues/package.json")"
-  raw_disk || return 1
+  await_idle && raw_disk || return 1
   fact load "$(cut -d' ' -f1 /proc/loadavg)"
   python3 -B "$here/job-queues/run.py" "$tools" "$data" "$seconds" "$repeats" "$bin" ${BASELINE_BIN:+"$BASELINE_BIN"} >>"$samples" || return 1
   [[ ${BENCH_JOB_PARTS:-failover} != *failover* ]] || repeated each_build kill_node controller
+}
+
+# The load average includes the preceding builds for about a minute. The load of other programs remains, and the report shows it.
+await_idle() {
+  local waited
+  for ((waited = 0; waited < 120; waited += 5)); do
+    awk -v cores="$(nproc)" '{ exit $1 > cores / 2 }' /proc/loadavg && return
+    sleep 5
+  done
 }
 
 prepare_job_clients() {
