@@ -12,7 +12,24 @@ internal sealed class GrpcDuplex(HttpRequestMessage request, DuplexContent conte
 
     public Task<HttpResponseMessage> Response => response.WaitAsync(Patience);
 
-    public Task WriteAsync(byte[] bytes) => content.WriteAsync(bytes).WaitAsync(Patience);
+    /// <summary>
+    /// A server that rejects a call before it has read the request resets the request stream (RFC 9113, section 8.1). That cancels the
+    /// write, and the response has the status.
+    /// </summary>
+    public async Task WriteAsync(byte[] bytes)
+    {
+        try
+        {
+            await content.WriteAsync(bytes).WaitAsync(Patience);
+        }
+        catch (OperationCanceledException)
+        {
+            if (!(await Response).Headers.Contains("grpc-status"))
+            {
+                throw;
+            }
+        }
+    }
 
     public Task WriteAsync(IMessage message) => WriteAsync(GrpcWireClient.Frame(message));
 
