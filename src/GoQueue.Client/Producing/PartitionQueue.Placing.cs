@@ -21,7 +21,10 @@ internal sealed partial class PartitionQueue
     }
 
     /// <summary>Some message is not settled and has not left for another partition.</summary>
-    public bool HasMessages => Volatile.Read(ref unended) > 0;
+    public bool HasMessages => PendingBatches > 0;
+
+    /// <summary>The number of batches that are open, queued, in flight or awaiting rerouting.</summary>
+    public int PendingBatches => Volatile.Read(ref unended);
 
     /// <summary>
     /// Marks the partition as existing and updates the partition count. Batches routed with a lower count are closed immediately.

@@ -24,6 +24,7 @@ internal sealed partial class PartitionQueue
     private readonly Queue<ProducerBatch> closed = new();
     private PriorityLane lastLane;
     private GoQueueException? gone;
+    private long closedCount;
     private int scheduled;
 
     public PartitionQueue(TopicRoute route, int index, PublishLoop loop, ProducerContext context)
@@ -287,6 +288,7 @@ internal sealed partial class PartitionQueue
     {
         ProducerBatch batch = draft!;
         draft = null;
+        batch.Ordinal = closedCount++;
         batch.IsClosed = true;
         closed.Enqueue(batch);
         route.BatchReady(Index);

@@ -11,6 +11,9 @@ internal sealed partial class ProducerBatch
     /// <summary>The topic's partition count when this batch was created.</summary>
     public int KnownPartitions => knownPartitions;
 
+    /// <summary>The position in the partition's send order. Retries can cause rejections in another order.</summary>
+    public long Ordinal { get; set; }
+
     /// <summary>Appends a message from a rejected batch. Returns false if this batch is full.</summary>
     public bool TryTake(in MisplacedMessage message, int maxBatchBytes)
     {

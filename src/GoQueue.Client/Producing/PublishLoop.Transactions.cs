@@ -37,6 +37,12 @@ internal sealed partial class PublishLoop
 
     private void FailAll(GoQueueException because)
     {
+        foreach (PartitionQueue partition in partitions)
+        {
+            partition.Route.FailMisplaced(because); // otherwise the next transaction would send them
+        }
+
+        settledSomething = true;
         TakeNewPartitions();
         foreach (PartitionQueue partition in partitions)
         {

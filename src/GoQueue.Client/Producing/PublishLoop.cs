@@ -166,17 +166,10 @@ internal sealed partial class PublishLoop
     /// <summary>Registers the partitions that are scheduled but have not been processed yet.</summary>
     private void TakeNewPartitions()
     {
-        foreach (PartitionQueue partition in ready)
-        {
-            partitions.Add(partition);
-        }
-
+        partitions.UnionWith(ready);
         foreach (PublishLink link in links.Values)
         {
-            foreach (PartitionQueue partition in link.Blocked)
-            {
-                partitions.Add(partition);
-            }
+            partitions.UnionWith(link.Blocked);
         }
 
         foreach (ProducerBatch draft in lingering)

@@ -11,7 +11,7 @@ namespace GoQueue.Client.Producing;
 /// </content>
 internal sealed partial class TopicRoute
 {
-    private readonly Queue<ProducerBatch> misplaced = new(); // guarded by gate
+    private readonly Dictionary<PartitionQueue, List<ProducerBatch>> misplaced = []; // guarded by gate
     private volatile SplitHold[] holds = []; // writes are guarded by gate
     private TaskCompletionSource? placed; // guarded by gate; null while no batch awaits rerouting
     private Task placing = Task.CompletedTask;
@@ -60,7 +60,7 @@ internal sealed partial class TopicRoute
         }
     }
 
-    /// <summary>Reroutes a batch whose keys have moved. Call in the order of rejection, which is the message order.</summary>
+    /// <summary>Reroutes a batch whose keys have moved.</summary>
     public void Reroute(ProducerBatch batch)
     {
         lock (gate)
@@ -71,7 +71,12 @@ internal sealed partial class TopicRoute
                 return;
             }
 
-            misplaced.Enqueue(batch);
+            if (!misplaced.TryGetValue(batch.Partition, out List<ProducerBatch>? rejected))
+            {
+                misplaced[batch.Partition] = rejected = [];
+            }
+
+            rejected.Add(batch);
             RerouteAll();
             if (misplaced.Count > 0 && placed is null)
             {
@@ -82,34 +87,27 @@ internal sealed partial class TopicRoute
         }
     }
 
-    /// <summary>Reroutes rejected messages once their new partitions are known. The caller holds <c>gate</c>.</summary>
+    /// <summary>
+    /// Reroutes the rejected batches of each partition that has no other pending batch, once their new partitions are known. They move
+    /// together, because after a second split, later batches would take a shorter path and overtake earlier ones. The caller holds
+    /// <c>gate</c>.
+    /// </summary>
     private void RerouteAll()
     {
-        while (
-            destination is { } target
-            && misplaced.TryPeek(out ProducerBatch? batch)
-            && batch.KnownPartitions < target.Layout.Partitions.Length
-        )
+        foreach ((PartitionQueue partition, List<ProducerBatch> batches) in misplaced.ToArray())
         {
-            misplaced.Dequeue();
-            HashSet<PartitionQueue> takers = [];
-            batch.Leave(
-                message =>
+            if (
+                destination is { } target
+                && partition.PendingBatches == batches.Count
+                && batches.TrueForAll(batch => batch.KnownPartitions < target.Layout.Partitions.Length)
+            )
+            {
+                misplaced.Remove(partition);
+                foreach (ProducerBatch batch in batches.OrderBy(static batch => batch.Ordinal))
                 {
-                    PartitionQueue taker = target.Queues[
-                        message.IsPinned ? batch.Partition.Index : PartitionOf(target, message, batch.Partition.Index)
-                    ];
-                    taker.TakeOver(message, batch.Lane);
-                    takers.Add(taker);
-                },
-                () =>
-                {
-                    foreach (PartitionQueue taker in takers)
-                    {
-                        taker.SendFor(batch.Flush);
-                    }
+                    Move(batch, target);
                 }
-            );
+            }
         }
 
         if (misplaced.Count == 0 && placed is { } done)
@@ -119,12 +117,34 @@ internal sealed partial class TopicRoute
         }
     }
 
+    private static void Move(ProducerBatch batch, Destination target)
+    {
+        HashSet<PartitionQueue> takers = [];
+        batch.Leave(
+            message =>
+            {
+                PartitionQueue taker = target.Queues[
+                    message.IsPinned ? batch.Partition.Index : PartitionOf(target, message, batch.Partition.Index)
+                ];
+                taker.TakeOver(message, batch.Lane);
+                takers.Add(taker);
+            },
+            () =>
+            {
+                foreach (PartitionQueue taker in takers)
+                {
+                    taker.SendFor(batch.Flush);
+                }
+            }
+        );
+    }
+
     private static int PartitionOf(Destination target, in MisplacedMessage message, int usual) =>
         !message.Record.KeyIsNull ? target.Layout.PartitionOf(message.Record.Key)
         : message.HasDeduplicationId && RecordId.TryGet(message.Record, out ReadOnlySpan<byte> id) ? target.Layout.PartitionOf(id)
         : usual;
 
-    /// <summary>Refreshes the metadata until the added partitions appear or the topic is gone. Never throws.</summary>
+    /// <summary>Refreshes the metadata until the rejected batches are rerouted or the topic is gone. Never throws.</summary>
     private async Task LearnAsync()
     {
         await Task.Yield(); // the caller holds the gate
@@ -155,11 +175,14 @@ internal sealed partial class TopicRoute
         }
     }
 
-    private void FailMisplaced(GoQueueException because)
+    /// <summary>Fails the batches that await rerouting.</summary>
+    public void FailMisplaced(GoQueueException because)
     {
         lock (gate)
         {
-            while (misplaced.TryDequeue(out ProducerBatch? batch))
+            ProducerBatch[] rejected = [.. misplaced.Values.SelectMany(static batches => batches)];
+            misplaced.Clear();
+            foreach (ProducerBatch batch in rejected)
             {
                 batch.Settle(because, -1, 0, 0, flushed: false);
             }

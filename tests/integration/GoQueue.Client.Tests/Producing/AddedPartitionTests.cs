@@ -123,5 +123,68 @@ public sealed class AddedPartitionTests
         Assert.All(inOrder.GroupBy(number => number % Keys), key => Assert.Equal(key.Order(), key));
     }
 
+    /// <summary>The first batch is rejected between the two splits, and the other batches are rejected after the second.</summary>
+    [Fact]
+    public async Task Z4_keys_keep_their_order_when_partitions_are_added_twice_while_batches_are_pending()
+    {
+        await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
+        fixture.Server.AddTopic("t", partitions: 1);
+        using SemaphoreSlim permits = new(0);
+        int arrived = 0;
+        fixture.Server.BeforePublish = () =>
+        {
+            Interlocked.Increment(ref arrived);
+            return permits.WaitAsync();
+        };
+        fixture.Server.OnPublish = (_, request) =>
+            request.KnownPartitions < 4 ? PublishPlan.Refuse(ErrorCode.PreconditionFailed) : PublishPlan.Store;
+        GoQueueProducer producer = fixture.Producer(new ProducerOptions { BatchMessages = Keys, MaxBatchBytes = 1024 });
+        Task sent = producer.SendBatchAsync("t", [.. Enumerable.Range(0, Messages).Select(Message)]);
+
+        await SplitAsync(requests: 1, partitions: 2);
+        permits.Release();
+        ScriptedPartition[] stored = await SplitAsync(requests: 2, partitions: 4);
+        permits.Release(Messages);
+        await sent;
+
+        int[] inOrder = [.. stored.SelectMany(of => of.Values()).Select(value => int.Parse(value, CultureInfo.InvariantCulture))];
+        Assert.Equal(Enumerable.Range(0, Messages), inOrder.Order());
+        Assert.All(inOrder.GroupBy(number => number % Keys), key => Assert.Equal(key.Order(), key));
+
+        async Task<ScriptedPartition[]> SplitAsync(int requests, int partitions)
+        {
+            await Testing.Eventually.TrueAsync(() => Volatile.Read(ref arrived) == requests, "a batch is in flight");
+            ScriptedPartition[] all = fixture.Server.SplitTopic("t");
+            await Testing.Eventually.TrueAsync(
+                () => producer.Context.Catalog.Find("t")?.Partitions.Length == partitions,
+                "the client knows the new partitions"
+            );
+            return all;
+        }
+    }
+
+    [Fact]
+    public async Task An_abort_fails_the_messages_that_await_rerouting()
+    {
+        await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
+        fixture.Server.AddTopic("t", partitions: 1);
+        fixture.Server.OnPublish = (_, request) =>
+            request.KnownPartitions < 2 ? PublishPlan.Refuse(ErrorCode.PreconditionFailed) : PublishPlan.Store;
+        await using GoQueueTransaction aborted = await fixture.Client.Transactions.BeginAsync("program");
+        Task publishing = aborted.PublishAsync("t", [.. Enumerable.Range(0, Keys).Select(Message)]);
+        await Testing.Eventually.TrueAsync(() => fixture.Server.Publishes == 1, "the batch is rejected");
+        int calls = fixture.Server.Calls.Count;
+        await Testing.Eventually.TrueAsync(() => fixture.Server.Calls.Count > calls + 2, "the client looks for the new partitions");
+
+        await aborted.AbortAsync();
+        ScriptedPartition[] stored = fixture.Server.SplitTopic("t");
+        await using GoQueueTransaction next = await fixture.Client.Transactions.BeginAsync("program");
+        await next.PublishAsync("t", Message(Keys));
+        await next.CommitAsync();
+
+        Assert.Equal([$"{Keys}"], stored.SelectMany(static partition => partition.Values()));
+        await Assert.ThrowsAsync<GoQueueException>(() => publishing);
+    }
+
     private static ProducerMessage Message(int number) => ProducerMessage.OfText($"k{number % Keys}", $"{number}");
 }
