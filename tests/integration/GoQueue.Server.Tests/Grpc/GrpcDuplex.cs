@@ -7,10 +7,10 @@ namespace GoQueue.Server.Tests.Grpc;
 /// <summary>An open call: the test writes bytes, reads messages one by one, and looks at the end.</summary>
 internal sealed class GrpcDuplex(HttpRequestMessage request, DuplexContent content, Task<HttpResponseMessage> response) : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(20);
     private Stream? body;
 
-    public Task<HttpResponseMessage> Response => response.WaitAsync(Patience);
+    public Task<HttpResponseMessage> Response => response.WaitAsync(CallTimeout);
 
     /// <summary>
     /// A server that rejects a call before it has read the request resets the request stream (RFC 9113, section 8.1). That cancels the
@@ -20,7 +20,7 @@ internal sealed class GrpcDuplex(HttpRequestMessage request, DuplexContent conte
     {
         try
         {
-            await content.WriteAsync(bytes).WaitAsync(Patience);
+            await content.WriteAsync(bytes).WaitAsync(CallTimeout);
         }
         catch (OperationCanceledException)
         {
@@ -40,16 +40,16 @@ internal sealed class GrpcDuplex(HttpRequestMessage request, DuplexContent conte
     public async Task<TMessage?> ReadAsync<TMessage>()
         where TMessage : class, IMessage<TMessage>, new()
     {
-        using CancellationTokenSource patience = new(Patience);
-        body ??= await (await Response).Content.ReadAsStreamAsync(patience.Token);
+        using CancellationTokenSource timeout = new(CallTimeout);
+        body ??= await (await Response).Content.ReadAsStreamAsync(timeout.Token);
         byte[] prefix = new byte[5];
-        if (await body.ReadAtLeastAsync(prefix, 5, throwOnEndOfStream: false, patience.Token) == 0)
+        if (await body.ReadAtLeastAsync(prefix, 5, throwOnEndOfStream: false, timeout.Token) == 0)
         {
             return null;
         }
 
         byte[] message = new byte[BinaryPrimitives.ReadInt32BigEndian(prefix.AsSpan(1))];
-        await body.ReadExactlyAsync(message, patience.Token);
+        await body.ReadExactlyAsync(message, timeout.Token);
         return new MessageParser<TMessage>(() => new TMessage()).ParseFrom(message);
     }
 
@@ -58,9 +58,9 @@ internal sealed class GrpcDuplex(HttpRequestMessage request, DuplexContent conte
     {
         HttpResponseMessage answered = await Response;
         body ??= await answered.Content.ReadAsStreamAsync();
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource timeout = new(CallTimeout);
         using MemoryStream rest = new();
-        await body.CopyToAsync(rest, patience.Token);
+        await body.CopyToAsync(rest, timeout.Token);
         return new GrpcAnswer(answered, rest.ToArray());
     }
 
