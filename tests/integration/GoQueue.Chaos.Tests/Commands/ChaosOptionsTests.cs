@@ -10,6 +10,7 @@ public sealed class ChaosOptionsTests
         ChaosOptions options = Parse();
         Assert.Equal(1, options.Mixtures);
         Assert.Equal(4711, options.Seed);
+        Assert.Equal(TimeSpan.FromMinutes(1), options.Length);
         Assert.Equal("/own", options.Bin);
         Assert.Equal(3, options.Nodes);
         Assert.Equal(2, options.Workload.MinInSync);
