@@ -353,7 +353,10 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
 
         if (error.Code is ErrorCode.None or ErrorCode.UnknownGroup)
         {
-            error = await partition.ConfirmStateAsync(leadership);
+            // A follower can hold a lease record that this log lacks, and would restore the lease if it became leader.
+            error = partition.Synchronized.HaveSuccessorsTruncated()
+                ? await partition.ConfirmStateAsync(leadership)
+                : new Error(ErrorCode.OffsetNotAvailable, "not every eligible replica has fetched in this leader epoch");
         }
 
         return error.Code == ErrorCode.None ? OperationReply.Of(default) : OperationReply.Refused(error);

@@ -145,6 +145,46 @@ public sealed class DispatchTests
     }
 
     [Fact]
+    public async Task A_release_is_retried_while_a_previous_leader_can_restore_the_lease()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
+        (ClusterNode first, ClusterNode second) = (cluster["n1"], cluster["n2"]);
+        GroupImage group = await first.Broker.Api.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { DurableLeases = true });
+        Worker worker = new(first.Broker.Api.Groups, "billing", "orders");
+        Assert.Empty(await worker.PollAsync());
+        await first.PublishAsync(Batches.Of("a"));
+        await Eventually.TrueAsync(async () => (await second.ReadAllAsync(fromFollower: true)).Count == 1, "n2 has the high watermark");
+
+        // Only n1 stores the lease, and n1 stays in sync.
+        Offset committed = first.Broker.Replicas.Single().LogEnd;
+        cluster.Network.Cut(first.Id);
+        Task<OperationReply> leasing = first
+            .Broker.Api.Routes.Local.OperateAsync(cluster.Partition, ForwardedLease(group, 77), default)
+            .AsTask();
+        await Eventually.TrueAsync(() => first.Broker.Replicas.Single().LogEnd > committed, "the lease is appended");
+        await cluster.ElectAsync("n2");
+        using OperationReply failed = await leasing;
+        Assert.Equal(ErrorCode.OutcomeUnknown, failed.Error.Code);
+        await Eventually.TrueAsync(() => second.Offsets(cluster.Partition).IsOk, "n2 is the leader");
+
+        Assert.Equal(ErrorCode.OffsetNotAvailable, await ReleaseAsync(second));
+
+        await cluster.ElectAsync("n1");
+        await first.Broker.ReachedAsync(cluster.Metadata.Image.Version);
+        cluster.Network.Heal(first.Id);
+        await Eventually.TrueAsync(async () => await ReleaseAsync(first) == ErrorCode.None, "n1 releases the lease");
+        Assert.Equal(1, Assert.Single(await worker.PollAsync(wait: Long)).Attempt);
+
+        async Task<ErrorCode> ReleaseAsync(ClusterNode leader)
+        {
+            PartitionOperation release = new ReleaseOperation(group.Id, [77]).ToOperation();
+            using OperationReply reply = await leader.Broker.Api.Routes.Local.OperateAsync(cluster.Partition, release, default);
+            return reply.Error.Code;
+        }
+    }
+
+    [Fact]
     public async Task A_lease_that_its_node_never_confirms_expires_without_a_failure()
     {
         await using TestBroker broker = TestBroker.Open();
