@@ -389,17 +389,23 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             );
         }
 
+        // An uncommitted record can have ended a durable lease. A successor that lacks the record restores the lease.
+        if (outcomes.Any(IsStale) && services.SettingsOf(operation.Group).DurableLeases)
+        {
+            Error unsure = await partition.ConfirmStateAsync(leadership);
+            return unsure.Code == ErrorCode.None ? SettleReply.Of(outcomes)
+                : outcomes.All(IsStale) ? OperationReply.Refused(unsure)
+                : SettleReply.Of([.. outcomes.Select(outcome => IsStale(outcome) ? new SettleOutcome(unsure, UnixMillis.None) : outcome)]);
+        }
+
         // Nothing was settled. Confirm leadership, because a stale leader does not know its successor's leases.
-        bool knowsNone =
-            error.Code == ErrorCode.UnknownGroup
-            || (
-                delivery is not null
-                && outcomes.All(static outcome => outcome.Error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired)
-            );
+        bool knowsNone = error.Code == ErrorCode.UnknownGroup || (delivery is not null && outcomes.All(IsStale));
         return knowsNone && !await partition.ProveLeadershipAsync(leadership)
                 ? OperationReply.Refused(LeadershipProofs.NotProved(partition.Partition, leadership))
             : delivery is null ? OperationReply.Refused(error)
             : SettleReply.Of(outcomes);
+
+        static bool IsStale(SettleOutcome outcome) => outcome.Error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired;
     }
 
     internal async ValueTask<OperationReply> CommitAsync(

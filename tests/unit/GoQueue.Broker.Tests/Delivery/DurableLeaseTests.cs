@@ -1,8 +1,11 @@
+using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Storage.Directories;
+using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Delivery;
 
@@ -27,6 +30,39 @@ public sealed class DurableLeaseTests
 
         Assert.Equal("released", Assert.Single(await worker.PollAsync(wait: TimeSpan.FromSeconds(30))).Value);
         Assert.Equal([ErrorCode.None], await worker.AckAsync(jobs[0] with { Receipt = jobs[0].Receipt with { Count = 2 } }));
+    }
+
+    [Fact]
+    public async Task A_receipt_is_not_reported_as_unknown_while_its_acknowledgement_can_be_lost()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
+        ClusterNode first = cluster["n1"];
+        await first.PublishAsync(Batches.Of("a"));
+        GroupImage group = await first.Broker.Api.GroupAdmin.DeclareAsync(Durable);
+        Worker worker = new(first.Broker.Api.Groups, "billing", "orders");
+        Delivered job = Assert.Single(await worker.PollAsync(wait: TimeSpan.FromSeconds(30)));
+
+        // Only n1 stores the acknowledgement.
+        Offset committed = first.Broker.Replicas.Single().LogEnd;
+        cluster.Network.Cut(first.Id);
+        Task<ErrorCode> acknowledging = AckAsync(first);
+        await Eventually.TrueAsync(() => first.Broker.Replicas.Single().LogEnd > committed, "the acknowledgement is appended");
+
+        Assert.Equal(ErrorCode.OffsetNotAvailable, await AckAsync(first));
+
+        await cluster.FenceAsync("n1");
+        Assert.Equal(ErrorCode.OutcomeUnknown, await acknowledging);
+        await Eventually.TrueAsync(() => cluster.Leader.Offsets(cluster.Partition).IsOk, "the new leader serves requests");
+        Assert.Equal(ErrorCode.None, await AckAsync(cluster.Leader));
+        Assert.Equal(ErrorCode.UnknownReceipt, await AckAsync(cluster.Leader));
+
+        async Task<ErrorCode> AckAsync(ClusterNode leader)
+        {
+            SettleOperation ack = new(group.Id, group.Name, Settlement.Acknowledge, null, null, [job.Receipt]);
+            using OperationReply reply = await leader.Broker.Api.Routes.Local.OperateAsync(cluster.Partition, ack.ToOperation(), default);
+            return (reply.Error.Code == ErrorCode.None ? SettleReply.Read(reply.Body.Span)![0].Error : reply.Error).Code;
+        }
     }
 
     [Fact]
