@@ -48,7 +48,7 @@ internal sealed class LeaderServices
         DeliveryNotices notices = new(options.Node, environment.Peers);
         DeliveryServices = new DeliveryServices(metadata, environment, DeadLetters, parents, poison, permits, notices, replica);
         Deliveries = new DeliveryTable(DeliveryServices, new CursorLimit(environment, metadata, partitions));
-        Deliveries.AddOperations(Operations);
+        new DeliveryOperations(Deliveries, DeliveryServices).AddOperations(Operations);
 
         Clock = new CorrectedTime(environment.Time, environment.Agreed);
         BrokerEnvironment corrected = environment with { Time = Clock };

@@ -40,14 +40,17 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler, Me
     public async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(SettleOperation operation)
     {
         IReadOnlyList<SettleOutcome> current = await settler.SettleAsync(operation, null);
-        if (!current.Any(IsLate))
+        if (!current.Any(StaleReceipts.IsStale))
         {
             return current;
         }
 
         using DeliveryUsage.Pin pin = state.Usage.Hold();
         SettleOutcome[] outcomes = [.. current];
-        List<int> late = [.. Enumerable.Range(0, outcomes.Length).Where(i => IsLate(outcomes[i]) && operation.Receipts[i].Count == 1)];
+        List<int> late =
+        [
+            .. Enumerable.Range(0, outcomes.Length).Where(i => StaleReceipts.IsStale(outcomes[i]) && operation.Receipts[i].Count == 1),
+        ];
         for (int round = 0; round < MaxRounds && late.Count > 0; round++)
         {
             late = await SettleLateAsync(operation, late, outcomes);
@@ -56,8 +59,6 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler, Me
         late.ForEach(i => outcomes[i] = Failure(Busy));
         return outcomes;
     }
-
-    private static bool IsLate(SettleOutcome outcome) => outcome.Error.Code is ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired;
 
     private static SettleOutcome Failure(Error error) => new(error, UnixMillis.None);
 
@@ -107,7 +108,7 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler, Me
             outcomes[adopted[at].Index] = settled[at];
         }
 
-        return [.. adopted.Select(static one => one.Index).Where(i => IsLate(outcomes[i]))];
+        return [.. adopted.Select(static one => one.Index).Where(i => StaleReceipts.IsStale(outcomes[i]))];
     }
 
     /// <summary>

@@ -28,7 +28,9 @@ internal sealed class LeaseSettler(
     private readonly GroupView partition = state.Partition;
     private readonly DeliveryServices services = state.Services;
     private readonly HashSet<List<MessageRun>> failing = []; // guarded by gate
-    private readonly HashSet<SettleOperation> settling = new(ReferenceEqualityComparer.Instance); // guarded by gate
+
+    // The requests in progress, each with a signal once another request waits for it. Guarded by gate.
+    private readonly Dictionary<SettleOperation, TaskCompletionSource?> settling = new(ReferenceEqualityComparer.Instance);
     private int expiring; // running tasks that handle expired leases; guarded by gate
 
     public bool IsExpiring
@@ -51,7 +53,10 @@ internal sealed class LeaseSettler(
     /// <summary>The messages of the requests in progress, and those that are <see cref="Failing"/>. The caller holds the gate.</summary>
     public IEnumerable<OffsetRange> Settling =>
         settling
-            .SelectMany(static one => one.Receipts, static (_, receipt) => new OffsetRange(receipt.First, receipt.First + receipt.Count))
+            .Keys.SelectMany(
+                static one => one.Receipts,
+                static (_, receipt) => new OffsetRange(receipt.First, receipt.First + receipt.Count)
+            )
             .Concat(Failing);
 
     /// <summary>
@@ -71,12 +76,23 @@ internal sealed class LeaseSettler(
         {
             lock (gate)
             {
-                settling.Remove(operation);
+                settling.Remove(operation, out TaskCompletionSource? ended);
+                ended?.SetResult();
                 if (failed is not null)
                 {
                     failing.Remove(failed);
                 }
             }
+        }
+    }
+
+    /// <summary>Returns one task for each request in progress that has a receipt of one of the deliveries.</summary>
+    public Task[] FindRequests(HashSet<long> deliveries)
+    {
+        lock (gate)
+        {
+            SettleOperation[] found = [.. settling.Keys.Where(one => one.Receipts.Any(receipt => deliveries.Contains(receipt.Delivery)))];
+            return Array.ConvertAll(found, one => (settling[one] ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task);
         }
     }
 
@@ -333,7 +349,7 @@ internal sealed class LeaseSettler(
         TimeSpan now = state.Now;
         lock (gate)
         {
-            settling.Add(operation);
+            settling.TryAdd(operation, null);
             for (int i = 0; i < operation.Receipts.Count; i++)
             {
                 Receipt receipt = operation.Receipts[i];

@@ -65,6 +65,46 @@ public sealed class DurableLeaseTests
         }
     }
 
+    [Theory]
+    [InlineData(Settlement.Acknowledge)]
+    [InlineData(Settlement.Return)]
+    public async Task A_receipt_is_not_reported_as_unknown_while_its_settlement_waits_for_the_disk(Settlement settlement)
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
+        ClusterNode leader = cluster["n1"];
+        await leader.PublishAsync(Batches.Of("a", "b"));
+        GroupImage group = await leader.Broker.Api.GroupAdmin.DeclareAsync(Durable);
+        Worker worker = new(leader.Broker.Api.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> jobs = await worker.PollAsync(wait: TimeSpan.FromSeconds(30));
+
+        using ManualResetEventSlim disk = new();
+        TaskCompletionSource hung = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task hanging = leader.Broker.Replicas.Single().InspectAsync(_ => hung.TrySetResult() && disk.Wait(TimeSpan.FromMinutes(1)));
+        await hung.Task;
+        Task<ErrorCode[]> first = SettleAsync(jobs[0]); // ends the lease in memory before it first waits
+        ErrorCode[] retried = await SettleAsync(jobs[0]);
+        disk.Set();
+        await hanging;
+
+        Assert.Equal([ErrorCode.OffsetNotAvailable], retried);
+        Assert.Equal([ErrorCode.None], await first);
+        Assert.Equal([ErrorCode.UnknownReceipt, ErrorCode.None], await worker.SettleAsync(settlement, jobs));
+
+        async Task<ErrorCode[]> SettleAsync(Delivered job)
+        {
+            SettleOperation settle = new(group.Id, group.Name, settlement, null, null, [job.Receipt]);
+            using OperationReply reply = await leader.Broker.Api.Routes.Local.OperateAsync(
+                cluster.Partition,
+                settle.ToOperation(),
+                default
+            );
+            return reply.Error.Code == ErrorCode.None
+                ? [.. SettleReply.Read(reply.Body.Span)!.Select(one => one.Error.Code)]
+                : [reply.Error.Code];
+        }
+    }
+
     [Fact]
     public async Task After_a_restart_a_lease_ends_at_its_extended_time_and_keeps_its_attempt()
     {
