@@ -47,18 +47,18 @@ internal sealed class NodeSettings
     {
         lock (gate)
         {
-            bool isSame =
-                seen is not null
-                && (
-                    image.Version <= seen.Version
-                    || (image.Settings == seen.Settings && image.ReassignmentBytesPerSecond == seen.ReassignmentBytesPerSecond)
-                );
+            if (image.Version <= seen?.Version)
+            {
+                return;
+            }
+
+            bool isSame = image.Settings == seen?.Settings && image.ReassignmentBytesPerSecond == seen.ReassignmentBytesPerSecond;
+            seen = image; // also without a change, so that a late caller cannot apply an image in between
             if (isSame)
             {
                 return;
             }
 
-            seen = image;
             EffectiveSettings before = now;
             EffectiveSettings after = With(MetadataSettings.Of(image));
             Option[] changed =

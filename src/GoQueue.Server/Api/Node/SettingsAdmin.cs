@@ -15,7 +15,7 @@ internal sealed class SettingsAdmin(BrokerPorts broker, PlanRunner plans, NodeSe
     /// <summary>Codes: InvalidArgument for a key that is unknown.</summary>
     public Result<V1.ListSettingsResponse> List(V1.ListSettingsRequest request)
     {
-        EffectiveSettings now = settings.Effective;
+        EffectiveSettings now = ApplyMetadata();
         foreach (string key in request.Keys)
         {
             if (OptionCatalog.Find(key) is null && !now.Problems.ContainsKey(key))
@@ -53,8 +53,7 @@ internal sealed class SettingsAdmin(BrokerPorts broker, PlanRunner plans, NodeSe
         V1.AlterSettingsResponse response = new() { Node = settings.Node.Value, Plan = plan };
         if (plan is null)
         {
-            settings.Apply(broker.Image);
-            response.Settings.AddRange(SettingMapping.ToWire(settings.Effective, [.. changes.Select(static change => change.Key)]));
+            response.Settings.AddRange(SettingMapping.ToWire(ApplyMetadata(), [.. changes.Select(static change => change.Key)]));
         }
 
         return response;
@@ -85,13 +84,25 @@ internal sealed class SettingsAdmin(BrokerPorts broker, PlanRunner plans, NodeSe
         return others.Length == 0 ? null : await cluster.AlterSettingsAsync(node, others, cancellationToken);
     }
 
+    /// <summary>Returns the effective settings. The background task may not have applied a change that this node has confirmed.</summary>
+    private EffectiveSettings ApplyMetadata()
+    {
+        if (broker.IsOpen)
+        {
+            settings.Apply(broker.Image);
+        }
+
+        return settings.Effective;
+    }
+
     private Error? Validate(NodeId? node, List<SettingChange> changes)
     {
+        EffectiveSettings now = ApplyMetadata();
         List<string> errors = [];
         foreach (SettingChange change in changes)
         {
             // Allow unsetting an unknown key that a newer version stored.
-            bool isStray = change.Value is null && settings.Effective.Problems.ContainsKey(change.Key);
+            bool isStray = change.Value is null && now.Problems.ContainsKey(change.Key);
             if (!isStray && EffectiveSettings.ProblemOf(change.Key, change.Value) is { } problem)
             {
                 errors.Add(problem);
