@@ -292,8 +292,12 @@ public sealed class ReplicationTests
         await using TestCluster cluster = await TestCluster.StartAsync();
         await cluster.CreateAsync(partitions: 50);
         await Eventually.TrueAsync(() => Enumerable.Range(0, 50).All(index => cluster["n1"].Offsets(Part(index)).IsOk), "all are led");
+
+        // A follower that keeps up with the publisher fetches each batch alone, so its responses wait until all batches are appended.
+        TaskCompletionSource<bool> appended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        cluster["n2"].Peers.LosesAnswer = _ => appended.Task;
         int before = cluster["n2"].Peers.CallCount;
-        PublishReceipt[] receipts = await Task.WhenAll(
+        Task<PublishReceipt[]> publishing = Task.WhenAll(
             Enumerable
                 .Range(0, 500)
                 .Select(async index =>
@@ -301,7 +305,10 @@ public sealed class ReplicationTests
                         .Broker.Api.Partitions.PublishAsync(new PublishRequest(Part(index % 50), Batches.Of($"m{index}"), Acks.All))
                 )
         );
-        Assert.All(receipts, receipt => Assert.True(receipt.IsOk && receipt.Replicas == 3, receipt.Error.ToString()));
+        await Eventually.TrueAsync(() => cluster["n1"].Broker.Replicas.All(replica => replica.LogEnd.Value >= 10), "all are appended");
+        appended.SetResult(false);
+
+        Assert.All(await publishing, receipt => Assert.True(receipt.IsOk && receipt.Replicas == 3, receipt.Error.ToString()));
         Assert.True(cluster["n2"].Peers.CallCount - before < 250, $"{cluster["n2"].Peers.CallCount - before} fetches for 500 batches");
 
         TopicPartition Part(int index) => cluster.Partition with { Partition = new PartitionIndex(index) };
