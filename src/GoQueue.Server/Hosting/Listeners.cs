@@ -47,31 +47,41 @@ internal static class Listeners
             });
 
         ListenerOptions listeners = options.Listeners;
-        kestrel.Listen(listeners.Bind, listeners.HttpPort, listen => Open(listen, ListenerKind.Http, options.Tls.Http));
-        kestrel.Listen(listeners.Bind, listeners.GrpcPort, listen => Open(listen, ListenerKind.Grpc, options.Tls.Grpc));
-        kestrel.Listen(listeners.Bind, listeners.MetricsPort, listen => Open(listen, ListenerKind.Metrics, options.Tls.Metrics));
+        Listen(listeners.HttpPort, ListenerKind.Http, options.Tls.Http);
+        Listen(listeners.GrpcPort, ListenerKind.Grpc, options.Tls.Grpc);
+        Listen(listeners.MetricsPort, ListenerKind.Metrics, options.Tls.Metrics);
         if (listeners.KafkaPort is { } kafkaPort)
         {
-            kestrel.Listen(listeners.Bind, kafkaPort, listen =>
-            {
-                Open(listen, ListenerKind.Kafka, options.Tls.Kafka);
-                listen.Run(kestrel.ApplicationServices.GetRequiredService<KafkaConnectionHandler>().ServeAsync);
-            });
+            Listen(kafkaPort, ListenerKind.Kafka, options.Tls.Kafka);
         }
 
         if (listeners.SqsPort is { } sqsPort)
         {
-            kestrel.Listen(listeners.Bind, sqsPort, listen => Open(listen, ListenerKind.Sqs, options.Tls.Sqs));
+            Listen(sqsPort, ListenerKind.Sqs, options.Tls.Sqs);
         }
 
         if (options.Console.Port is { } console)
         {
-            kestrel.Listen(listeners.Bind, console, listen => Open(listen, ListenerKind.Http, options.Tls.Http, isConsole: true));
+            Listen(console, ListenerKind.Http, options.Tls.Http, isConsole: true);
         }
 
-        void Open(ListenOptions listen, ListenerKind kind, ListenerTls? tls, bool isConsole = false)
+        void Listen(int port, ListenerKind kind, ListenerTls? tls, bool isConsole = false)
         {
             ListenerMark mark = new(kind, tls is not null, tls?.Source.Current.Authorities is not null) { IsConsole = isConsole };
+            RejectingEndPoint address = new(listeners.Bind, port, connection =>
+            {
+                shortages.Record(Shortage.Connections);
+                connection.Features.Set(mark);
+
+                // Over TLS, the reason would require a handshake, which holds the descriptor for as long as the client chooses.
+                return mark.IsEncrypted ? Task.CompletedTask : ConnectionRejection.RejectAsync(connection, handles.ReserveMessage);
+            });
+            kestrel.Listen(address, listen => Open(listen, mark, tls));
+        }
+
+        void Open(ListenOptions listen, ListenerMark mark, ListenerTls? tls)
+        {
+            ListenerKind kind = mark.Kind;
             listen.Use(next =>
                 connection =>
                 {
@@ -112,6 +122,10 @@ internal static class Listeners
             {
                 PrefaceWatch preface = new(PrefaceWatch.Http2, options.Http, TimeProvider.System, ConnectionRejection.RejectTlsAsync);
                 listen.Use(next => connection => preface.WatchAsync(connection, next));
+            }
+            else if (kind == ListenerKind.Kafka)
+            {
+                listen.Run(kestrel.ApplicationServices.GetRequiredService<KafkaConnectionHandler>().ServeAsync);
             }
         }
     }

@@ -36,6 +36,9 @@ internal readonly record struct FileDescriptorBudget(int Limit, int Wanted, int 
         $"this node has {Connections} open connections, the most that "
         + $"{(IsTight ? $"its limit of {Limit} open files" : "http.max-connections")} allows; retry shortly, or use another node";
 
+    /// <summary>The error message for clients whose connection exceeds <see cref="HighestOfConnection"/>.</summary>
+    public string ReserveMessage => $"this node is close to its limit of {Limit} open files; retry shortly, or use another node";
+
     public static FileDescriptorBudget OfThisProcess(int wantedConnections) =>
         Of(Read(File.Exists(LimitsPath) ? File.ReadAllText(LimitsPath) : string.Empty), wantedConnections);
 

@@ -110,6 +110,38 @@ public sealed class HandleLimitTests : IDisposable
         Assert.Equal(0, (await server.EndAsync()).ExitCode);
     }
 
+    /// <summary>At this limit, the connections reach the reserved descriptors before they reach the connection limit.</summary>
+    [Fact]
+    public async Task A_connection_that_would_use_a_reserved_descriptor_receives_the_reason()
+    {
+        const int TightLimit = 360;
+        const int Excess = 100;
+        using ServerProcessHandle server = ServerProcessHandle.Start(
+            [],
+            ServerProcessHandle.OnFreePorts(Path.Combine(folder.Path, "data")),
+            TightLimit
+        );
+        using HttpClient http = await server.ReadyAsync();
+        using HttpResponseMessage created = await http.PostAsJsonAsync("/v1/topics", new { name = "t", partitions = 1 });
+        Assert.Equal(HttpStatusCode.Created, created.StatusCode); // the request loads libraries, which use descriptors
+        for (int i = 0; i < FileDescriptorBudget.Of(TightLimit, int.MaxValue).Connections + Excess; i++)
+        {
+            Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
+            idle.Add(socket);
+            await socket.ConnectAsync(IPAddress.Loopback, http.BaseAddress!.Port);
+        }
+
+        IEnumerable<Socket> rejected = idle.Where(static socket => socket.Poll(0, SelectMode.SelectRead));
+        await Eventually.TrueAsync(() => rejected.Count() >= Excess, "the node rejects the excess connections");
+        foreach (Socket socket in rejected)
+        {
+            using StreamReader reader = new(new NetworkStream(socket));
+            string response = await reader.ReadToEndAsync();
+            Assert.StartsWith("HTTP/1.1 503", response, StringComparison.Ordinal);
+            Assert.Contains($"limit of {TightLimit} open files", response, StringComparison.Ordinal);
+        }
+    }
+
     [Theory]
     [InlineData(500, 10_000)]
     [InlineData(1024, 10_000)]
