@@ -67,7 +67,7 @@ public interface IPeerTransport
 
     /// <summary>
     /// Registers an observer that is invoked for every link change, in order per peer. Several observers are allowed. A new observer is
-    /// first notified of the links that are already up. Observers must not block.
+    /// first notified of the latest change of each link, also if the link is down. Observers must not block.
     /// </summary>
     void OnLinkChange(Action<PeerLinkChange> observer);
 }

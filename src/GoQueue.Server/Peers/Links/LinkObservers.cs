@@ -4,7 +4,7 @@ using GoQueue.Core.Peers;
 namespace GoQueue.Server.Peers.Links;
 
 /// <summary>
-/// Notifies observers of each link state change once, in order. A new observer is notified of the links that are already up.
+/// Notifies observers of each link state change once, in order. A new observer is notified of the latest state of each link.
 /// </summary>
 internal sealed class LinkObservers(ILogger log)
 {
@@ -19,10 +19,7 @@ internal sealed class LinkObservers(ILogger log)
             observers.Add(observer);
             foreach (PeerLinkChange change in last.Values)
             {
-                if (change.State == PeerLinkState.Up)
-                {
-                    Notify(observer, change);
-                }
+                Notify(observer, change);
             }
         }
     }

@@ -20,6 +20,18 @@ public abstract partial class PeerTransportContract
     }
 
     [Fact]
+    public async Task A_late_observer_is_notified_of_a_link_that_is_down()
+    {
+        await using PeerTransportWorld world = CreateWorld();
+        (PeerNode a, PeerNode b) = await PairAsync(world);
+        await world.StopAsync(B);
+        await world.UntilAsync(() => a.LastChange(B)?.State == PeerLinkState.Refused, "the refused attempt is reported");
+        ConcurrentQueue<PeerLinkChange> late = new();
+        a.Transport.OnLinkChange(late.Enqueue);
+        Assert.Equal([new PeerLinkChange(B, b.Incarnation, PeerLinkState.Refused)], late);
+    }
+
+    [Fact]
     public async Task Without_a_link_nothing_is_sent_and_every_reference_is_given_up()
     {
         await using PeerTransportWorld world = CreateWorld();
