@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Delayed.Recurring;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
@@ -267,6 +268,12 @@ internal sealed class RandomState(TestBroker broker, Random random)
                     "the split is complete"
                 )
             );
+
+            // A schedule rejects changes while it follows its key to the added partition.
+            TopicImage grown = Ok(broker.Topics.Describe(topic.Name));
+            await broker.WhileTimePassesAsync(() =>
+                Eventually.TrueAsync(() => AreSchedulesInPlaceAsync(grown), "the schedules have moved")
+            );
         }
         else if (topic.Settings.CleanupPolicy.Compacts())
         {
@@ -284,6 +291,24 @@ internal sealed class RandomState(TestBroker broker, Random random)
                 )
             );
         }
+    }
+
+    private async Task<bool> AreSchedulesInPlaceAsync(TopicImage topic)
+    {
+        Result<bool>[] mustMove = await Task.WhenAll(
+            PartitionsOf(topic)
+                .SkipLast(1) // no key has left the newest partition
+                .Select(partition =>
+                    broker
+                        .LoopOf(partition)
+                        .InspectAsync(state =>
+                            state.Schedule.Recurring.Values.Any(one =>
+                                ScheduleRouting.MustMove(topic, partition.Partition, one.Status, one.Batch.Span)
+                            )
+                        )
+                )
+        );
+        return mustMove.All(static result => result is { IsOk: true, Value: false });
     }
 
     private async Task ChangeSchemasAsync()
