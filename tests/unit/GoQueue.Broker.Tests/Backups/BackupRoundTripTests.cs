@@ -2,6 +2,7 @@ using System.Collections;
 using System.Globalization;
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -36,12 +37,11 @@ public sealed class BackupRoundTripTests
     {
         Random random = new(seed);
         VirtualDisk originalDisk = new();
-        TestBackup backup;
-        await using (TestBroker source = TestBroker.Open(originalDisk))
-        {
-            await new RandomState(source, random).BuildAsync(random.Next(20, 250));
-            backup = await BackUpAtRestAsync(source, () => CreateAsync(source.Api));
-        }
+        TestBackup backup = await BackUpFinalStateAsync(
+            now => TestBroker.Open(originalDisk, now: now),
+            source => new RandomState(source, random).BuildAsync(random.Next(20, 250)),
+            static source => CreateAsync(source.Api)
+        );
 
         VirtualDisk restoredDisk = new();
         for (int maxWrites = 1; ; maxWrites *= 3)
@@ -64,22 +64,7 @@ public sealed class BackupRoundTripTests
         Random random = new(seed);
         BackupSite site = new();
         (VirtualDisk originalDisk, VirtualDisk restoredDisk) = (new(), new());
-        await using (TestBroker source = site.Open(tier: null, originalDisk))
-        {
-            Func<Task<BackupReport>> backUp = async () =>
-                Ok(await source.Api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Create, BackupSite.OneOff), default));
-            await new RandomState(source, random).BuildAsync(random.Next(20, 250), () =>
-                random.Next(20) == 0 ? backUp() : Task.CompletedTask
-            );
-
-            // A restore replaces what a dead-letter topic inherits from its former sources by ACLs of that topic.
-            foreach (AccessRule denial in RestoredAccess.DenialsOfFormerSources(source.Metadata.Image))
-            {
-                Ok(await source.Metadata.ProposeAsync(new AlterAccessCommand([new AccessChange.AddRule(denial)], true), default));
-            }
-
-            await BackUpAtRestAsync(source, backUp);
-        }
+        await BackUpFinalStateAsync(now => site.Open(tier: null, originalDisk, now: now), BuildAsync, CutAsync);
 
         await using (TestBroker target = site.Open(tier: null, restoredDisk))
         {
@@ -89,29 +74,74 @@ public sealed class BackupRoundTripTests
         List<string> expected = await ObserveAsync(originalDisk);
         expected[0] = string.Join(' ', expected[0].Split(' ').Select(SkipAhead));
         Compare(expected, await ObserveAsync(restoredDisk));
+
+        static async Task<BackupReport> CutAsync(TestBroker source) =>
+            Ok(await source.Api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Create, BackupSite.OneOff), default));
+
+        async Task BuildAsync(TestBroker source)
+        {
+            await new RandomState(source, random).BuildAsync(random.Next(20, 250), () =>
+                random.Next(20) == 0 ? CutAsync(source) : Task.CompletedTask
+            );
+
+            // A restore replaces what a dead-letter topic inherits from its former sources by ACLs of that topic.
+            foreach (AccessRule denial in RestoredAccess.DenialsOfFormerSources(source.Metadata.Image))
+            {
+                Ok(await source.Metadata.ProposeAsync(new AlterAccessCommand([new AccessChange.AddRule(denial)], true), default));
+            }
+        }
     }
 
     /// <summary>
-    /// Returns a backup during which the broker appended nothing. The broker records expired leases, dead letters and skipped offsets in
-    /// the background, so an earlier backup is not the final state of its disk.
+    /// Returns a backup after whose start the broker appended nothing. The broker records expired leases, dead letters and skipped offsets
+    /// in the background until it closes, so an earlier backup is not the final state of its disk.
     /// </summary>
-    private static async Task<T> BackUpAtRestAsync<T>(TestBroker broker, Func<Task<T>> backUp)
+    private static async Task<T> BackUpFinalStateAsync<T>(
+        Func<DateTimeOffset?, TestBroker> open,
+        Func<TestBroker, Task> build,
+        Func<TestBroker, Task<T>> backUp
+    )
+    {
+        for (DateTimeOffset? closedAt = null; ; )
+        {
+            T backup;
+            List<(PartitionLoop Loop, Offset End)> ends;
+            await using (TestBroker broker = open(closedAt))
+            {
+                await (closedAt is null ? build(broker) : Task.CompletedTask);
+                (backup, ends) = await BackUpAtRestAsync(broker, backUp);
+                closedAt = broker.Time.GetUtcNow();
+            }
+
+            if (ends.TrueForAll(static backedUp => backedUp.Loop.LogEnd == backedUp.End))
+            {
+                return backup;
+            }
+        }
+    }
+
+    private static async Task<(T Backup, List<(PartitionLoop Loop, Offset End)> Ends)> BackUpAtRestAsync<T>(
+        TestBroker broker,
+        Func<TestBroker, Task<T>> backUp
+    )
     {
         while (true)
         {
             await Eventually.TrueAsync(IsAtRest, "expired leases and dead letters are recorded");
             List<PartitionOffsets> before = await OffsetsAsync();
-            T backup = await backUp();
+            List<(PartitionLoop, Offset)> ends = [.. Partitions().Select(broker.LoopOf).Select(static loop => (loop, loop.HighWatermark))];
+            T backup = await backUp(broker);
             if (IsAtRest() && before.SequenceEqual(await OffsetsAsync()))
             {
-                return backup;
+                return (backup, ends);
             }
         }
 
         bool IsAtRest() => !broker.Leader.Deliveries.IsExpiring && broker.Metadata.Image.Transactions.OpenCount == 0;
 
-        async Task<List<PartitionOffsets>> OffsetsAsync() =>
-            [.. await Task.WhenAll(broker.Metadata.Image.Topics.SelectMany(PartitionsOf).Select(broker.OffsetsAsync))];
+        IEnumerable<TopicPartition> Partitions() => broker.Metadata.Image.Topics.SelectMany(PartitionsOf);
+
+        async Task<List<PartitionOffsets>> OffsetsAsync() => [.. await Task.WhenAll(Partitions().Select(broker.OffsetsAsync))];
     }
 
     /// <summary>Adds the gap by which a restore from a cut fences the clients of the original cluster.</summary>
