@@ -1,3 +1,5 @@
+using GoQueue.Testing;
+
 namespace GoQueue.Fuzz.Tests;
 
 public class FuzzTargetTests
@@ -6,6 +8,7 @@ public class FuzzTargetTests
 
     [Theory]
     [MemberData(nameof(Names))]
+    [Trait("Speed", "Scaled")]
     public void A_short_run_finds_nothing(string name)
     {
         IFuzzTarget target = Assert.Single(FuzzTargets.Named(name));
@@ -14,7 +17,7 @@ public class FuzzTargetTests
             new FuzzOptions
             {
                 Seed = 20260,
-                Runs = 3000,
+                Runs = target.Seeds.Count() + Iterations.Of(3000),
                 MaxTime = TimeSpan.FromSeconds(10),
             }
         );

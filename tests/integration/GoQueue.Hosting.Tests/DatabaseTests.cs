@@ -180,6 +180,7 @@ public sealed class DatabaseTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_topic_that_never_acknowledges_delays_only_its_own_keys()
     {
         TaskCompletionSource recovered = new();

@@ -36,6 +36,7 @@ public sealed class JobTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_cancelled_job_keeps_its_key_until_its_handler_ends()
     {
         TaskCompletionSource cleanedUp = new(TaskCreationOptions.RunContinuationsAsynchronously);

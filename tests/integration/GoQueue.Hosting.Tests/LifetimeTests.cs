@@ -106,6 +106,7 @@ public sealed class LifetimeTests : HostTest
     [InlineData("finishes", 2)]
     [InlineData("group timeout", 1)]
     [InlineData("host timeout", 1)]
+    [Trait("Speed", "Slow")]
     public async Task Shutdown_completes_or_releases_the_messages_in_flight(string ending, int next)
     {
         TaskCompletionSource finish = new();

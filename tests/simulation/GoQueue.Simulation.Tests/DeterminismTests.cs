@@ -45,6 +45,7 @@ public sealed class DeterminismTests
     /// <summary>Hash codes of strings differ between processes: what depends on them shows here and nowhere else.</summary>
     [Theory]
     [MemberData(nameof(Scenarios))]
+    [Trait("Speed", "Slow")]
     public async Task One_seed_gives_one_trace_in_another_process(string scenario)
     {
         SeedOutcome here = SeedRunner.Run(AllScenarios.Named(scenario)[0], 14, new RunOptions());
@@ -57,6 +58,7 @@ public sealed class DeterminismTests
 
     /// <summary>What a failure prints is enough to see it again: here, and in another process by the one command.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_failing_seed_names_the_command_that_repeats_it()
     {
         RunOptions options = new() { Bug = "AckBeforeReplication" };

@@ -7,6 +7,7 @@ namespace GoQueue.Simulation.Tests;
 /// Additional fixed seeds. They are not regression tests for particular bugs: any change in the order of events gives a seed a
 /// different run. A bug that the simulator finds gets a scripted test in the project that had the bug.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class FixedSeedTests
 {
     private static readonly (string Scenario, long[] Seeds)[] Fixed =

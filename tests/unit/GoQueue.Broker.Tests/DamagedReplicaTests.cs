@@ -204,6 +204,7 @@ public sealed class DamagedReplicaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_last_replica_keeps_what_it_has_and_refuses_only_the_damaged_range()
     {
         await using TestCluster cluster = await StartAsync();

@@ -14,7 +14,6 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests;
 
 /// <summary>ADR 0044: topics that were deleted and are brought back.</summary>
-[Trait("Speed", "Slow")]
 public sealed class DeletedTopicTests
 {
     /// <summary>
@@ -78,6 +77,7 @@ public sealed class DeletedTopicTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Retention_eats_nothing_while_a_topic_is_deleted()
     {
         await using TestBroker broker = TestBroker.Open();

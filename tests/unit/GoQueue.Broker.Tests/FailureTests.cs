@@ -185,6 +185,7 @@ public sealed class FailureTests
     [InlineData(CrashMode.KeepAll, JournalMode.Off)]
     [InlineData(CrashMode.DropUnflushed, JournalMode.Off)]
     [InlineData(CrashMode.Tear, JournalMode.Off)]
+    [Trait("Speed", "Slow")]
     public async Task I5_acknowledged_batches_survive_power_loss_at_every_operation_without_duplicates(CrashMode mode, JournalMode journal)
     {
         const int Count = 12;

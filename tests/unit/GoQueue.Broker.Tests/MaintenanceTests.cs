@@ -8,7 +8,6 @@ using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests;
 
-[Trait("Speed", "Slow")]
 public sealed class MaintenanceTests
 {
     [Fact]

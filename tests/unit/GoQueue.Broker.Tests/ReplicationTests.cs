@@ -165,6 +165,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task R9_a_follower_that_hangs_leaves_the_set_and_joins_again()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>

@@ -1,6 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
+using GoQueue.Testing;
 using static GoQueue.Metadata.Tests.Sample;
 
 namespace GoQueue.Metadata.Tests;
@@ -131,12 +132,13 @@ public sealed class CommandCodecTests
 
     [Theory]
     [MemberData(nameof(Commands))]
+    [Trait("Speed", "Scaled")]
     public void Damaged_commands_are_refused_or_applied_without_a_throw(int index)
     {
         Random random = new(index);
         byte[] command = Encoded(EveryCommand[index]);
         MetadataState state = StateAfter(EveryCommand);
-        for (int i = 0; i < 20_000; i++)
+        for (int i = 0; i < Iterations.Of(20_000); i++)
         {
             byte[] damaged = [.. command];
             for (int changes = random.Next(1, 4); changes > 0; changes--)

@@ -7,6 +7,7 @@ using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
+using GoQueue.Testing;
 using static GoQueue.Metadata.Tests.Sample;
 
 namespace GoQueue.Metadata.Tests;
@@ -169,12 +170,13 @@ public sealed class MetadataSnapshotTests
     }
 
     [Fact]
+    [Trait("Speed", "Scaled")]
     public void A_damaged_snapshot_with_a_good_checksum_is_refused_or_canonical()
     {
         Random random = new(20261121);
         byte[] snapshot = StateWithAccess().Snapshot();
         int accepted = 0;
-        for (int i = 0; i < 20_000; i++)
+        for (int i = 0; i < Iterations.Of(20_000); i++)
         {
             byte[] damaged = [.. snapshot];
             damaged[random.Next(8, damaged.Length)] = (byte)random.Next(256);
@@ -187,7 +189,7 @@ public sealed class MetadataSnapshotTests
             }
         }
 
-        Assert.InRange(accepted, 1, 19_999);
+        Assert.InRange(accepted, 1, Iterations.Of(20_000) - 1);
     }
 
     [Fact]

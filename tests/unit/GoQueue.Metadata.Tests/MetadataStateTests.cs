@@ -171,6 +171,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void The_cluster_has_room_for_a_million_partitions()
     {
         MetadataState state = StateAfter([.. Enumerable.Range(1, 100).Select(i => Create(i, partitions: 10_000))]);

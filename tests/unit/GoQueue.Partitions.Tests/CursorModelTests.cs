@@ -5,7 +5,6 @@ using GoQueue.Partitions.Cursors;
 namespace GoQueue.Partitions.Tests;
 
 /// <summary>Places of groups against a table with one row for each offset.</summary>
-[Trait("Speed", "Slow")]
 public sealed class CursorModelTests
 {
     private static readonly GroupId Group = new(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1));

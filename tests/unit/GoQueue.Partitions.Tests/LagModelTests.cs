@@ -6,7 +6,6 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Partitions.Tests;
 
 /// <summary>RC5: the lag is what a group will get. Transactions that overlap, against a table with one row for each message.</summary>
-[Trait("Speed", "Slow")]
 public sealed class LagModelTests
 {
     private static readonly GroupId Group = new(new Guid(1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1));

@@ -1,5 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Partitions.Producers;
+using GoQueue.Testing;
 
 namespace GoQueue.Partitions.Tests;
 
@@ -7,11 +8,12 @@ namespace GoQueue.Partitions.Tests;
 /// Goal: the fold decides as the naive model does over random histories of sends, repeats, gaps, overlaps, epochs, wrap, expiry, lost
 /// appends and restarts. Method: seeded walks; a failure names its seed.
 /// </summary>
+[Trait("Speed", "Scaled")]
 public sealed class ModelTests
 {
     private const int Idle = 300;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 60)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Iterations.Of(60))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -84,11 +84,12 @@ public sealed class JsonPayloadTests
 
     /// <summary>Random schemas and values, judged by the library as well.</summary>
     [Fact]
+    [Trait("Speed", "Scaled")]
     public void The_compiled_rules_agree_with_JsonSchema_Net()
     {
         Random random = new(20261223);
         int fitting = 0;
-        for (int i = 0; i < 3000; i++)
+        for (int i = 0; i < Iterations.Of(3000); i++)
         {
             string text = Schema(random, 3);
             Result<SchemaDocument> parsed = Parse(SchemaType.Json, text);
@@ -109,7 +110,7 @@ public sealed class JsonPayloadTests
             }
         }
 
-        Assert.InRange(fitting, 1500, 13_500);
+        Assert.InRange(fitting, Iterations.Of(1500), Iterations.Of(13_500));
     }
 
     /// <summary>What other keywords have looked at depends on which alternatives fit.</summary>

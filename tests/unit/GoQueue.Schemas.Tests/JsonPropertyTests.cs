@@ -2,18 +2,20 @@ using System.Text;
 using System.Text.Json;
 using GoQueue.Schemas.JsonSchemas;
 using GoQueue.Schemas.JsonSchemas.Library;
+using GoQueue.Testing;
 using Json.Schema;
 using static GoQueue.Schemas.Tests.Sample;
 
 namespace GoQueue.Schemas.Tests;
 
+[Trait("Speed", "Scaled")]
 public sealed class JsonPropertyTests
 {
     [Fact]
     public void The_fast_path_the_fallback_and_the_plain_library_agree()
     {
         int valid = 0;
-        for (int seed = 0; seed < 400; seed++)
+        for (int seed = 0; seed < Iterations.Of(400); seed++)
         {
             RandomSchemas random = new(seed);
             JsonSchemaDocument schema = (JsonSchemaDocument)OfJson(random.Document());
@@ -36,7 +38,7 @@ public sealed class JsonPropertyTests
             }
         }
 
-        Assert.InRange(valid, 800, 3200);
+        Assert.InRange(valid, Iterations.Of(800), Iterations.Of(3200));
     }
 
     /// <summary>The schemas have no <c>oneOf</c>, whose branches may overlap partly without counting as a conflict.</summary>
@@ -44,7 +46,7 @@ public sealed class JsonPropertyTests
     public void A_compatible_reader_accepts_every_value_of_the_writer()
     {
         int compatible = 0;
-        for (int seed = 0; seed < 1500; seed++)
+        for (int seed = 0; seed < Iterations.Of(1500); seed++)
         {
             RandomSchemas random = new(seed) { Choice = "anyOf" };
             SchemaDocument writer = OfJson(random.Document());
@@ -62,6 +64,6 @@ public sealed class JsonPropertyTests
             }
         }
 
-        Assert.InRange(compatible, 300, 1200);
+        Assert.InRange(compatible, Iterations.Of(300), Iterations.Of(1200));
     }
 }

@@ -11,6 +11,7 @@ public sealed class WideSchemaTests
     [InlineData("#", "message M@ {}", true)]
     [InlineData("enum E { Z = 0; # } message A {}", "V@ = @;", false)]
     [InlineData("message A { /* # */ }", "int32 f@ = @;", false)]
+    [Trait("Speed", "Slow")]
     public void A_Protobuf_scope_is_limited_to_the_width_that_parses_quickly(string outer, string item, bool isRejected)
     {
         string items = string.Concat(Enumerable.Range(1, 5001).Select(i => item.Replace("@", $"{i}", StringComparison.Ordinal)));
@@ -61,6 +62,7 @@ public sealed class WideSchemaTests
     [InlineData(SchemaType.Avro, "[*]", "{'type':'record','name':'R#','fields':[]}")]
     [InlineData(SchemaType.Avro, "{'type':'record','name':'R','fields':[*]}", "{'name':'f#','type':'int','default':0}")]
     [InlineData(SchemaType.Protobuf, "syntax = 'proto3'; message A { * }", "oneof o# { int32 f# = #; }")]
+    [Trait("Speed", "Slow")]
     public void The_work_of_a_comparison_is_linear(SchemaType type, string frame, string entry)
     {
         Assert.InRange(Work(1000), 0, 20 * Work(100));

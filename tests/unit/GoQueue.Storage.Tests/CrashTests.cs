@@ -1,6 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Storage.Directories;
+using GoQueue.Testing;
 
 namespace GoQueue.Storage.Tests;
 
@@ -15,11 +16,10 @@ public sealed class CrashTests
     [InlineData(CrashMode.KeepAll, 1)]
     [InlineData(CrashMode.DropUnflushed, 1)]
     [InlineData(CrashMode.Tear, 6)]
+    [Trait("Speed", "Scaled")]
     public void A_crash_at_any_operation_loses_nothing_flushed_and_invents_nothing(CrashMode mode, int seeds)
     {
-        // A longer hunt: GOQUEUE_CRASH_SEEDS=500 dotnet test --filter CrashTests
-        seeds = int.TryParse(Environment.GetEnvironmentVariable("GOQUEUE_CRASH_SEEDS"), out int wanted) ? wanted : seeds;
-        for (int seed = 0; seed < seeds; seed++)
+        for (int seed = 0; seed < Iterations.Of(seeds); seed++)
         {
             CrashScript counting = new(seed);
             counting.Run(counting.Disk.Root);
@@ -33,9 +33,10 @@ public sealed class CrashTests
     }
 
     [Fact]
+    [Trait("Speed", "Scaled")]
     public void A_second_crash_during_recovery_is_survived_too()
     {
-        for (int seed = 100; seed < 104; seed++)
+        for (int seed = 100; seed < 100 + Iterations.Of(4); seed++)
         {
             CrashScript counting = new(seed);
             counting.Run(counting.Disk.Root);

@@ -17,6 +17,7 @@ public sealed class DiskTroubleTests
     private readonly VirtualDisk disk = new();
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_full_disk_refuses_appends_keeps_reading_and_goes_on_when_there_is_room()
     {
         // Every capacity is tried, so that the disk fills up in every possible operation.

@@ -3,6 +3,7 @@ using GoQueue.Core.Records;
 using GoQueue.Storage.Cleaning;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Segments;
+using GoQueue.Testing;
 
 namespace GoQueue.Storage.Tests;
 
@@ -76,9 +77,10 @@ public sealed class LogCleanerTests
     }
 
     [Fact]
+    [Trait("Speed", "Scaled")]
     public void A_crash_at_any_operation_of_a_compaction_loses_nothing_that_must_stay()
     {
-        for (int seed = 0; seed < 3; seed++)
+        for (int seed = 0; seed < Iterations.Of(3); seed++)
         {
             long operations = 0;
             for (long at = 0; at == 0 || at <= operations; at++)

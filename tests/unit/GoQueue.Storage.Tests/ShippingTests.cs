@@ -3,6 +3,7 @@ using GoQueue.Core.Records;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Segments;
 using GoQueue.Storage.Shipping;
+using GoQueue.Testing;
 
 namespace GoQueue.Storage.Tests;
 
@@ -204,10 +205,11 @@ public sealed class ShippingTests
     [InlineData(CrashMode.KeepAll, 1)]
     [InlineData(CrashMode.DropUnflushed, 1)]
     [InlineData(CrashMode.Tear, 8)]
+    [Trait("Speed", "Scaled")]
     public void A_crash_at_any_operation_leaves_a_prefix_of_the_leaders_log_with_everything_that_counted(CrashMode mode, int seeds)
     {
         using PartitionLog leader = Leader(new VirtualDisk().Root, 80);
-        for (int seed = 0; seed < seeds; seed++)
+        for (int seed = 0; seed < Iterations.Of(seeds); seed++)
         {
             bool isOver = false;
             for (long cut = 1; !isOver; cut++)

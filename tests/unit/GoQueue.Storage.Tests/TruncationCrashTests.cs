@@ -52,6 +52,7 @@ public sealed class TruncationCrashTests
     [Theory]
     [InlineData(CrashMode.DropUnflushed)]
     [InlineData(CrashMode.Tear)]
+    [Trait("Speed", "Slow")]
     public void E8_a_second_cut_while_the_first_is_repaired_changes_nothing(CrashMode mode)
     {
         long operations = OperationsOfTruncation();

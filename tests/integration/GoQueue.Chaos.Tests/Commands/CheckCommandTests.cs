@@ -4,6 +4,7 @@ using GoQueue.Chaos.Commands;
 using GoQueue.Harness;
 using GoQueue.History.Generation;
 using GoQueue.History.Mutation;
+using GoQueue.Testing;
 
 namespace GoQueue.Chaos.Tests.Commands;
 
@@ -133,10 +134,11 @@ public sealed class CheckCommandTests : IDisposable
     /// lost, doubled, moved and torn at random.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Scaled")]
     public void No_damage_to_the_file_is_taken_for_a_broken_promise()
     {
         string[] whole = Lines(Whole(isLogOnly: false));
-        for (int seed = 0; seed < 150; seed++)
+        for (int seed = 0; seed < Iterations.Of(150); seed++)
         {
             Random random = new(seed);
             List<string> lines = [.. whole];

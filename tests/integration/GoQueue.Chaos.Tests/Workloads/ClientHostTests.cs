@@ -54,6 +54,7 @@ public sealed class ClientHostTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Stopped_it_says_nothing_and_goes_on_afterwards()
     {
         host.Start();

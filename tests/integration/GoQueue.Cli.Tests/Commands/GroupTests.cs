@@ -9,6 +9,7 @@ namespace GoQueue.Cli.Tests.Commands;
 public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBroker>
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Two_workers_share_a_topic_and_when_one_is_killed_nothing_is_lost()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "3");
@@ -111,6 +112,7 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task What_is_not_acknowledged_goes_back_at_the_end()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

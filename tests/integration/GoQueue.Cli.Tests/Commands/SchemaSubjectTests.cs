@@ -104,6 +104,7 @@ public sealed class SchemaSubjectTests(RunningBroker broker) : IClassFixture<Run
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_message_is_dead_lettered_without_validation_and_validated_when_it_is_redriven()
     {
         (string topic, string own, _) = await PrepareAsync();

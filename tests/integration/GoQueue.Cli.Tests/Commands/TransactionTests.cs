@@ -81,6 +81,7 @@ public sealed class TransactionTests(RunningBroker broker) : IClassFixture<Runni
     [Theory]
     [InlineData(ConsumerGroupType.Shared)]
     [InlineData(ConsumerGroupType.Exclusive)]
+    [Trait("Speed", "Slow")]
     public async Task What_is_consumed_is_produced_exactly_once(ConsumerGroupType type)
     {
         string source = await broker.CreateTopicAsync("--partitions", "3", "--max-attempts", "100", "--retry-backoff", "1ms");

@@ -218,6 +218,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task One_lost_lease_cancels_only_its_own_handler()
     {
         await using ClientFixture fixture = await GroupConsumerTests.StartAsync(8);

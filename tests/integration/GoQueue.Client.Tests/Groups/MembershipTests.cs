@@ -118,6 +118,7 @@ public sealed class MembershipTests
     /// of life is answered any more.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Late_messages_of_a_partition_that_was_given_back_hold_up_nothing()
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);

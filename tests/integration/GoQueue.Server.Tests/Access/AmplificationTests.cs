@@ -162,6 +162,7 @@ public sealed class AmplificationTests
     [InlineData(null, 400, "?expectedVersoin=1")]
     [InlineData(null, 204, "?_=1767225600")]
     [InlineData("""{"dryRun":false}""", 204)]
+    [Trait("Speed", "Slow")]
     public async Task A_deletion_rejects_a_safeguard_that_it_would_ignore(string? body, int status, string query = "")
     {
         await using TestNode node = await TestNode.StartAsync();

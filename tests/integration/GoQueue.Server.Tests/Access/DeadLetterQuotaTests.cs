@@ -91,6 +91,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Dead_letters_beyond_a_second_quota_wait_in_their_source()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -157,6 +158,7 @@ public sealed class DeadLetterQuotaTests
     [Theory]
     [InlineData("maxStoredBytes")]
     [InlineData("publishBytesPerSecond")]
+    [Trait("Speed", "Slow")]
     public async Task A_schedule_does_not_run_beyond_the_quota(string quota)
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -190,6 +192,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Deleted_topics_beyond_the_size_of_the_quota_count_until_they_are_removed()
     {
         await using SecureNode node = await SecureNode.StartAsync();

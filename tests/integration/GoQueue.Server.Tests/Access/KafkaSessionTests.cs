@@ -66,6 +66,7 @@ public sealed class KafkaSessionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_expired_session_is_closed_unless_its_next_request_re_authenticates()
     {
         await using SecureNode node = await SecureNode.StartAsync(issuer.Settings);
@@ -151,6 +152,7 @@ public sealed class KafkaSessionTests : IDisposable
     [Theory]
     [InlineData("true")]
     [InlineData("false")]
+    [Trait("Speed", "Slow")]
     public async Task Open_connections_end_when_their_client_certificate_expires(string isAuthenticationEnabled)
     {
         using TestAuthority authority = new(folder.Path);

@@ -15,6 +15,7 @@ public sealed class QuotaTests
     [Theory]
     [InlineData("tenant acme")]
     [InlineData("user billing")]
+    [Trait("Speed", "Slow")]
     public async Task What_somebody_has_is_limited_and_the_refusal_says_what_to_do(string who)
     {
         await using SecureNode node = await SecureNode.StartAsync();

@@ -44,6 +44,7 @@ public sealed class SigningKeyTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_withdrawal_is_noticed_without_a_token_of_a_new_key()
     {
         await using SecureNode node = await SecureNode.StartAsync([.. issuer.Settings, "auth.jwt-keys-refresh=1s"]);
@@ -57,6 +58,7 @@ public sealed class SigningKeyTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_unreachable_issuer_is_retriable_and_reported_while_known_keys_stay_valid()
     {
         bool isDown = false;
@@ -84,6 +86,7 @@ public sealed class SigningKeyTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("""{"error":"maintenance"}""")]
+    [Trait("Speed", "Slow")]
     public async Task A_node_without_a_valid_key_set_starts_and_recovers(string content)
     {
         await File.WriteAllTextAsync(issuer.KeysFile, content);

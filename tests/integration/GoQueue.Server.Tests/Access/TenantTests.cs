@@ -264,6 +264,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Who_sends_more_than_a_quota_allows_waits_and_is_told_how_long()
     {
         await using SecureNode node = await SecureNode.StartAsync();

@@ -51,6 +51,7 @@ public sealed class WaitingRequestTests
 
     [Theory]
     [MemberData(nameof(Cases))]
+    [Trait("Speed", "Slow")]
     public async Task A_waiting_request_delivers_nothing_after_its_key_or_ACL_is_removed(string request, string removed, string expected)
     {
         await using SecureNode node = await StartAsync();

@@ -37,6 +37,7 @@ public sealed class TieringTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Kafka_lists_the_boundaries_of_the_tiers()
     {
         Assert.Equal((0, -1, 0), (await ListAsync(-4), await ListAsync(-5), await ListAsync(-6)));

@@ -12,7 +12,6 @@ using Microsoft.Extensions.DependencyInjection;
 namespace GoQueue.Server.Tests.Formation;
 
 /// <summary>Disaster recovery and quorum changes on real nodes in this process.</summary>
-[Trait("Speed", "Slow")]
 public sealed class ClusterOperationsTests : IAsyncLifetime, IDisposable
 {
     private readonly TempFolder folder = new();
@@ -29,6 +28,7 @@ public sealed class ClusterOperationsTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("builtin")]
     [InlineData("dotnext")]
+    [Trait("Speed", "Slow")]
     public async Task Drained_voters_are_demoted_and_promoted_again_when_they_return(string engine)
     {
         await StartClusterAsync(engine);
@@ -47,6 +47,7 @@ public sealed class ClusterOperationsTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("builtin")]
     [InlineData("dotnext")]
+    [Trait("Speed", "Slow")]
     public async Task A_survivor_reports_its_losses_and_serves_its_messages(string engine)
     {
         await StartClusterAsync(engine);
@@ -193,6 +194,7 @@ public sealed class ClusterOperationsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Every_node_reports_a_voter_that_has_lost_its_vote()
     {
         await StartClusterAsync("dotnext");
@@ -208,6 +210,7 @@ public sealed class ClusterOperationsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Only_a_node_with_current_metadata_reports_that_a_resource_does_not_exist()
     {
         await StartClusterAsync("builtin");

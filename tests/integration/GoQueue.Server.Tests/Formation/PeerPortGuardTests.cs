@@ -91,6 +91,7 @@ public sealed class PeerPortGuardTests : IAsyncLifetime, IDisposable
 
     /// <summary>The cluster starts without authentication, so its data directories have no marker, as after an upgrade.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_existing_cluster_reports_its_open_port_and_closes_it_after_a_rolling_restart_with_a_secret()
     {
         await Task.WhenAll(Enumerable.Range(0, 3).Select(node => RestartAsync(node)));

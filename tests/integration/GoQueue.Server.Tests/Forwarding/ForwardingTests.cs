@@ -39,6 +39,7 @@ public sealed class ForwardingTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_largest_batch_that_a_topic_may_allow_is_passed_on_and_read_back()
     {
         await using ForwardingWorld world = await ForwardingWorld.StartAsync();

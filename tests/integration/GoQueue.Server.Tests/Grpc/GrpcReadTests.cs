@@ -447,6 +447,7 @@ public sealed partial class GrpcReadTests
     [Theory]
     [InlineData(SubscribeFormat.Batches)]
     [InlineData(SubscribeFormat.Messages)]
+    [Trait("Speed", "Slow")]
     public async Task A_client_that_never_reads_holds_little_and_is_cut_off_in_time(SubscribeFormat format)
     {
         byte[][] log = [.. Enumerable.Range(0, 64).Select(_ => Batch(new string('x', 1 << 19), new string('y', 1 << 18)))];

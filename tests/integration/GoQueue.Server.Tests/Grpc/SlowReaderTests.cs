@@ -9,6 +9,7 @@ namespace GoQueue.Server.Tests.Grpc;
 public sealed class SlowReaderTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Paused_subscriptions_hold_bounded_memory_and_receive_everything_when_they_resume()
     {
         await using GrpcHost host = await GrpcPublishTests.StartAsync(partitions: 1);

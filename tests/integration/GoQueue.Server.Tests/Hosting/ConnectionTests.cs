@@ -7,11 +7,11 @@ using GoQueue.Server.Tests.Fixtures;
 namespace GoQueue.Server.Tests.Hosting;
 
 /// <summary>Callers that do not keep to the protocol, over plain sockets.</summary>
-[Trait("Speed", "Slow")]
 public sealed class ConnectionTests
 {
     /// <summary>A byte now and then is no more than silence.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Headers_that_stop_or_drip_are_cut_after_the_header_timeout()
     {
         await using TestNode node = await TestNode.StartAsync(["http.header-timeout=1s"]);
@@ -72,6 +72,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_body_that_stops_or_drips_stores_nothing_and_is_cut()
     {
         await using TestNode node = await TestNode.StartAsync();
@@ -199,6 +200,7 @@ public sealed class ConnectionTests
     /// beyond what the kernel's buffers take, every buffer noted on its way; the tail cache is off, so that nobody else holds them.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_reader_that_takes_next_to_nothing_is_cut_and_holds_no_memory()
     {
         NotingPartitions? noting = null;

@@ -8,7 +8,6 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Kafka;
 
-[Trait("Speed", "Slow")]
 public sealed class FollowerReadTests : IAsyncLifetime
 {
     private TestNode[] nodes = [];

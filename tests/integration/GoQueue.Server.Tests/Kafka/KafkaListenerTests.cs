@@ -81,6 +81,7 @@ public sealed class KafkaListenerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_consumer_that_repeats_its_join_over_another_connection_is_one_member()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);

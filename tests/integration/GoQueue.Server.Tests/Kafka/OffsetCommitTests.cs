@@ -123,6 +123,7 @@ public sealed class OffsetCommitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Offsets_of_an_active_group_can_be_deleted_unless_it_subscribes_to_the_topic()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);

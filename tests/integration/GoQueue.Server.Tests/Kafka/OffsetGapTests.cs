@@ -136,6 +136,7 @@ public sealed class OffsetGapTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_consumer_without_a_stored_offset_resumes_after_the_fold_has_merged_the_deleted_range()
     {
         long position = await RunJobAsync() + 1;

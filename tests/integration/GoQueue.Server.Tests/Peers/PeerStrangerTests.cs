@@ -40,6 +40,7 @@ public sealed class PeerStrangerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_caller_who_says_nothing_is_closed()
     {
         await using PeerNodes nodes = new();
@@ -263,6 +264,7 @@ public sealed class PeerStrangerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_peer_that_talks_to_a_public_port_gets_no_link_and_the_port_goes_on()
     {
         await using TestNode node = await TestNode.StartAsync();

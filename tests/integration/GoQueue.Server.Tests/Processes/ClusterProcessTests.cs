@@ -11,7 +11,6 @@ namespace GoQueue.Server.Tests.Processes;
 /// Three real processes on loopback are one cluster: they form it by themselves, agree on what is decided, and survive the loss of the one
 /// that leads.
 /// </summary>
-[Trait("Speed", "Slow")]
 public sealed class ClusterProcessTests : IDisposable
 {
     private static readonly string[] Nodes = ["n1", "n2", "n3"];
@@ -37,6 +36,7 @@ public sealed class ClusterProcessTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task They_form_one_cluster_survive_the_kill_of_its_leader_and_take_a_wiped_node_back()
     {
         Start("n1");
@@ -103,6 +103,7 @@ public sealed class ClusterProcessTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_cluster_that_was_stopped_comes_back_with_what_it_decided()
     {
         Array.ForEach(Nodes, Start);
@@ -136,6 +137,7 @@ public sealed class ClusterProcessTests : IDisposable
     /// some.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_quota_holds_over_all_nodes_and_still_does_when_one_that_counts_is_killed()
     {
         Array.ForEach(Nodes, Start);

@@ -9,7 +9,6 @@ using GoQueue.Testing;
 namespace GoQueue.Server.Tests.Processes;
 
 /// <summary>A process that may open few files keeps some for itself, whatever callers and partitions want.</summary>
-[Trait("Speed", "Slow")]
 public sealed class HandleLimitTests : IDisposable
 {
     private const int Limit = 500;
@@ -24,6 +23,7 @@ public sealed class HandleLimitTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task More_callers_and_partitions_than_handles_do_not_stop_it()
     {
         using ServerProcessHandle server = ServerProcessHandle.Start(
@@ -71,6 +71,7 @@ public sealed class HandleLimitTests : IDisposable
 
     /// <summary>Connections come faster than those without a place are told so and closed.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_burst_of_callers_does_not_take_the_last_handle()
     {
         using ServerProcessHandle server = ServerProcessHandle.Start(
@@ -112,6 +113,7 @@ public sealed class HandleLimitTests : IDisposable
 
     /// <summary>At this limit, the connections reach the reserved descriptors before they reach the connection limit.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_connection_that_would_use_a_reserved_descriptor_receives_the_reason()
     {
         const int TightLimit = 360;

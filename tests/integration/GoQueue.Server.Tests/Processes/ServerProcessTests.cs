@@ -8,7 +8,6 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Processes;
 
-[Trait("Speed", "Slow")]
 public sealed class ServerProcessTests : IDisposable
 {
     private readonly TempFolder folder = new();
@@ -42,6 +41,7 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Killed_in_the_middle_of_a_load_it_keeps_every_acknowledged_message_once_and_in_order()
     {
         ConcurrentQueue<int> acknowledged = new();
@@ -66,6 +66,7 @@ public sealed class ServerProcessTests : IDisposable
     [Theory]
     [InlineData("NOTHING")]
     [InlineData("DOTNET_SYSTEM_IO_DISABLEFILELOCKING")]
+    [Trait("Speed", "Slow")]
     public async Task A_second_start_on_the_same_data_is_refused_and_the_first_goes_on(string variable)
     {
         using ServerProcessHandle first = ServerProcessHandle.StartOn([(variable, "1")], Data);
@@ -77,6 +78,7 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_data_of_another_node_is_refused()
     {
         using (ServerProcessHandle first = ServerProcessHandle.StartOn(Data, "--node-id", "alpha"))
@@ -106,6 +108,7 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_taken_port_is_said_plainly()
     {
         using TcpListener taken = new(IPAddress.Loopback, 0);
@@ -141,6 +144,7 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_second_signal_ends_it_at_once()
     {
         using ServerProcessHandle server = ServerProcessHandle.StartOn(Data, "--shutdown-timeout", "10m");

@@ -12,6 +12,7 @@ public sealed class DeadLetterQueueTests(SqsNode node) : IClassFixture<SqsNode>
     [Theory]
     [InlineData("", null)]
     [InlineData(".fifo", "g")]
+    [Trait("Speed", "Slow")]
     public async Task A_message_moves_after_its_last_receive_and_a_task_moves_it_back(string suffix, string? group)
     {
         string dead = await Sqs.CreateAsync($"dead{suffix}");

@@ -79,6 +79,7 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_dead_letter_queue_keeps_the_order_of_a_group()
     {
         string dead = await Sqs.CreateAsync("dead.fifo");
@@ -93,6 +94,7 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_expired_message_in_flight_does_not_block_its_group()
     {
         string queue = await Sqs.CreateAsync("retention.fifo");

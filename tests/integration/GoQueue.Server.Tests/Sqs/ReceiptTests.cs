@@ -49,6 +49,7 @@ public sealed class ReceiptTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_message_is_delivered_once_after_repeated_late_extensions()
     {
         (string queue, SqsMessage expired) = await ExpireAsync("late-twice");

@@ -171,6 +171,7 @@ public sealed class ListenerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_handshake_that_does_not_go_on_is_cut_after_the_header_timeout()
     {
         await using TestNode node = await TestNode.StartAsync([.. Secured, "http.header-timeout=1s", "http.idle-timeout=1h"]);

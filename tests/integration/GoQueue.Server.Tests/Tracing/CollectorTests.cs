@@ -39,6 +39,7 @@ public sealed class CollectorTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Slow")]
     public async Task A_collector_that_is_slow_or_away_delays_nothing_and_what_it_misses_is_counted(bool isThere)
     {
         TaskCompletionSource never = new();

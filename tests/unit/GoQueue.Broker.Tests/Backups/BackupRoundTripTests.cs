@@ -19,17 +19,12 @@ namespace GoQueue.Broker.Tests.Backups;
 
 /// <summary>
 /// Builds a random state, backs it up, and restores it with interruptions and restarts. Then compares the state of both brokers, and their
-/// responses to the same requests. The variable GOQUEUE_BACKUP_SEEDS sets the number of seeds.
+/// responses to the same requests.
 /// </summary>
+[Trait("Speed", "Scaled")]
 public sealed class BackupRoundTripTests
 {
-    public static TheoryData<int> Seeds =>
-        [
-            .. Enumerable.Range(
-                1,
-                int.Parse(Environment.GetEnvironmentVariable("GOQUEUE_BACKUP_SEEDS") ?? "12", CultureInfo.InvariantCulture)
-            ),
-        ];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Iterations.Of(12))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -151,6 +151,7 @@ public sealed class DamagedRestoreTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_restore_that_does_not_fit_leaves_space_for_publishes()
     {
         await using TestBroker broker = site.Open();

@@ -1,4 +1,3 @@
-using System.Globalization;
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
@@ -6,6 +5,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
+using GoQueue.Testing;
 using static GoQueue.Broker.Tests.Backups.BackupSite;
 
 namespace GoQueue.Broker.Tests.Backups;
@@ -14,6 +14,7 @@ namespace GoQueue.Broker.Tests.Backups;
 /// Runs random operator actions on two clusters that share one store. After each action, the cluster in service must have every retained
 /// message, and a listed backup must restore to the state that it was taken in. Either may fail only if a verification reports damage.
 /// </summary>
+[Trait("Speed", "Scaled")]
 public sealed class OperatorModelTests
 {
     private const int Steps = 30;
@@ -29,14 +30,7 @@ public sealed class OperatorModelTests
     private TestBroker? fenced;
     private bool hasDamage;
 
-    /// <summary>The environment variable OPERATOR_SEEDS selects a longer run.</summary>
-    public static TheoryData<int> Seeds =>
-        [
-            .. Enumerable.Range(
-                1,
-                int.TryParse(Environment.GetEnvironmentVariable("OPERATOR_SEEDS"), CultureInfo.InvariantCulture, out int count) ? count : 4
-            ),
-        ];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Iterations.Of(4))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -8,6 +8,7 @@ using static GoQueue.Broker.Tests.Backups.BackupSite;
 namespace GoQueue.Broker.Tests.Backups;
 
 /// <summary>The number of requests follows the amount of new data, and not the number of partitions.</summary>
+[Trait("Speed", "Slow")]
 public sealed class RequestCountTests(ITestOutputHelper output)
 {
     private const int HeartbeatsPerMinute = 4;

@@ -42,6 +42,7 @@ public sealed class StoreRecoveryTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_recovery_skips_a_corrupt_manifest_and_a_restore_names_its_backup()
     {
         await using TestBroker lost = site.Open();
@@ -124,6 +125,7 @@ public sealed class StoreRecoveryTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_partition_that_is_damaged_in_the_newest_backup_continues_from_an_earlier_one()
     {
         await using TestBroker lost = site.Open();

@@ -181,6 +181,7 @@ public sealed class StoredBackupTests
     [InlineData("parts/", false, "is missing")]
     [InlineData("parts/", true, "wrong checksum")]
     [InlineData("cuts/", true, "wrong checksum")]
+    [Trait("Speed", "Slow")]
     public async Task A_missing_or_corrupt_object_fails_the_restore_and_an_older_backup_works(string prefix, bool isCorrupt, string problem)
     {
         await using TestBroker source = site.Open();
@@ -201,6 +202,7 @@ public sealed class StoredBackupTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Continuous_backups_run_on_their_own_and_old_ones_are_deleted()
     {
         await using TestBroker source = site.Open(options: new BackupOptions { IncludesAllTopics = true });

@@ -11,7 +11,6 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.Delayed;
 
 /// <summary>Delayed messages of a replicated partition.</summary>
-[Trait("Speed", "Slow")]
 public sealed class DelayedFailoverTests
 {
     [Fact]
@@ -78,6 +77,7 @@ public sealed class DelayedFailoverTests
     /// the memory, and segments that are retired at once.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_replica_that_begins_at_the_log_start_gets_what_waits_from_before()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: static options =>

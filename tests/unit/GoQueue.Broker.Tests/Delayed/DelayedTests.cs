@@ -113,6 +113,7 @@ public sealed class DelayedTests
 
     /// <summary>However short the messages are: what bounds it is their number, not the length of the log.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_restart_folds_a_bounded_number_of_delayed_messages_again()
     {
         VirtualDisk disk = new();

@@ -15,7 +15,6 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.Delayed;
 
 /// <summary>Recurring schedules on one broker, with the clock in the test's hand.</summary>
-[Trait("Speed", "Slow")]
 public sealed class RecurringTests
 {
     private static readonly ScheduleRule EveryMinute = new() { EveryMillis = 60_000 };
@@ -198,6 +197,7 @@ public sealed class RecurringTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_topic_has_a_thousand_schedules_at_most()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -56,6 +56,7 @@ public sealed class ScheduleMoveTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task An_interrupted_move_is_completed_and_publishes_its_run_once(bool wasHandedOver)
     {
         VirtualDisk disk = new();

@@ -12,6 +12,7 @@ namespace GoQueue.Broker.Tests.Delivery;
 public sealed class BoundedGrowthTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Idle_groups_are_evicted_from_memory_and_continue_where_they_stopped()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -68,6 +68,7 @@ public sealed class DurableLeaseTests
     [Theory]
     [InlineData(Settlement.Acknowledge)]
     [InlineData(Settlement.Return)]
+    [Trait("Speed", "Slow")]
     public async Task A_receipt_is_not_reported_as_unknown_while_its_settlement_waits_for_the_disk(Settlement settlement)
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

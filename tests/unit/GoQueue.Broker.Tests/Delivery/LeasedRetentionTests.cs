@@ -80,6 +80,7 @@ public sealed class LeasedRetentionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_lease_that_is_extended_indefinitely_ends_in_a_dead_letter()
     {
         await using TestBroker broker = TestBroker.Open();

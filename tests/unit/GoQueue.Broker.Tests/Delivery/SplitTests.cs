@@ -72,6 +72,7 @@ public sealed class SplitTests
     ///    wait: the first could still be lost, or come after it.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Z4_an_added_partition_takes_messages_when_the_end_of_its_keys_in_the_old_one_is_committed()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

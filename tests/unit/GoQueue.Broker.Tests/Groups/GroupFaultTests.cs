@@ -149,6 +149,7 @@ public sealed class GroupFaultTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [Trait("Speed", "Slow")]
     public void Whatever_happens_a_partition_has_one_reader_and_not_none_for_long(int seed)
     {
         Random random = new(seed);

@@ -9,6 +9,7 @@ using Xunit.Abstractions;
 namespace GoQueue.Broker.Tests.Groups;
 
 /// <summary>On real threads and clocks, with a metadata log that flushes.</summary>
+[Trait("Speed", "Slow")]
 public sealed class GroupRebalanceTimeTests(ITestOutputHelper output)
 {
     [Fact]

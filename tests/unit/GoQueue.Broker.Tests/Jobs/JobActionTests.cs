@@ -168,6 +168,7 @@ public sealed class JobActionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task Actions_survive_a_failover(bool isDurable)
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

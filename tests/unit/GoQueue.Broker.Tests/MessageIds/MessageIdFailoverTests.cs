@@ -99,6 +99,7 @@ public sealed class MessageIdFailoverTests
     [Theory]
     [InlineData(CleanupPolicy.Delete)]
     [InlineData(CleanupPolicy.Compact)]
+    [Trait("Speed", "Slow")]
     public async Task U3_a_replica_that_begins_anew_knows_all_ids(CleanupPolicy policy)
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: static options =>

@@ -1,14 +1,13 @@
-using System.Globalization;
+using GoQueue.Testing;
 using Xunit.Abstractions;
 
 namespace GoQueue.Broker.Tests.Model;
 
 /// <summary>Random combinations of features on one topic. A failure prints the steps of its seed.</summary>
+[Trait("Speed", "Scaled")]
 public sealed class FeatureModelTests(ITestOutputHelper output)
 {
-    /// <summary>Set <c>MODEL_SEEDS</c> to run more seeds.</summary>
-    public static TheoryData<int> Seeds =>
-        [.. Enumerable.Range(1, int.Parse(Environment.GetEnvironmentVariable("MODEL_SEEDS") ?? "22", CultureInfo.InvariantCulture))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, Iterations.Of(22))];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -149,6 +149,7 @@ public sealed class ClusterMonitorTests
     [Theory]
     [InlineData(1000, MonitoringHistory.Steps, MonitoringHistory.Steps)]
     [InlineData(100, 90, 100)]
+    [Trait("Speed", "Slow")]
     public async Task History_is_limited_by_age_and_by_size(int maxPoints, int minSamples, int maxSamples)
     {
         await using TestBroker broker = TestBroker.Open();

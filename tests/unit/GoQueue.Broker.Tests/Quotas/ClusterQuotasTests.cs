@@ -79,6 +79,7 @@ public sealed class ClusterQuotasTests
     [InlineData(QuotaKind.Tenant, TenantName.Default)]
     [InlineData(QuotaKind.User, "ada")]
     [InlineData(QuotaKind.Client, "importer")]
+    [Trait("Speed", "Slow")]
     public async Task Nothing_more_is_stored_for_who_has_as_much_as_he_may(QuotaKind kind, string name)
     {
         QuotaSubject holder = new(kind, name);

@@ -16,6 +16,7 @@ namespace GoQueue.Broker.Tests.Redriving;
 public sealed class ChangingTopicsTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_redrive_reports_nothing_as_sent_to_a_deleted_topic_and_resumes_after_the_restore()
     {
         await using TestBroker broker = TestBroker.Open();

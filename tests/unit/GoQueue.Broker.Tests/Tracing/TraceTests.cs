@@ -183,6 +183,7 @@ public sealed class TraceTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task W7_a_delayed_message_has_one_life_before_and_after_its_time()
     {
         await using TestBroker broker = TestBroker.Open(configure: Traced.On);

@@ -199,6 +199,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_transaction_that_follows_another_at_once_has_its_whole_time_out_before_it_writes()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -303,6 +304,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Ten_thousand_transactions_may_be_open_and_one_may_write_to_a_thousand_partitions()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -6,7 +6,6 @@ using static GoQueue.Consensus.Tests.Contract.MetadataCommands;
 
 namespace GoQueue.Consensus.Tests.Alone;
 
-[Trait("Speed", "Slow")]
 public sealed class DiskTroubleTests
 {
     [Fact]
@@ -162,6 +161,7 @@ public sealed class DiskTroubleTests
     /// </summary>
     [Theory]
     [MemberData(nameof(Crashes))]
+    [Trait("Speed", "Slow")]
     public async Task Cut_at_every_operation_the_log_keeps_every_answered_command_and_a_prefix_of_all(CrashMode mode, int seed)
     {
         RaftOptions options = SteppedLog.SmallSegments(snapshotEvery: 3);

@@ -8,12 +8,14 @@ public sealed class ClusterContractTests : MetadataLogContract
 }
 
 /// <summary>On five.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ClusterOfFiveContractTests : MetadataLogContract
 {
     protected override Task<IMetadataLogHarness> CreateHarnessAsync() => ClusterHarness.CreateAsync(new RaftOptions(), seed: 3, voters: 5);
 }
 
 /// <summary>The same with a snapshot every few entries, so that most starts begin with one and late members get one.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ClusterWithSnapshotsContractTests : MetadataLogContract
 {
     protected override Task<IMetadataLogHarness> CreateHarnessAsync() =>

@@ -38,6 +38,7 @@ public class ClusterTests
 
     /// <summary>Only the first node has the second topic. The other two would form a majority without it.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_older_copy_and_a_lagging_voter_wait_for_the_third_voter()
     {
         await using TestCluster cluster = await StartAsync();
@@ -64,6 +65,7 @@ public class ClusterTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task An_older_copy_does_not_vote_for_a_lagging_voter_that_has_not_restarted(bool isEmpty)
     {
         await using TestCluster cluster = await StartAsync();
@@ -80,6 +82,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_voter_without_its_log_waits_for_the_absent_voter_beyond_the_restart_wait()
     {
         await using TestCluster cluster = await StartAsync(options: new RaftOptions { RestartWait = TimeSpan.FromMilliseconds(500) });
@@ -94,6 +97,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_voter_that_has_not_restarted_learns_that_the_quorum_is_unconfirmed()
     {
         await using TestCluster cluster = await StartAsync(options: new RaftOptions { RestartWait = TimeSpan.FromSeconds(1) });
@@ -107,6 +111,7 @@ public class ClusterTests
 
     /// <summary>Two leaders of one term would write different entries that have the same index and term.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_unconfirmed_quorum_reuses_neither_the_term_nor_the_producer_ids_of_an_absent_leader()
     {
         await using TestCluster cluster = await StartAsync(options: new RaftOptions { RestartWait = TimeSpan.FromSeconds(1) });
@@ -205,6 +210,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Proposals_under_way_when_leaders_die_are_applied_exactly_once()
     {
         await using TestCluster cluster = await StartAsync();
@@ -312,6 +318,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_wiped_disk_under_the_old_name_is_not_counted_until_it_is_added_anew()
     {
         await using TestCluster cluster = await StartAsync(options: new RaftOptions { RequestTimeout = TimeSpan.FromSeconds(2) });
@@ -343,6 +350,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_voter_that_lost_its_vote_follows_and_does_not_count()
     {
         await using TestCluster cluster = await StartAsync(options: new RaftOptions { RequestTimeout = TimeSpan.FromSeconds(2) });
@@ -406,6 +414,7 @@ public class ClusterTests
 
     /// <summary>A test node does not query its peers before it opens its log, like a node whose query came just too early.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_voter_that_has_opened_its_log_learns_that_the_quorum_started_without_it()
     {
         await using TestCluster cluster = await StartAsync(options: new RaftOptions { RestartWait = TimeSpan.FromSeconds(1) });
@@ -423,6 +432,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Skipped_terms_tell_a_voter_to_distrust_its_commit_index_after_the_quorum_is_confirmed()
     {
         await using TestCluster cluster = await StartAsync(options: new RaftOptions { RestartWait = TimeSpan.FromSeconds(1) });
@@ -443,6 +453,7 @@ public class ClusterTests
     [InlineData(4, 0)]
     [InlineData(4, 1)]
     [InlineData(4, 30)]
+    [Trait("Speed", "Slow")]
     public async Task A_voter_that_has_applied_lost_entries_asks_for_a_restart_and_then_adopts_the_log_and_reports_the_loss(
         int snapshotEvery,
         int laterTopics
@@ -485,6 +496,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_voter_with_a_snapshot_that_missed_an_unconfirmed_start_reports_nothing_if_no_entry_is_lost()
     {
         await using TestCluster cluster = await StartAsync(

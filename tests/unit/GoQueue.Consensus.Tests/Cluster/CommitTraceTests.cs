@@ -19,6 +19,7 @@ public sealed class CommitTraceTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 2)]
+    [Trait("Speed", "Slow")]
     public async Task Nothing_is_decided_that_fewer_than_three_of_five_have_flushed(bool isDotNext, int seed)
     {
         CommitTrace trace = new(Voters);

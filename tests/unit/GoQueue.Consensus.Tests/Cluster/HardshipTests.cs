@@ -34,6 +34,7 @@ public class HardshipTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_voter_that_takes_everything_and_answers_nothing_holds_nobody_up()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3, options: null, Engine);

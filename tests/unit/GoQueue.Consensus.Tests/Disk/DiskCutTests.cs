@@ -125,6 +125,7 @@ public sealed class DiskCutTests
     [Theory]
     [InlineData(CrashMode.KeepAll)]
     [InlineData(CrashMode.DropUnflushed)]
+    [Trait("Speed", "Slow")]
     public void Entries_after_a_snapshot_that_had_no_room_are_kept(CrashMode mode)
     {
         int attempts = 0;

@@ -8,13 +8,11 @@ using static GoQueue.Consensus.Tests.Contract.MetadataCommands;
 namespace GoQueue.Consensus.Tests.DotNextEngine;
 
 /// <summary>Failures, members and snapshots, with DotNext.</summary>
-[Trait("Speed", "Slow")]
 public sealed class DotNextClusterTests : ClusterTests
 {
     private protected override OpenLog Engine => DotNextQuorum.Open;
 }
 
-[Trait("Speed", "Slow")]
 public sealed class DotNextHardshipTests : HardshipTests
 {
     private protected override OpenLog Engine => DotNextQuorum.Open;

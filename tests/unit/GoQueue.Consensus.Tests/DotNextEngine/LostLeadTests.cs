@@ -9,6 +9,7 @@ using static GoQueue.Consensus.Tests.Contract.MetadataCommands;
 namespace GoQueue.Consensus.Tests.DotNextEngine;
 
 /// <summary>DotNext gives up the lead whenever it likes, also between two steps of the loop.</summary>
+[Trait("Speed", "Slow")]
 public sealed class LostLeadTests
 {
     [Fact]

@@ -1,6 +1,7 @@
 using GoQueue.Consensus.Formation;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Testing;
 
 namespace GoQueue.Consensus.Tests.Formation;
 
@@ -8,7 +9,7 @@ namespace GoQueue.Consensus.Tests.Formation;
 /// Goal: whatever is lost, repeated, delayed, crashed or wiped, there are never two clusters; and once that stops, there is one, and
 /// everybody is part of it. Method: many seeds on <see cref="FormationNetwork"/>; a failing one is named.
 /// </summary>
-[Trait("Speed", "Slow")]
+[Trait("Speed", "Scaled")]
 public sealed class FormationRandomTests
 {
     private const int Seeds = 150;
@@ -24,7 +25,7 @@ public sealed class FormationRandomTests
 
     private static void Run(int seeds, bool wipes, bool byName)
     {
-        for (int seed = 0; seed < seeds; seed++)
+        for (int seed = 0; seed < Iterations.Of(seeds); seed++)
         {
             Random random = new(seed);
             int count = random.Next(2, 8);

@@ -2,10 +2,10 @@ using GoQueue.History.Checking;
 using GoQueue.History.Events;
 using GoQueue.History.Format;
 using GoQueue.History.Generation;
+using GoQueue.Testing;
 
 namespace GoQueue.History.Tests.Generation;
 
-[Trait("Speed", "Slow")]
 public sealed class ModelHistoryTests
 {
     /// <summary>
@@ -13,9 +13,10 @@ public sealed class ModelHistoryTests
     /// counted.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Scaled")]
     public void A_history_of_a_correct_broker_is_never_flagged()
     {
-        for (int seed = 0; seed < 150; seed++)
+        for (int seed = 0; seed < Iterations.Of(150); seed++)
         {
             ModelOptions options = new()
             {
@@ -46,6 +47,7 @@ public sealed class ModelHistoryTests
 
     /// <summary>Long enough for bounds on time (lateness, leases) to pass within the run.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_long_history_of_a_correct_broker_is_valid()
     {
         ModelOptions options = new()

@@ -1,4 +1,5 @@
 using GoQueue.History.Linearizability;
+using GoQueue.Testing;
 using static GoQueue.History.Linearizability.RegisterAction;
 
 namespace GoQueue.History.Tests.Linearizability;
@@ -10,11 +11,12 @@ public sealed class RegisterSearchTests
     /// which about half have an order.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Scaled")]
     public void The_search_agrees_with_trying_every_order()
     {
         Random random = new(4711);
         int linearizable = 0;
-        const int histories = 60_000;
+        int histories = Iterations.Of(60_000);
         for (int i = 0; i < histories; i++)
         {
             RegisterOperation[] operations = Draw(random);

@@ -2,12 +2,12 @@ using GoQueue.History.Checking;
 using GoQueue.History.Events;
 using GoQueue.History.Generation;
 using GoQueue.History.Mutation;
+using GoQueue.Testing;
 using Xunit.Abstractions;
 
 namespace GoQueue.History.Tests.Mutation;
 
 /// <summary>The checker against histories with one thing wrong: a checker that has never failed a broken history proves nothing.</summary>
-[Trait("Speed", "Slow")]
 public sealed class MutationScoreTests(ITestOutputHelper output)
 {
     private const int Histories = 12;
@@ -35,12 +35,14 @@ public sealed class MutationScoreTests(ITestOutputHelper output)
     /// </summary>
     [Theory]
     [MemberData(nameof(AllKinds))]
+    [Trait("Speed", "Scaled")]
     public void Every_observable_change_is_detected(MutationKind kind)
     {
+        int histories = Math.Max(2, Iterations.Of(Histories));
         int made = 0;
         int detected = 0;
         List<string> missed = [];
-        for (int seed = 0; seed < Histories; seed++)
+        for (int seed = 0; seed < histories; seed++)
         {
             ModelOptions options = new()
             {
@@ -72,6 +74,6 @@ public sealed class MutationScoreTests(ITestOutputHelper output)
 
         output.WriteLine($"{kind}: {detected} of {made}");
         Assert.True(missed.Count == 0, string.Join(Environment.NewLine, missed));
-        Assert.True(made >= Histories / 2, $"only {made} of {Histories} histories had a place for it");
+        Assert.True(made >= histories / 2, $"only {made} of {histories} histories had a place for it");
     }
 }

@@ -2,12 +2,13 @@ using GoQueue.Core;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Topics;
+using GoQueue.Testing;
 using static GoQueue.Metadata.Tests.Cluster.TestCluster;
 
 namespace GoQueue.Metadata.Tests.Cluster;
 
 /// <summary>The rules together: random runs of the model, and random commands against what always holds.</summary>
-[Trait("Speed", "Slow")]
+[Trait("Speed", "Scaled")]
 public sealed class ReplicationModelTests
 {
     /// <summary>
@@ -18,7 +19,7 @@ public sealed class ReplicationModelTests
     {
         int acknowledged = 0;
         int inconclusive = 0;
-        for (int seed = 0; seed < 250; seed++)
+        for (int seed = 0; seed < Iterations.Of(250); seed++)
         {
             ReplicationModel model = new(seed, TopicFlushMode.Flush);
             for (int step = 0; step < 2000; step++)
@@ -32,14 +33,14 @@ public sealed class ReplicationModelTests
             acknowledged += model.Acknowledged;
         }
 
-        Assert.InRange(acknowledged, 3000, int.MaxValue); // the runs did something
+        Assert.InRange(acknowledged, Iterations.Of(3000), int.MaxValue); // the runs did something
         Assert.InRange(inconclusive, 0, 2); // diverged logs that an older copy could also explain (docs/adr/0070)
     }
 
     [Fact]
     public void L7_an_older_copy_of_one_disk_loses_nothing()
     {
-        for (int seed = 0; seed < 250; seed++)
+        for (int seed = 0; seed < Iterations.Of(250); seed++)
         {
             ReplicationModel model = new(seed, TopicFlushMode.Flush, hasBadDisk: true);
             for (int step = 0; step < 2000; step++)
@@ -53,6 +54,7 @@ public sealed class ReplicationModelTests
 
     /// <summary>Without flushing, what is lost was lost with the last replica that had it, and that is on record.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public void L6_without_flushing_a_loss_is_always_on_record()
     {
         int losses = 0;

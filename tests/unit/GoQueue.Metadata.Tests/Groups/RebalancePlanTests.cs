@@ -4,6 +4,7 @@ using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Groups.Assigning;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Topics;
+using GoQueue.Testing;
 using static GoQueue.Metadata.Tests.Sample;
 
 namespace GoQueue.Metadata.Tests.Groups;
@@ -146,9 +147,10 @@ public sealed class RebalancePlanTests
     [InlineData(Assignor.Sticky)]
     [InlineData(Assignor.Range)]
     [InlineData(Assignor.RoundRobin)]
+    [Trait("Speed", "Scaled")]
     public void A_partition_never_has_two_owners_and_everything_settles(Assignor assignor)
     {
-        for (int seed = 1; seed <= 30; seed++)
+        for (int seed = 1; seed <= Iterations.Of(30); seed++)
         {
             RebalancePlanTests run = new();
             run.RunHistory(assignor, new Random(seed));

@@ -1,19 +1,20 @@
 using GoQueue.Core;
+using GoQueue.Testing;
 using Xunit.Sdk;
 
 namespace GoQueue.Replication.Tests.Randomised;
 
-[Trait("Speed", "Slow")]
 public sealed class ReplicationModelTests
 {
     private const int Steps = 1500;
 
     [Fact]
+    [Trait("Speed", "Scaled")]
     public void Invariants_a_to_d_hold_under_crashes_losses_and_failovers()
     {
         int acknowledged = 0;
         int truncations = 0;
-        for (int seed = 0; seed < 120; seed++)
+        for (int seed = 0; seed < Iterations.Of(120); seed++)
         {
             ReplicationModel model = new(seed);
             Replay(seed, model, () =>
@@ -25,8 +26,8 @@ public sealed class ReplicationModelTests
             truncations += model.Truncations;
         }
 
-        Assert.True(acknowledged > 2_000, $"the model does little: {acknowledged} acknowledged");
-        Assert.True(truncations > 20, $"logs hardly diverge in the model: {truncations} truncations");
+        Assert.True(acknowledged > Iterations.Of(2_000), $"the model does little: {acknowledged} acknowledged");
+        Assert.True(truncations > Iterations.Of(20), $"logs hardly diverge in the model: {truncations} truncations");
     }
 
     [Fact]
@@ -57,6 +58,7 @@ public sealed class ReplicationModelTests
     [InlineData(DeliberateBugs.CountStaleBrokerEpoch, false)]
     [InlineData(DeliberateBugs.TellOwnStart, false)]
     [InlineData(DeliberateBugs.OneRoundOfEpochTruncation, true)]
+    [Trait("Speed", "Slow")]
     public void A_planted_bug_is_found(DeliberateBugs bug, bool isUnclean)
     {
         for (int seed = 0; seed < 1000; seed++)

@@ -79,6 +79,7 @@ public sealed class AccessMatrixTests(TenantCluster cluster) : IClassFixture<Ten
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Each_role_may_make_exactly_the_calls_that_its_entry_allows()
     {
         await ForEachCallAsync(async call =>
@@ -117,6 +118,7 @@ public sealed class AccessMatrixTests(TenantCluster cluster) : IClassFixture<Ten
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task No_call_changes_or_reveals_the_resources_of_another_tenant()
     {
         await ForEachCallAsync(async call =>

@@ -8,6 +8,7 @@ namespace GoQueue.Server.Tests.Access.Matrix;
 /// Sends every call of the access matrix as callers that have broad roles but are denied one kind of resource, and searches each response
 /// for the denied names. A new call is covered as soon as it has its entry in the matrix.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class CanaryTests(TenantCluster cluster) : IClassFixture<TenantCluster>
 {
     private static readonly Call[] All = [.. KafkaCalls.All, .. RestCalls.All, .. GrpcCalls.All, .. SqsCalls.All];
