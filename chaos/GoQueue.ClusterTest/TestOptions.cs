@@ -15,7 +15,7 @@ internal sealed record TestOptions
           list          the names of the scenarios
 
           --bin         folder with goqueue-server and goqueue
-          --short true  only the scenarios of `make test`
+          --short true  only the scenarios of `make acceptance`
           --only A,B    only these scenarios, or figures
           --runs N      of failover, and of the scenarios decisions-...; default 20
           --behind-mib  how far a follower falls behind; default 256
