@@ -12,6 +12,7 @@ using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Storage.Directories;
+using GoQueue.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker;
@@ -57,6 +58,8 @@ public sealed record BrokerEnvironment
     public required ILogger Logger { get; init; }
 
     public required BrokerMetrics Metrics { get; init; }
+
+    internal TaskObserver Tasks => new(Logger, Metrics.TaskFailures);
 
     /// <summary>The node's combined memory limit for buffers and caches. Unlimited by default.</summary>
     public MemoryBudget Memory { get; init; } = MemoryBudget.Unlimited;

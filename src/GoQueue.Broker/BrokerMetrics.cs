@@ -86,6 +86,8 @@ public sealed class BrokerMetrics : IDisposable
 
     internal MonitoringMetrics Monitoring { get; }
 
+    internal Counter<long> TaskFailures { get; }
+
     public BrokerMetrics(IMeterFactory meters)
     {
         meter = meters.Create(MeterName);
@@ -97,6 +99,7 @@ public sealed class BrokerMetrics : IDisposable
         Schemas = new SchemaMetrics(meters);
         Quotas = new QuotaMetrics(meters);
         Monitoring = new MonitoringMetrics(meter);
+        TaskFailures = meter.CreateCounter<long>("goqueue.task.failures", null, "Background tasks of the broker that threw an exception.");
         publishedMessages = meter.CreateCounter<long>("goqueue.producer.messages", null, "Messages appended to partitions.");
         publishedBatches = meter.CreateCounter<long>("goqueue.producer.batches", null, "Record batches appended to partitions.");
         rejections = meter.CreateCounter<long>("goqueue.producer.refusals", null, "Rejected publishes, by error code.");
@@ -206,6 +209,7 @@ public sealed class BrokerMetrics : IDisposable
             appendedBytes,
             fetchedBytes,
             fetches,
+            TaskFailures,
             failures,
             scrubbedBytes,
             scrubDamage,

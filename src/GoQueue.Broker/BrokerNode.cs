@@ -47,7 +47,7 @@ public sealed class BrokerNode : IAsyncDisposable
         journal = environment.Journal!;
         staging = new RestoreStaging(directory, environment, metadata);
         Services = new BrokerServices(options, environment, metadata, partitions, staging, traces);
-        background = new BackgroundWork(environment.Time, environment.Logger, stopping.Token);
+        background = new BackgroundWork(environment.Time, environment.Logger, environment.Tasks, stopping.Token);
         Services.StartLoops(background);
         background.Start("listing the replicas", token => partitions.Inventory.RunAsync(partitions, token));
         Inspector = new ReplicaInspector(options.Node, partitions, metadata);

@@ -1,4 +1,6 @@
 using GoQueue.Core.Scheduling;
+using GoQueue.Threading;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace GoQueue.Broker;
 
@@ -21,7 +23,9 @@ internal static class SemaphoreExtensions
         }
         catch (OperationCanceledException)
         {
-            _ = ReleaseAfterAsync(entering, semaphore);
+            // Only tests have a synchronization context, and they need no log.
+            TaskObserver tasks = new(NullLogger.Instance, failures: null);
+            tasks.Observe(ReleaseAfterAsync(entering, semaphore), "releasing a semaphore");
             throw;
         }
     }

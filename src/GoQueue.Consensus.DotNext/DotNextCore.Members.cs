@@ -223,7 +223,7 @@ internal sealed partial class DotNextCore
         if (!isInStandby && cluster is not null)
         {
             isInStandby = true;
-            _ = EnterStandbyAsync(cluster);
+            environment.Tasks.Observe(EnterStandbyAsync(cluster), "entering standby mode");
         }
     }
 

@@ -96,6 +96,7 @@ internal sealed class LostEntries(RecoveredRaft recovered, RestartGate gate, Raf
         doubtedThrough = Math.Min(doubtedThrough, first - 1);
         OffsetRange entries = new(new Offset(first), new Offset(last + 1));
         reporting = RecordAsync(reporting, new RecordLossCommand(default, environment.Node, entries));
+        environment.Tasks.Observe(reporting, "reporting lost metadata entries");
     }
 
     /// <summary>Records the loss as a cluster event. The image is current afterwards, so it shows which topics are lost.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
+using GoQueue.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Consensus;
@@ -32,6 +33,8 @@ public sealed record RaftEnvironment
     public required int Seed { get; init; }
 
     public required ILogger Logger { get; init; }
+
+    internal TaskObserver Tasks => new(Logger, failures: null);
 
     /// <summary>Null for no metrics.</summary>
     public required IMeterFactory? Meters { get; init; }

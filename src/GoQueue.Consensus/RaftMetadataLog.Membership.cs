@@ -72,7 +72,8 @@ public sealed partial class RaftMetadataLog
             else if (core.Leader is { } leader && leader != self && environment.Peers is { } peers && turnTime >= retryAdminAt)
             {
                 request.State = AdminState.Forwarded;
-                _ = ForwardAdminAsync(peers, leader.Node, request, TimeSpan.FromTicks(Math.Max(1, (request.Deadline - turnTime).Ticks)));
+                TimeSpan timeout = TimeSpan.FromTicks(Math.Max(1, (request.Deadline - turnTime).Ticks));
+                environment.Tasks.Observe(ForwardAdminAsync(peers, leader.Node, request, timeout), "forwarding a quorum change");
             }
         }
     }

@@ -95,12 +95,9 @@ public sealed partial class RaftMetadataLog
             }
 
             forwards++;
-            _ = ForwardAsync(
-                peers,
-                leader.Node,
-                PeerCalls.WriteProposals(WrapGroup()),
-                [.. group.Select(proposal => (proposal, proposal.Attempts))]
-            );
+            SharedBuffer payload = PeerCalls.WriteProposals(WrapGroup());
+            List<(Proposal, int)> batch = [.. group.Select(proposal => (proposal, proposal.Attempts))];
+            environment.Tasks.Observe(ForwardAsync(peers, leader.Node, payload, batch), "forwarding proposals");
             return waiting.Count == 0 || forwards >= MaxForwards;
         }
 

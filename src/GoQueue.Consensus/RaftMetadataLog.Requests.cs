@@ -87,7 +87,7 @@ public sealed partial class RaftMetadataLog
         {
             // One read-index request covers all waiting reads. Later reads must wait for the next request.
             isReadIndexInFlight = true;
-            _ = RequestReadIndexAsync(peers, leader.Node, readsWaiting);
+            environment.Tasks.Observe(RequestReadIndexAsync(peers, leader.Node, readsWaiting), "requesting a read index");
             readsWaiting = [];
         }
     }

@@ -93,6 +93,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
         {
             peers.OnCall(PeerMessageKind.QuorumRestart, (call, _) => new(Respond(peers, call.From, call.Payload.Span)));
             running = RunAsync(peers);
+            environment.Tasks.Observe(running, "waiting for voters");
         }
     }
 
@@ -180,6 +181,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
                 unconfirmedAt = environment.Time.GetTimestamp();
                 Volatile.Write(ref firstUnusedTerm, facts().Term + TermGap.Size);
                 confirming = ConfirmAsync(peers);
+                environment.Tasks.Observe(confirming, "confirming the metadata log");
             }
         }
     }

@@ -38,14 +38,17 @@ internal sealed class LeaderServices
         Coordinator = new TransactionCoordinator(options.Transactions, environment, metadata);
 
         // The router depends on these services, so they look it up on use.
-        DeadLetters = new DeadLetters(metadata, topics, Coordinator, () => Routes!, environment.Time) { OverQuota = OverQuota };
+        DeadLetters = new DeadLetters(metadata, topics, Coordinator, () => Routes!, environment.Time, environment.Tasks)
+        {
+            OverQuota = OverQuota,
+        };
         SplitParents parents = new(metadata, () => Routes!, () => Positions!);
         PoisonIsolation poison = new(metadata, () => Routes!);
         GroupTopics groupTopics = new(metadata, environment, partitions, (partition, group) =>
             Deliveries?.IsLoaded(partition, group) is true
         );
         PermitCoordinator permits = new(metadata, environment, () => Routes, groupTopics);
-        DeliveryNotices notices = new(options.Node, environment.Peers);
+        DeliveryNotices notices = new(options.Node, environment.Peers, environment.Tasks);
         DeliveryServices = new DeliveryServices(metadata, environment, DeadLetters, parents, poison, permits, notices, replica);
         Deliveries = new DeliveryTable(DeliveryServices, new CursorLimit(environment, metadata, partitions));
         new DeliveryOperations(Deliveries, DeliveryServices).AddOperations(Operations);
@@ -58,7 +61,7 @@ internal sealed class LeaderServices
         movedIds.AddOperations(Operations);
         ScheduleTable schedules = new(corrected, Due, schemas, OverQuota, movedIds);
         schedules.AddOperations(Operations);
-        Due.Mover = new ScheduleMover(metadata, partitions, schedules.Recurring, () => Routes!, corrected.Time);
+        Due.Mover = new ScheduleMover(metadata, partitions, schedules.Recurring, () => Routes!, corrected.Time, environment.Tasks);
         new PurgeTable(Deliveries, new DelayedPurges(schedules, corrected, replica), metadata, environment.Time).AddOperations(Operations);
         new JobTable(Deliveries, DeliveryServices, new DelayedJobs(Due, corrected)).AddOperations(Operations);
         DeadJobs.AddOperation(Operations, metadata);
@@ -68,7 +71,7 @@ internal sealed class LeaderServices
         Transactions = new TransactionTable(Coordinator, environment, Deliveries, schedules, replica, quota);
         Transactions.AddOperations(Operations);
 
-        Offsets = new OffsetLog(metadata);
+        Offsets = new OffsetLog(metadata, environment.Tasks);
         new StoredOffsetTable(environment, metadata, Offsets, Operations).AddOperations();
         PartitionRequests.AddOperations(Operations);
         BackupRequests.AddOperations(Operations, environment, metadata);

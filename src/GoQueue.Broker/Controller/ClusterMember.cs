@@ -212,6 +212,7 @@ public sealed class ClusterMember
             catch (Exception failure)
             {
                 Log.MembershipFailed(environment.Logger, failure, part);
+                environment.Tasks.Count(failure, part);
             }
 
             try

@@ -24,6 +24,7 @@ internal sealed partial class ControllerLoop
         if (QuorumPolicy.Next(status, view, incarnations, options.FenceAfter) is { } step)
         {
             quorumStep = RunStepAsync(step, cancellationToken);
+            environment.Tasks.Observe(quorumStep, "changing the quorum");
         }
     }
 

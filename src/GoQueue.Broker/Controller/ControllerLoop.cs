@@ -251,6 +251,7 @@ internal sealed partial class ControllerLoop
         bool mustSkipEpochs = unconfirmed is not null;
         comparedAt = Now;
         comparing = ElectAsync([.. leaderless]);
+        environment.Tasks.Observe(comparing, "electing partition leaders");
         leaderless.Clear();
 
         async Task ElectAsync(TopicId[] topics)

@@ -135,6 +135,7 @@ internal sealed class DuePartition(
         leadership = partition.LeadingEpoch;
         isWorking = true;
         working = WorkAndWakeAsync(leadership);
+        environment.Tasks.Observe(working, "delivering delayed messages");
         return ScheduleView.Never;
     }
 

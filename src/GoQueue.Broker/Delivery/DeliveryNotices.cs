@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery;
 
@@ -13,13 +14,15 @@ internal sealed class DeliveryNotices
     private const int MaxPerMessage = 4096;
 
     private readonly IPeerTransport? peers;
+    private readonly TaskObserver tasks;
     private readonly Lock gate = new();
     private SortedDictionary<NodeId, List<DeliveryNotice>>? queued; // not null while a flush is scheduled
 
-    public DeliveryNotices(NodeId self, IPeerTransport? peers)
+    public DeliveryNotices(NodeId self, IPeerTransport? peers, TaskObserver tasks)
     {
         Self = self;
         this.peers = peers;
+        this.tasks = tasks;
         peers?.OnMessage(PeerMessageKind.DeliveryNotices, message =>
             Array.ForEach(DeliveryNotice.Read(message.Payload.Span) ?? [], Receive)
         );
@@ -56,7 +59,7 @@ internal sealed class DeliveryNotices
 
         if (isFirst)
         {
-            _ = FlushAsync();
+            tasks.Observe(FlushAsync(), "sending delivery notices");
         }
     }
 

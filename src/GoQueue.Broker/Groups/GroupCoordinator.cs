@@ -180,6 +180,7 @@ internal sealed class GroupCoordinator(
         if (due.Count > 0)
         {
             proposing = ProposeAsync(image, due, cancellationToken);
+            environment.Tasks.Observe(proposing, "proposing group changes");
         }
 
         return pause;

@@ -579,6 +579,7 @@ public sealed partial class GroupMembership
             catch (Exception failure)
             {
                 Log.CoordinatingFailed(environment.Logger, failure);
+                environment.Tasks.Count(failure, "coordinating groups");
                 await Task.Delay(RestartBackoff, environment.Time, CancellationToken.None);
             }
         }

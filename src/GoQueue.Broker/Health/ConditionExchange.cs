@@ -3,6 +3,7 @@ using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Health;
 
@@ -16,15 +17,17 @@ internal sealed class ConditionExchange
 
     private readonly IPeerTransport peers;
     private readonly TimeProvider time;
+    private readonly TaskObserver tasks;
     private readonly Lock gate = new();
     private readonly SortedDictionary<NodeId, (NodeCondition Condition, long At)> received = [];
     private readonly SortedDictionary<NodeId, Task> calls = [];
     private volatile NodeCondition own = NodeCondition.Sound;
 
-    public ConditionExchange(IPeerTransport peers, TimeProvider time)
+    public ConditionExchange(IPeerTransport peers, TimeProvider time, TaskObserver tasks)
     {
         this.peers = peers;
         this.time = time;
+        this.tasks = tasks;
         peers.OnCall(PeerMessageKind.NodeCondition, (call, _) =>
         {
             Receive(call.From, call.Payload.Span);
@@ -65,6 +68,7 @@ internal sealed class ConditionExchange
             if (broker.Node != peers.Self && image.Level >= FormatLevel.Three && calls.GetValueOrDefault(broker.Node)?.IsCompleted != false)
             {
                 calls[broker.Node] = CallAsync(broker.Node);
+                tasks.Observe(calls[broker.Node], "exchanging node health");
             }
         }
     }

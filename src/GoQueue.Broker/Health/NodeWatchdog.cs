@@ -80,7 +80,7 @@ internal sealed class NodeWatchdog
             && !options.Replica.Has(DeliberateBugs.IgnoreStalledDisk)
                 ? new DiskProbe(data, prober, environment.Time, Tick)
                 : null;
-        exchange = new ConditionExchange(peers, environment.Time);
+        exchange = new ConditionExchange(peers, environment.Time, environment.Tasks);
         peers.OnLinkChange(LinkChanged);
     }
 

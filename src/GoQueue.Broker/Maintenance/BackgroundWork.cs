@@ -1,10 +1,11 @@
 using GoQueue.Core.Scheduling;
+using GoQueue.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker.Maintenance;
 
 /// <summary>Runs and tracks the broker's background tasks.</summary>
-internal sealed class BackgroundWork(TimeProvider time, ILogger logger, CancellationToken stopping)
+internal sealed class BackgroundWork(TimeProvider time, ILogger logger, TaskObserver tasks, CancellationToken stopping)
 {
     private static readonly TimeSpan BetweenFailures = TimeSpan.FromSeconds(1);
 
@@ -68,6 +69,7 @@ internal sealed class BackgroundWork(TimeProvider time, ILogger logger, Cancella
             catch (Exception failure)
             {
                 Log.WorkFailed(logger, failure, name);
+                tasks.Count(failure, name);
                 TaskCompletionSource backoff = new();
                 await backoff.CompletedAsync(BetweenFailures, time, stopping);
             }

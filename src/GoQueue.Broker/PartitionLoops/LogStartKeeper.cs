@@ -190,7 +190,7 @@ internal sealed class LogStartKeeper(
         loop.ApplyEffects(loop.Synchronized.Promise(start));
         if (loop.Status.Role == ReplicaRole.Leader)
         {
-            DeletedStateRecords.MoveOffsets(replication.Metadata, loop.Partition, start, HasNoMessages);
+            DeletedStateRecords.MoveOffsets(replication.Metadata, environment.Tasks, loop.Partition, start, HasNoMessages);
         }
     }
 

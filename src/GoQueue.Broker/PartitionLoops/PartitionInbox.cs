@@ -1,6 +1,7 @@
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.PartitionLoops;
 
@@ -8,7 +9,7 @@ namespace GoQueue.Broker.PartitionLoops;
 /// A partition's bounded, thread-safe queue of publishes and commands. Commands run before publishes. At most one turn is scheduled at a
 /// time, so turns never overlap. Excess publishes are rejected.
 /// </summary>
-internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurnScheduler scheduler, TimeProvider time)
+internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurnScheduler scheduler, TimeProvider time, TaskObserver tasks)
 {
     /// <summary>Lingering ends at this size, which justifies its own write, fsync and replication round trip.</summary>
     private const int MaxLingeringBytes = 64 << 10;
@@ -62,7 +63,7 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
             if (!isDue && !isLingering)
             {
                 isLingering = true;
-                _ = LingerAsync();
+                tasks.Observe(LingerAsync(), "lingering for publishes");
             }
 
             if (isTurnScheduled || !isDue)

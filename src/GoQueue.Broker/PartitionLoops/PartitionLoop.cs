@@ -104,7 +104,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         LeaderRetention retention = new(partition, partitionLog, fold, replication.Metadata, environment);
         Retention = retention;
         Synchronized = new SynchronizedReplica(partition, replica, new LogEpochs(partitionLog), end => fold.Transactions.Stable.At(end));
-        inbox = new PartitionInbox(partition, this, environment.Committers, environment.Time);
+        inbox = new PartitionInbox(partition, this, environment.Committers, environment.Time, environment.Tasks);
         Reader = new Reader(partition, partitionLog, fold, Synchronized, Listeners, inbox, replication.Proofs, environment);
         Maintenance = new LogMaintenance(partition, partitionLog, fold, retention, Synchronized, inbox, environment);
         closers = environment.Openers ?? environment.Committers;

@@ -1,6 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Offsets;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Positions;
 
@@ -11,7 +12,13 @@ namespace GoQueue.Broker.Positions;
 internal static class DeletedStateRecords
 {
     /// <summary>Call on the partition loop. Does not wait for the metadata log, and ignores its failures.</summary>
-    public static void MoveOffsets(IMetadataLog metadata, TopicPartition partition, Offset start, Func<OffsetRange, bool> hasNoMessages)
+    public static void MoveOffsets(
+        IMetadataLog metadata,
+        TaskObserver tasks,
+        TopicPartition partition,
+        Offset start,
+        Func<OffsetRange, bool> hasNoMessages
+    )
     {
         OffsetRegistry offsets = metadata.Image.Offsets;
         OffsetChange[] changes =
@@ -26,8 +33,8 @@ internal static class DeletedStateRecords
         ];
         if (changes.Length > 0)
         {
-            OffsetLog log = new(metadata);
-            Array.ForEach(changes, change => _ = log.ApplyAsync(change));
+            OffsetLog log = new(metadata, tasks);
+            Array.ForEach(changes, change => tasks.Observe(log.ApplyAsync(change), "moving a committed offset"));
         }
     }
 }

@@ -3,11 +3,12 @@ using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Offsets;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Positions;
 
 /// <summary>Batches this node's concurrent offset changes into one metadata command, so that they share one fsync.</summary>
-internal sealed class OffsetLog(IMetadataLog metadata)
+internal sealed class OffsetLog(IMetadataLog metadata, TaskObserver tasks)
 {
     /// <summary>The limit on queued changes; further changes fail with Overloaded.</summary>
     private const long MaxQueuedBytes = 16L * AlterOffsetsCommand.MaxBytes;
@@ -43,7 +44,7 @@ internal sealed class OffsetLog(IMetadataLog metadata)
             isProposing = true;
         }
 
-        _ = DrainAsync();
+        tasks.Observe(DrainAsync(), "committing offsets");
         return queued.Completion.Task;
     }
 

@@ -69,6 +69,7 @@ internal sealed class BrokerReplication
             );
             segmentTransfers = new SegmentTransfers(options.Replication, environment, peers, Throttle, this);
             ticking = TickAsync(table, stopping.Token);
+            environment.Tasks.Observe(ticking, "running the replication timer");
         }
     }
 

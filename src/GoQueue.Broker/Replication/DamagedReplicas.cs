@@ -66,6 +66,7 @@ internal sealed class DamagedReplicas(
         if (changes.Count > 0)
         {
             working = RebuildAsync(table, changes);
+            environment.Tasks.Observe(working, "rebuilding corrupt replicas");
         }
     }
 

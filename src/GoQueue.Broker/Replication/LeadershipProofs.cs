@@ -38,6 +38,7 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
                 {
                     isReading = true;
                     reading = ReadAsync();
+                    environment.Tasks.Observe(reading, "confirming leadership");
                 }
 
                 return;

@@ -105,6 +105,7 @@ internal sealed class LossReports(NodeId self, ReplicationOptions options, Broke
             if (working.IsCompleted)
             {
                 working = WorkAsync();
+                environment.Tasks.Observe(working, "reporting lost records");
             }
         }
     }

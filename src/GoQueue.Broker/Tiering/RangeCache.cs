@@ -1,6 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Core.Tiering;
 using GoQueue.Storage.Tiering;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Tiering;
 
@@ -8,7 +9,14 @@ namespace GoQueue.Broker.Tiering;
 /// A node's LRU cache of footers, chunks and slices. Concurrent requests share one download, and failures are not cached. Unread
 /// prefetched chunks may fill half of the cache and are not evicted, so that many readers slow down instead of thrashing. Thread-safe.
 /// </summary>
-internal sealed class RangeCache(RangeStore store, long maxBytes, MemoryBudget memory, TimeProvider time, CancellationToken stopping)
+internal sealed class RangeCache(
+    RangeStore store,
+    long maxBytes,
+    MemoryBudget memory,
+    TimeProvider time,
+    TaskObserver tasks,
+    CancellationToken stopping
+)
 {
     private const int FooterIndex = -1;
     private const int MaxDownloads = 256;
@@ -25,6 +33,8 @@ internal sealed class RangeCache(RangeStore store, long maxBytes, MemoryBudget m
     private long sizeBytes;
     private long unreadBytes;
     private int downloads;
+
+    public TaskObserver Tasks => tasks;
 
     public long SizeBytes => Volatile.Read(ref sizeBytes);
 
@@ -148,7 +158,7 @@ internal sealed class RangeCache(RangeStore store, long maxBytes, MemoryBudget m
             Use(entry, readAhead);
         }
 
-        _ = LoadAsync(entry, chunk);
+        tasks.Observe(LoadAsync(entry, chunk), "loading from the object store");
         return entry;
     }
 

@@ -43,7 +43,8 @@ internal sealed class RangeReader(RangeCache cache, TopicPartition partition, Ti
             }
         }
 
-        Action<int> readAhead = last => _ = ReadAheadAsync(range, chunk, Math.Clamp(2 * last, 1, MaxReadAhead));
+        Action<int> readAhead = last =>
+            cache.Tasks.Observe(ReadAheadAsync(range, chunk, Math.Clamp(2 * last, 1, MaxReadAhead)), "reading ahead");
         if (!(await cache.ChunkAsync(partition, range, chunk, isCrowded ? null : readAhead)).TryGet(out SharedBuffer? bytes, out error))
         {
             return error;
@@ -164,7 +165,8 @@ internal sealed class RangeReader(RangeCache cache, TopicPartition partition, Ti
         int position = current.Position + current.Length;
         for (int left = readAhead; left > 0; position = 0)
         {
-            _ = PrefetchAsync(range, position, left, readAhead); // the footers of several ranges load concurrently
+            // The footers of several ranges load concurrently.
+            cache.Tasks.Observe(PrefetchAsync(range, position, left, readAhead), "prefetching a range");
             left -= (range.DataBytes - position + RangeBuilder.ChunkBytes - 1) / RangeBuilder.ChunkBytes;
             if (left <= 0 || range.End >= manifest.End || await FindAsync(range.End) is not { IsOk: true } next)
             {

@@ -37,6 +37,7 @@ internal sealed class TieredStorage
             Math.Min(options.CacheBytes, environment.Memory.MaxBytes / 4),
             environment.Memory,
             time,
+            environment.Tasks,
             stopping.Token
         );
         uploader = new RangeUploader(this, options, environment);
@@ -273,7 +274,7 @@ internal sealed class TieredStorage
         }
         catch (TimeoutException)
         {
-            _ = DiscardAsync(read);
+            environment.Tasks.Observe(DiscardAsync(read), "discarding a late read");
             return RangeStore.Unavailable($"the object store did not respond within {(long)timeout.TotalMilliseconds} ms");
         }
     }

@@ -2,13 +2,14 @@ using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
 /// Batches the transaction markers for one partition. Markers queued while a request is in flight share the next request.
 /// </summary>
-internal sealed class MarkerBatcher(TopicPartition partition, IPartitionRoutes routes, CancellationToken stopping)
+internal sealed class MarkerBatcher(TopicPartition partition, IPartitionRoutes routes, TaskObserver tasks, CancellationToken stopping)
 {
     private const int MaxBatchSize = 1000;
 
@@ -37,7 +38,7 @@ internal sealed class MarkerBatcher(TopicPartition partition, IPartitionRoutes r
             isSending = true;
         }
 
-        _ = SendAllAsync();
+        tasks.Observe(SendAllAsync(), "sending transaction markers");
         return mine.Completion.Task;
     }
 
@@ -54,6 +55,7 @@ internal sealed class MarkerBatcher(TopicPartition partition, IPartitionRoutes r
             }
             catch (Exception failure)
             {
+                tasks.Report(failure, "sending transaction markers");
                 batch.Completion.SetResult(
                     new Error(failure is OperationCanceledException ? ErrorCode.ShuttingDown : ErrorCode.Internal, failure.Message)
                 );

@@ -45,6 +45,7 @@ internal sealed class OrphanedTransactions(
         // sorted for deterministic simulation
         PartitionLoop[] due = [.. partitions.Loops.Where(IsDue).OrderBy(static loop => loop.Partition)];
         checking = CheckAllAsync(due, cancellationToken);
+        environment.Tasks.Observe(checking, "checking for orphaned transactions");
     }
 
     private bool IsDue(PartitionLoop loop) =>

@@ -2,6 +2,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Transactions;
 
@@ -9,7 +10,13 @@ namespace GoQueue.Broker.Transactions;
 /// A transaction's registration at one partition leader. Queues writes in order until the coordinator accepts the partition. A write that
 /// bypassed the registration could open a transaction that never gets a marker (docs/rules.md T4).
 /// </summary>
-internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch leadership, TimeSpan began, TransactionStorageQuota quota)
+internal sealed class Registration(
+    ProducerIdentity transaction,
+    LeaderEpoch leadership,
+    TimeSpan began,
+    TransactionStorageQuota quota,
+    TaskObserver tasks
+)
 {
     private const int MaxWaiting = 1000;
 
@@ -97,7 +104,7 @@ internal sealed class Registration(ProducerIdentity transaction, LeaderEpoch lea
             rejection = error;
             while (waiting.TryDequeue(out (PublishRequest Request, TaskCompletionSource<PublishReceipt> Answer) one))
             {
-                _ = CompleteAsync(PublishNow(partition, one.Request), one.Answer);
+                tasks.Observe(CompleteAsync(PublishNow(partition, one.Request), one.Answer), "publishing a transactional batch");
             }
 
             isDone = true;

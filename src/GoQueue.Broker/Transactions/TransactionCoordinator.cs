@@ -32,7 +32,7 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
         this.options = options;
         this.environment = environment;
         this.metadata = metadata;
-        log = new TransactionLog(metadata, environment.Time, environment.IsMachineBusy);
+        log = new TransactionLog(metadata, environment.Time, environment.IsMachineBusy, environment.Tasks);
     }
 
     private TimeProvider Time => environment.Time;
@@ -44,8 +44,9 @@ internal sealed class TransactionCoordinator : ITransactionRequests, ITransactio
     /// <summary>Enables marker writing, which needs the routes, and starts monitoring this node's transactional ids.</summary>
     public void Start(NodeId self, IPartitionRoutes routes)
     {
-        markers = new TransactionMarkers(metadata, log, routes, Time, stopping.Token);
+        markers = new TransactionMarkers(metadata, log, routes, Time, environment.Tasks, stopping.Token);
         keeping = new TransactionKeeper(self, options, environment, metadata, log, markers).RunAsync(stopping.Token);
+        environment.Tasks.Observe(keeping, "timing out transactions");
     }
 
     public async ValueTask<Result<TransactionImage>> BeginAsync(BeginRequest request, CancellationToken cancellationToken)

@@ -62,7 +62,10 @@ internal sealed class TransactionKeeper(
             now.Add((transaction.Current, transaction.State), since);
             if (IsDue(transaction, since) && IsMine(image, transaction))
             {
-                _ = transaction.IsEnding ? markers.WriteAsync(transaction) : AbortAsync(transaction);
+                environment.Tasks.Observe(
+                    transaction.IsEnding ? markers.WriteAsync(transaction) : AbortAsync(transaction),
+                    "ending a transaction"
+                );
             }
         }
 
@@ -165,7 +168,10 @@ internal sealed class TransactionKeeper(
             environment.Metrics.Transactions.Ended(TransactionEnd.TimedOut, TimeSpan.Zero);
         }
 
-        _ = ended.Value.IsEnding ? markers.WriteAsync(ended.Value) : Task.CompletedTask;
+        if (ended.Value.IsEnding)
+        {
+            environment.Tasks.Observe(markers.WriteAsync(ended.Value), "writing transaction markers");
+        }
     }
 
     /// <summary>Returns true for the dead-lettering id of a permanently deleted partition, which is never used again.</summary>
@@ -181,7 +187,8 @@ internal sealed class TransactionKeeper(
         {
             if (IsMine(image, idle))
             {
-                _ = log.ApplyAsync(new TransactionChange.Expire(idle.Current)); // rejected if the id was used meanwhile
+                // The change is rejected if the id was used meanwhile.
+                environment.Tasks.Observe(log.ApplyAsync(new TransactionChange.Expire(idle.Current)), "expiring a transactional id");
             }
         }
     }

@@ -3,6 +3,7 @@ using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Transactions;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Transactions;
 
@@ -10,7 +11,7 @@ namespace GoQueue.Broker.Transactions;
 /// Batches this node's concurrent transaction changes into one metadata command, with one entry, one replication round and one fsync. The
 /// next batch accumulates while a command is in flight.
 /// </summary>
-internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, Func<bool> isMachineBusy)
+internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, Func<bool> isMachineBusy, TaskObserver tasks)
 {
     /// <summary>Maximum queued changes; further changes fail with Overloaded.</summary>
     private const int MaxWaiting = 50_000;
@@ -53,7 +54,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
             deferrableCount += isPatient ? 1 : 0;
             if (isPatient && deferrableCount == 1)
             {
-                _ = ProposeLateAsync();
+                tasks.Observe(ProposeLateAsync(), "proposing deferred transaction changes");
             }
 
             EndLingeringIfEnough();
@@ -65,7 +66,7 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
             isProposing = true;
         }
 
-        _ = ProposeAllAsync();
+        tasks.Observe(ProposeAllAsync(), "proposing transaction changes");
         return mine.Completion.Task;
     }
 

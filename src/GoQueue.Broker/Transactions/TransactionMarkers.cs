@@ -9,6 +9,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Transactions;
 
@@ -21,6 +22,7 @@ internal sealed class TransactionMarkers(
     TransactionLog log,
     IPartitionRoutes routes,
     TimeProvider time,
+    TaskObserver tasks,
     CancellationToken stopping
 )
 {
@@ -47,7 +49,7 @@ internal sealed class TransactionMarkers(
         Task first = inFlight.GetOrAdd(markers, done.Task);
         if (ReferenceEquals(first, done.Task))
         {
-            _ = WriteAllAsync(ending, markers, done);
+            tasks.Observe(WriteAllAsync(ending, markers, done), "writing transaction markers");
         }
 
         return first;
@@ -64,7 +66,7 @@ internal sealed class TransactionMarkers(
         {
             if (image.TryGetTopic(missed.Key, out TopicImage? topic) && isMine(topic.Name) && restored.TryAdd(topic.Id, true))
             {
-                _ = CatchUpAsync(topic, [.. missed]);
+                tasks.Observe(CatchUpAsync(topic, [.. missed]), "writing missed transaction markers");
             }
         }
     }
@@ -79,7 +81,7 @@ internal sealed class TransactionMarkers(
             )
         )
         {
-            Error error = await WriteMissedAsync(new MarkerBatcher(ofProducer.Key.Partition, routes, stopping), ofProducer);
+            Error error = await WriteMissedAsync(new MarkerBatcher(ofProducer.Key.Partition, routes, tasks, stopping), ofProducer);
             areWritten &= error.Code == ErrorCode.None;
         }
 
@@ -165,8 +167,8 @@ internal sealed class TransactionMarkers(
         {
             MarkerBatcher batcher = batchers.GetOrAdd(
                 partition,
-                static (id, way) => new MarkerBatcher(id, way.routes, way.stopping),
-                (routes, stopping)
+                static (id, way) => new MarkerBatcher(id, way.routes, way.tasks, way.stopping),
+                (routes, tasks, stopping)
             );
             Error error = await WriteMissedAsync(batcher, MissedBefore(partition, operation.Producer));
             if (error.Code == ErrorCode.None)

@@ -83,7 +83,7 @@ internal sealed class TransactionTable(
             )
             {
                 entry.Value.IsReported = true;
-                _ = ReportAsync(entry.Key.Partition, entry.Value);
+                environment.Tasks.Observe(ReportAsync(entry.Key.Partition, entry.Value), "reporting an open transaction");
             }
         }
     }
@@ -201,7 +201,7 @@ internal sealed class TransactionTable(
             return known;
         }
 
-        Registration fresh = new(transaction, leadership, Now, quota);
+        Registration fresh = new(transaction, leadership, Now, quota, environment.Tasks);
         Registration used = registrations.AddOrUpdate(key, fresh, (_, other) =>
             other.IsOf(transaction, leadership) || other.IsNewerThan(transaction, leadership) ? other : fresh
         );
@@ -210,7 +210,7 @@ internal sealed class TransactionTable(
             return used;
         }
 
-        _ = RegisterAsync(partition, transaction, fresh);
+        environment.Tasks.Observe(RegisterAsync(partition, transaction, fresh), "adding a partition to a transaction");
         return fresh;
     }
 

@@ -148,7 +148,7 @@ public sealed class ClusterFormation
                 Log.StillForming(environment.Logger, problem);
             }
 
-            _ = ExchangeWithAll(cancellationToken);
+            Array.ForEach(ExchangeWithAll(cancellationToken), exchange => environment.Tasks.Observe(exchange, "forming the cluster"));
             await TaskWaiting.EitherAsync(change, Task.Delay(ExchangeInterval, environment.Time, cancellationToken));
         }
     }

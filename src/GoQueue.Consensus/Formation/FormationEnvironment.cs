@@ -1,4 +1,5 @@
 using GoQueue.Core.Peers;
+using GoQueue.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Consensus.Formation;
@@ -17,4 +18,6 @@ public sealed record FormationEnvironment
     public required Func<Guid> NewId { get; init; }
 
     public required ILogger Logger { get; init; }
+
+    internal TaskObserver Tasks => new(Logger, failures: null);
 }

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Maintenance;
+using GoQueue.Threading;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -6,6 +7,8 @@ namespace GoQueue.Broker.Tests;
 
 public sealed class BackgroundWorkTests
 {
+    private static readonly TaskObserver Tasks = new(NullLogger.Instance, failures: null);
+
     [Fact]
     public async Task Work_that_failed_begins_again_and_ends_with_the_broker()
     {
@@ -13,11 +16,11 @@ public sealed class BackgroundWorkTests
         using CancellationTokenSource stopping = new();
         int begun = 0;
 
-        Task work = new BackgroundWork(time, NullLogger.Instance, stopping.Token).RunAsync("a test", async cancelled =>
+        Task work = new BackgroundWork(time, NullLogger.Instance, Tasks, stopping.Token).RunAsync("a test", async cancelled =>
         {
             if (++begun == 1)
             {
-                throw new InvalidOperationException("nobody foresaw it");
+                throw new PlantedException();
             }
 
             await Task.Delay(Timeout.InfiniteTimeSpan, time, cancelled);
@@ -36,7 +39,7 @@ public sealed class BackgroundWorkTests
     public async Task Work_that_ignores_the_shutdown_is_abandoned_when_the_time_is_up()
     {
         using CancellationTokenSource hurry = new();
-        BackgroundWork background = new(TimeProvider.System, NullLogger.Instance, CancellationToken.None);
+        BackgroundWork background = new(TimeProvider.System, NullLogger.Instance, Tasks, CancellationToken.None);
         background.Start("stuck", static _ => new TaskCompletionSource().Task);
 
         Task<bool> ending = background.EndAsync(hurry.Token);

@@ -224,7 +224,7 @@ public sealed class BackupJobs
             jobs.Add(job = new Job(request with { Job = services.Environment.NewId() }));
         }
 
-        _ = CompleteAsync(job);
+        services.Environment.Tasks.Observe(CompleteAsync(job), "running a backup job");
         return job;
     }
 

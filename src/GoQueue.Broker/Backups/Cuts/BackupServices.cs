@@ -80,7 +80,7 @@ internal sealed record BackupServices(
         new(ErrorCode.PreconditionFailed, CommandLevel.UpgradeRequired(Metadata.Image, node => Environment.Peers?.LevelOf(node)).Detail);
 
     public RangeCache OpenFooters(BackupStore store, CancellationToken cancellationToken) =>
-        new(new RangeStore(store.Objects), FooterCacheBytes, Environment.Memory, Time, cancellationToken);
+        new(new RangeStore(store.Objects), FooterCacheBytes, Environment.Memory, Time, Environment.Tasks, cancellationToken);
 
     /// <summary>Proposes the entries in as few commands as possible, so that they normally appear atomically.</summary>
     public async Task ImportAsync(IEnumerable<MetadataImage> entries, CancellationToken cancellationToken)

@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Core.Tiering;
 using GoQueue.Storage;
 using GoQueue.Storage.Tiering;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
@@ -18,6 +19,7 @@ internal sealed class ReplacedLog(
     Func<TopicPartition, PartitionLog?> openLog,
     Dictionary<string, string> verified,
     TimeProvider time,
+    TaskObserver tasks,
     CancellationToken cancellationToken
 )
 {
@@ -40,7 +42,14 @@ internal sealed class ReplacedLog(
             return null;
         }
 
-        RangeCache footers = new(new RangeStore(cut.Store.Objects), FooterCacheBytes, MemoryBudget.Unlimited, time, cancellationToken);
+        RangeCache footers = new(
+            new RangeStore(cut.Store.Objects),
+            FooterCacheBytes,
+            MemoryBudget.Unlimited,
+            time,
+            tasks,
+            cancellationToken
+        );
         reader = new RangeReader(footers, copy.Partition, await cut.ReadRangesAsync(copy, cancellationToken));
 
         // Only a log of the backup's leader is certain to be a prefix of the copy.

@@ -7,6 +7,7 @@ using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
+using GoQueue.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker.Backups.Cuts;
@@ -247,7 +248,7 @@ public sealed class StoreRecovery(BrokerOptions options, IObjectStore? objects, 
         CancellationToken cancellationToken
     )
     {
-        ReplacedLog replaced = new(cut, copy, OpenLocal, verified, time, cancellationToken);
+        ReplacedLog replaced = new(cut, copy, OpenLocal, verified, time, new TaskObserver(logger, failures: null), cancellationToken);
         ExportHead? earlier = await replaced.VerifyAsync();
         ILogDirectory partitions = data.Subdirectory("partitions");
         string name = copy.Partition.ToString();

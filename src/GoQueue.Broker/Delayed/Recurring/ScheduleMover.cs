@@ -10,6 +10,7 @@ using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Schedule;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delayed.Recurring;
 
@@ -27,7 +28,8 @@ internal sealed class ScheduleMover(
     PartitionTable partitions,
     RecurringTable table,
     Func<IPartitionRoutes> routes,
-    TimeProvider time
+    TimeProvider time,
+    TaskObserver tasks
 )
 {
     /// <summary>How often a failed move is retried, and a new leader epoch is noticed.</summary>
@@ -78,6 +80,7 @@ internal sealed class ScheduleMover(
         }
 
         Running = moves.Count == 0 ? Task.CompletedTask : TaskWaiting.AllAsync(moves);
+        tasks.Observe(Running, "moving schedules");
     }
 
     private void Follow(MetadataImage image)

@@ -140,6 +140,7 @@ internal sealed class JobControl
         if (state.Marks is not null && resolving.IsCompleted)
         {
             resolving = ResolveAsync();
+            state.Tasks.Observe(resolving, "resolving job actions");
         }
     }
 

@@ -53,7 +53,11 @@ internal sealed class BacklogScan(GroupId group, GroupFilter? filter, GroupView 
             (waiters ??= []).Add(done);
         }
 
-        _ = starts ? ScanAsync(backlog.End) : null;
+        if (starts)
+        {
+            services.Tasks.Observe(ScanAsync(backlog.End), "scanning a backlog");
+        }
+
         await done.CompletedAsync(MaxWait, services.Time, CancellationToken.None);
         lock (gate)
         {

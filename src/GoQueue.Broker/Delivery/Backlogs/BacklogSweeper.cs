@@ -52,6 +52,7 @@ internal sealed class BacklogSweeper(
                     if (IsHeld(loop, awaited.Contains(loop.Partition)) && !running.ContainsKey(loop.Partition))
                     {
                         running.Add(loop.Partition, SweepAsync(loop, awaited[loop.Partition].ToDictionary()));
+                        environment.Tasks.Observe(running[loop.Partition], "sweeping backlogs");
                     }
                 }
             }

@@ -5,6 +5,7 @@ using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.DeadLettering;
 
@@ -17,7 +18,8 @@ internal sealed class DeadLetterBatcher(
     TopicPartition partition,
     DeadLetters deadLetters,
     ITransactionRequests transactions,
-    IMetadataLog metadata
+    IMetadataLog metadata,
+    TaskObserver tasks
 )
 {
     /// <summary>Short, so that a dead leader's transaction does not block consumers for long.</summary>
@@ -49,7 +51,7 @@ internal sealed class DeadLetterBatcher(
 
         if (isFirst)
         {
-            _ = MoveAllAsync();
+            tasks.Observe(MoveAllAsync(), "dead-lettering messages");
         }
 
         return await mine.Completion.Task;
@@ -124,6 +126,7 @@ internal sealed class DeadLetterBatcher(
         }
         catch (Exception failure)
         {
+            tasks.Report(failure, "dead-lettering messages");
             ErrorCode code = failure is OperationCanceledException or ObjectDisposedException ? ErrorCode.ShuttingDown : ErrorCode.Internal;
             return (new Error(code, failure.Message), true);
         }
@@ -167,6 +170,10 @@ internal sealed class DeadLetterBatcher(
             {
                 // Not awaited for retriable errors: a full partition may also reject the abort marker. The next transaction waits instead.
                 await aborting;
+            }
+            else
+            {
+                tasks.Observe(aborting, "aborting a dead-letter transaction");
             }
 
             return failed;

@@ -14,6 +14,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.DeadLettering;
 
@@ -26,7 +27,8 @@ internal sealed class DeadLetters(
     ITopicRequests topics,
     ITransactionRequests transactions,
     Func<IPartitionRequests> routes,
-    TimeProvider time
+    TimeProvider time,
+    TaskObserver tasks
 ) : IDeadLetters
 {
     private readonly Dictionary<string, Task<Result<TopicImage>>> creating = [];
@@ -75,7 +77,7 @@ internal sealed class DeadLetters(
     {
         if (open.Count > 0)
         {
-            _ = BatcherOf(source.Partition).TakeOverAsync(open);
+            tasks.Observe(BatcherOf(source.Partition).TakeOverAsync(open), "aborting the previous leader's dead-letter transaction");
         }
     }
 
@@ -184,8 +186,8 @@ internal sealed class DeadLetters(
     private DeadLetterBatcher BatcherOf(TopicPartition partition) =>
         batchers.GetOrAdd(
             partition,
-            static (id, parts) => new DeadLetterBatcher(id, parts.DeadLetters, parts.Transactions, parts.Metadata),
-            (DeadLetters: this, Transactions: transactions, Metadata: metadata)
+            static (id, parts) => new DeadLetterBatcher(id, parts.DeadLetters, parts.Transactions, parts.Metadata, parts.Tasks),
+            (DeadLetters: this, Transactions: transactions, Metadata: metadata, Tasks: tasks)
         );
 
     /// <summary>

@@ -13,6 +13,7 @@ using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Replication;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
@@ -31,6 +32,8 @@ internal sealed class DeliveryServices(
     private long reports;
 
     public TimeProvider Time => environment.Time;
+
+    public TaskObserver Tasks => environment.Tasks;
 
     public MetadataImage Image => metadata.Image;
 

@@ -9,6 +9,7 @@ using GoQueue.Core.Peers;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
@@ -26,8 +27,9 @@ internal sealed class DeliveryState
         Partition = partition;
         Leadership = leadership;
         Services = services;
+        Tasks = services.Tasks;
         Tracer = new DeliveryTracer(group, partition, services);
-        Settlements = new SettlementWriter(group, partition, leadership, services);
+        Settlements = new SettlementWriter(group, partition, leadership, services, Tasks);
     }
 
     public GroupId Group { get; }
@@ -37,6 +39,8 @@ internal sealed class DeliveryState
     public LeaderEpoch Leadership { get; }
 
     public DeliveryServices Services { get; }
+
+    public TaskObserver Tasks { get; }
 
     public Lock Gate { get; } = new();
 
@@ -79,7 +83,7 @@ internal sealed class DeliveryState
     public DeliveryLimiter EnsureLimiter() =>
         limiter
         ?? LazyInitializer.EnsureInitialized(ref limiter, () =>
-            new(Group, Leases, Partition, Leadership, Services, Gate, Wake, () => ReadyLanes?.Invoke() ?? 0)
+            new(Group, Leases, Partition, Leadership, Services, Gate, Wake, () => ReadyLanes?.Invoke() ?? 0, Tasks)
         );
 
     /// <summary>Returns whether retention has deleted leased messages, so that they can still be dead-lettered but not retried.</summary>

@@ -291,8 +291,10 @@ internal sealed class GroupDelivery : IHeldMessages
         (review ??= new WaitingMessageReview(state)).Tick();
         byLane.MeasureSettledAhead();
         state.Settlements.Flush();
-        (stateRecords ??= new StateRecordSettler(partition, state.Group, state.Leadership, services.Time)).Tick();
-        _ = Ender.DecideAsync(); // in case a transaction's end was missed or written by the previous leader
+        (stateRecords ??= new StateRecordSettler(partition, state.Group, state.Leadership, services.Time, state.Tasks)).Tick();
+
+        // A transaction's end may have been missed, or written by the previous leader.
+        state.Tasks.Observe(Ender.DecideAsync(), "applying transaction outcomes");
         lock (gate)
         {
             foreach (long delivery in state.Unconfirmed.Keys)
@@ -310,7 +312,7 @@ internal sealed class GroupDelivery : IHeldMessages
     {
         partition.Leased.RemoveHolder(Unsettled);
         partition.Retention.Holds.Remove(this);
-        _ = state.Settlements.CloseAsync();
+        state.Tasks.Observe(state.Settlements.CloseAsync(), "closing a delivery");
         lock (gate)
         {
             leases.Abandon();
@@ -476,6 +478,7 @@ internal sealed class GroupDelivery : IHeldMessages
         catch (TimeoutException)
         {
             // The messages are no longer queued, so no poll receives them meanwhile.
+            state.Tasks.Observe(dropping, "ending expired messages");
         }
     }
 

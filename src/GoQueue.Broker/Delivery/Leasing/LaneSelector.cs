@@ -109,7 +109,7 @@ internal sealed class LaneSelector(DeliveryState state, GroupReader reader, Leas
     {
         if (state.Lanes is not null && !Interlocked.Exchange(ref isMeasuring, true))
         {
-            _ = MeasureAsync();
+            state.Tasks.Observe(MeasureAsync(), "measuring settled ranges");
         }
     }
 

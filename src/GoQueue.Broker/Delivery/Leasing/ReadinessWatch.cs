@@ -76,7 +76,7 @@ internal sealed class ReadinessWatch(DeliveryState state, OpenSettlements open, 
 
         if (starts)
         {
-            _ = WatchAsync();
+            state.Tasks.Observe(WatchAsync(), "watching for deliverable messages");
         }
 
         return current;

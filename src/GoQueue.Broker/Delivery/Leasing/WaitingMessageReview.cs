@@ -33,6 +33,7 @@ internal sealed class WaitingMessageReview(DeliveryState state)
         if ((leases.IsOrdered || leases.Keys is not null || partition.Topic.KeepUnsettled) && running.IsCompleted && state.Now >= nextAt)
         {
             running = ReviewAsync();
+            state.Tasks.Observe(running, "reviewing waiting messages");
         }
     }
 

@@ -7,6 +7,7 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Groups;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.Limits;
 
@@ -25,7 +26,8 @@ internal sealed class DeliveryLimiter(
     DeliveryServices services,
     Lock gate,
     Action wake,
-    Func<int> readyLanes
+    Func<int> readyLanes,
+    TaskObserver tasks
 )
 {
     private const int Unknown = -1;
@@ -153,7 +155,7 @@ internal sealed class DeliveryLimiter(
             isReporting = true;
         }
 
-        _ = ReportAsync();
+        tasks.Observe(ReportAsync(), "reporting permit usage");
     }
 
     /// <summary>
@@ -171,7 +173,7 @@ internal sealed class DeliveryLimiter(
             isWaiting = true;
         }
 
-        _ = WaitAsync(rank);
+        tasks.Observe(WaitAsync(rank), "waiting for permits");
     }
 
     /// <summary>Returns the usage for a coordinator's recount.</summary>

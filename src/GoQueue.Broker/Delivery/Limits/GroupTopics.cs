@@ -127,7 +127,7 @@ internal sealed class GroupTopics
         PartitionLoop[] loops = [.. partitions.InOrder().Where(static loop => loop.HasGroups)];
         bool[] isRead = Array.ConvertAll(loops, loop => isLoaded(loop.Partition, id));
         TaskCompletionSource inspected = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        _ = InspectAsync();
+        environment.Tasks.Observe(InspectAsync(), "finding a group's topics");
         await inspected.CompletedAsync(PollBudget.Permits, environment.Time, CancellationToken.None); // a blocked partition is left out
         return [.. loops.Where((_, i) => isRead[i]).Select(static loop => loop.Partition.Topic).Distinct()];
 

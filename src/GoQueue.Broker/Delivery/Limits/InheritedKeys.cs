@@ -40,7 +40,7 @@ internal sealed class InheritedKeys(GroupId group, TopicPartition partition, Del
             && Interlocked.CompareExchange(ref dueTicks, long.MaxValue, due) == due
         )
         {
-            _ = RefreshAsync();
+            services.Tasks.Observe(RefreshAsync(), "refreshing inherited keys");
         }
     }
 

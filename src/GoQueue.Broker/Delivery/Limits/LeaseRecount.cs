@@ -8,6 +8,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.Limits;
 
@@ -15,7 +16,7 @@ namespace GoQueue.Broker.Delivery.Limits;
 /// Fills a ledger with the lease counts of the partition leaders. A full count follows every change of the brokers or of the group's
 /// settings, because leases may have been granted without this ledger. Periodic counts repair lost reports. Thread-safe.
 /// </summary>
-internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes, GroupTopics topics, TimeProvider time)
+internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes, GroupTopics topics, TimeProvider time, TaskObserver tasks)
 {
     private const int MaxConcurrentQueries = 64;
 
@@ -47,7 +48,11 @@ internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes,
             }
         }
 
-        _ = starts ? CountAsync(image, group, isFull: done is not null) : null;
+        if (starts)
+        {
+            tasks.Observe(CountAsync(image, group, isFull: done is not null), "counting leases");
+        }
+
         await (done?.CompletedAsync(PollBudget.Recount, time, CancellationToken.None) ?? Task.CompletedTask);
         lock (gate)
         {

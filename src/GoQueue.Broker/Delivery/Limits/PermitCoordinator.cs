@@ -109,6 +109,6 @@ internal sealed class PermitCoordinator
     private (PermitLedger, LeaseRecount) NewLedger()
     {
         PermitLedger ledger = new(environment.Time);
-        return (ledger, new LeaseRecount(ledger, routes()!, topics, environment.Time));
+        return (ledger, new LeaseRecount(ledger, routes()!, topics, environment.Time, environment.Tasks));
     }
 }

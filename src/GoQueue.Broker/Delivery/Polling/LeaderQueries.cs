@@ -72,11 +72,11 @@ internal sealed class LeaderQueries(IPartitionRoutes routes, ReadinessService lo
         {
             if (SendsHints(leader))
             {
-                _ = QueryAsync(dispatcher, leader, string.Empty, entries);
+                services.Tasks.Observe(QueryAsync(dispatcher, leader, string.Empty, entries), "querying a partition leader");
             }
             else
             {
-                entries.ForEach(entry => _ = AwaitAsync(dispatcher, entry));
+                entries.ForEach(entry => services.Tasks.Observe(AwaitAsync(dispatcher, entry), "waiting at a partition leader"));
             }
         }
     }

@@ -4,6 +4,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.Polling;
 
@@ -11,7 +12,7 @@ namespace GoQueue.Broker.Delivery.Polling;
 /// Releases the lease requests that this node has given up on, at whichever node then leads. Each group and partition has one request in
 /// flight, which is retried until a leader confirms it. Thread-safe.
 /// </summary>
-internal sealed class LeaseReleases(IPartitionRoutes routes, IMetadataLog metadata, TimeProvider time)
+internal sealed class LeaseReleases(IPartitionRoutes routes, IMetadataLog metadata, TimeProvider time, TaskObserver tasks)
 {
     /// <summary>Further requests were sent while the partition was unavailable, so they are unlikely to have leased anything.</summary>
     private const int MaxPerPartition = 1024;
@@ -42,7 +43,7 @@ internal sealed class LeaseReleases(IPartitionRoutes routes, IMetadataLog metada
             pending.Add((group, partition), deliveries);
         }
 
-        _ = SendAsync(group, partition, deliveries);
+        tasks.Observe(SendAsync(group, partition, deliveries), "releasing unreceived leases");
     }
 
     private async Task SendAsync(GroupId group, TopicPartition partition, List<long> deliveries)

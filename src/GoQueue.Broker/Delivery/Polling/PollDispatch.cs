@@ -34,7 +34,7 @@ internal sealed class PollDispatch
         limits = new ConsumerLeaseLimits(routes, metadata, environment.Time);
         dispatchers = new((group, _) => !metadata.Image.TryGetGroup(group, out GroupImage? _));
         Leaders = new LeaderQueries(routes, local, environment.Peers, services);
-        Releases = new LeaseReleases(routes, metadata, environment.Time);
+        Releases = new LeaseReleases(routes, metadata, environment.Time, environment.Tasks);
         services.Notices.OnHint = Hint;
         environment.Peers?.OnLinkChange(change =>
         {

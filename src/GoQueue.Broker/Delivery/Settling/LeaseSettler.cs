@@ -132,7 +132,7 @@ internal sealed class LeaseSettler(
         }
 
         state.Limiter?.Update();
-        _ = AfterRevocationAsync(revoked);
+        state.Tasks.Observe(AfterRevocationAsync(revoked), "ending revoked leases");
     }
 
     /// <summary>Revokes expired leases. The expiry of a lease that a client has received counts as a failure.</summary>
@@ -187,13 +187,13 @@ internal sealed class LeaseSettler(
         if (cancelled is { Count: > 0 })
         {
             state.Limiter?.Update();
-            _ = ender.EndCancelledAsync(cancelled).AsTask();
+            state.Tasks.Observe(ender.EndCancelledAsync(cancelled), "ending cancelled jobs");
         }
 
         if (lost is not null)
         {
             state.Limiter?.Update();
-            _ = durable.ReleaseAsync(lost);
+            state.Tasks.Observe(durable.ReleaseAsync(lost), "releasing durable leases");
         }
 
         if (failed is not null)
@@ -201,7 +201,7 @@ internal sealed class LeaseSettler(
             services.Metrics.Expired(failed.Sum(run => run.Count));
             failed.ForEach(run => state.Tracer.Failed(TraceStep.TimedOut, run));
             state.Limiter?.Update();
-            _ = AfterExpiryAsync(failed, alone ?? []);
+            state.Tasks.Observe(AfterExpiryAsync(failed, alone ?? []), "ending expired leases");
         }
     }
 

@@ -137,7 +137,10 @@ internal sealed class MessageEnder(
     {
         foreach ((MessageRun run, string reason) in postponed.TakeDue())
         {
-            _ = EndAsync(run, services.NameOf(state.Group), reason, Settlement.Reject).AsTask();
+            state.Tasks.Observe(
+                EndAsync(run, services.NameOf(state.Group), reason, Settlement.Reject),
+                "dead-lettering postponed messages"
+            );
         }
     }
 
@@ -148,8 +151,10 @@ internal sealed class MessageEnder(
     {
         foreach ((MessageRun run, string reason, bool isAsked) in await open.DecideAsync())
         {
-            // not awaited; never throws
-            _ = EndAsync(run, services.NameOf(state.Group), reason, isAsked ? Settlement.Reject : Settlement.Return).AsTask();
+            state.Tasks.Observe(
+                EndAsync(run, services.NameOf(state.Group), reason, isAsked ? Settlement.Reject : Settlement.Return),
+                "dead-lettering after a transaction"
+            );
         }
     }
 

@@ -79,7 +79,8 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
 
         if (ended.Count > 0)
         {
-            _ = durable.ReleaseAsync(ended); // an aborted transaction leaves them in the partition state
+            // An aborted transaction leaves the leases in the partition state.
+            state.Tasks.Observe(durable.ReleaseAsync(ended), "releasing durable leases");
         }
 
         await TaskWaiting.AllAsync(notMoved.Select(one => postponed.AddAsync(one.Run, one.Move.Reason!, one.Move.Backoff)));

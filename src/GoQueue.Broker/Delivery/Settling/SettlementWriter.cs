@@ -3,6 +3,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.Settling;
 
@@ -10,7 +11,13 @@ namespace GoQueue.Broker.Delivery.Settling;
 /// Appends a delivery's settlement records. Each record also settles the offsets that polls have skipped because their messages were
 /// filtered or compacted, so that the committed offset can advance. Thread-safe.
 /// </summary>
-internal sealed class SettlementWriter(GroupId group, ILeaderPartition partition, LeaderEpoch leadership, DeliveryServices services)
+internal sealed class SettlementWriter(
+    GroupId group,
+    ILeaderPartition partition,
+    LeaderEpoch leadership,
+    DeliveryServices services,
+    TaskObserver tasks
+)
 {
     private const int MaxSkippedPerRecord = 8192;
 
@@ -52,7 +59,7 @@ internal sealed class SettlementWriter(GroupId group, ILeaderPartition partition
 
         for (; left > 0; left -= MaxSkippedPerRecord)
         {
-            _ = AppendAsync([]).AsTask();
+            tasks.Observe(AppendAsync([]), "settling skipped offsets");
         }
     }
 

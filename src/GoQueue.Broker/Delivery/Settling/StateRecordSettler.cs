@@ -3,6 +3,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.Settling;
 
@@ -11,7 +12,13 @@ namespace GoQueue.Broker.Delivery.Settling;
 /// records only, and takes an older one for an unsettled message. Without this class, such a record would permanently stop the committed
 /// offset, count as lag and hold back retention by acknowledgement.
 /// </summary>
-internal sealed class StateRecordSettler(ILeaderPartition partition, GroupId group, LeaderEpoch leadership, TimeProvider time)
+internal sealed class StateRecordSettler(
+    ILeaderPartition partition,
+    GroupId group,
+    LeaderEpoch leadership,
+    TimeProvider time,
+    TaskObserver tasks
+)
 {
     private const int ReadBytes = 256 << 10;
 
@@ -29,6 +36,7 @@ internal sealed class StateRecordSettler(ILeaderPartition partition, GroupId gro
         {
             (startedAt, checkedEnd) = (time.GetTimestamp(), partition.StableEnd);
             running = SettleAsync(checkedEnd);
+            tasks.Observe(running, "settling state records");
         }
     }
 

@@ -193,7 +193,14 @@ public sealed class DeadLetterTests
         await using TestBroker broker = TestBroker.Open();
         TopicPartition partition = await broker.CreateAsync("orders");
         TopicImage topic = broker.Topics.Describe("orders").Value;
-        DeadLetters letters = new(null!, broker.Topics, broker.Transactions, () => broker.Partitions, broker.Time);
+        DeadLetters letters = new(
+            null!,
+            broker.Topics,
+            broker.Transactions,
+            () => broker.Partitions,
+            broker.Time,
+            broker.BrokerSide().Tasks
+        );
         DeadLetterRun atTheEnd = new(
             new MessageRun((await broker.OffsetsAsync(partition)).HighWatermark, 1, default),
             "billing",

@@ -95,7 +95,7 @@ public sealed class LingeringTests
         await using TestBroker broker = TestBroker.Open();
         (_, TransactionReference[] open) = await OpenAsync(broker, 10, isMachineBusy: false);
         await using CountedMetadata metadata = new(broker.Metadata);
-        TransactionLog log = new(metadata, broker.Time, static () => true);
+        TransactionLog log = new(metadata, broker.Time, static () => true, broker.BrokerSide().Tasks);
         Task first = HearAsync(1);
         await metadata.Asked.Task;
         Task second = HearAsync(4);
