@@ -98,4 +98,7 @@ public enum DeliberateBugs
 
     /// <summary>A lease whose response was lost is not released, and its expiry counts as a failed attempt.</summary>
     ChargeLostLeases = 1 << 30,
+
+    /// <summary>The task that requeues the messages of expired leases throws.</summary>
+    ThrowAfterExpiry = 1 << 28,
 }

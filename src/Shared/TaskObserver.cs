@@ -11,6 +11,9 @@ internal readonly partial struct TaskObserver(ILogger logger, Counter<long>? fai
     // Tests subscribe to this listener, and fail on each exception that it reports.
     private static readonly DiagnosticListener Listener = new("GoQueue.Tasks");
 
+    // Called when an observed task fails or is cancelled. It may run under any lock.
+    public Action? Interrupted { get; init; }
+
     // Allocates nothing if the task has already succeeded.
     public void Observe(Task task, string name)
     {
@@ -70,6 +73,7 @@ internal readonly partial struct TaskObserver(ILogger logger, Counter<long>? fai
 
     private void OnInterrupted(Task task, string name)
     {
+        Interrupted?.Invoke();
         foreach (Exception failure in task.Exception?.InnerExceptions ?? Enumerable.Empty<Exception>())
         {
             Report(failure, name);

@@ -28,6 +28,7 @@ public sealed class DeliberateBugTests
             { "disks", "OneRoundOfEpochTruncation", 400 },
             { "cluster", "TellOwnStart", 60 },
             { "cluster", "RefuseStored", 60 },
+            { "groups", "ThrowAfterExpiry", 5 },
             { "cluster", "AlterBody", 20 },
             { "cluster", "SwapBatches", 20 },
             { "cluster", "LeaveOutInside", 20 },

@@ -19,6 +19,7 @@ internal sealed class DeliveryState
     public static readonly Offset NeverReached = new(long.MaxValue);
 
     private DeliveryLimiter? limiter;
+    private volatile bool hasFailed;
 
     public DeliveryState(GroupId group, GroupLeases leases, GroupView partition, LeaderEpoch leadership, DeliveryServices services)
     {
@@ -27,7 +28,7 @@ internal sealed class DeliveryState
         Partition = partition;
         Leadership = leadership;
         Services = services;
-        Tasks = services.Tasks;
+        Tasks = services.Tasks with { Interrupted = () => hasFailed = true };
         Tracer = new DeliveryTracer(group, partition, services);
         Settlements = new SettlementWriter(group, partition, leadership, services, Tasks);
     }
@@ -41,6 +42,9 @@ internal sealed class DeliveryState
     public DeliveryServices Services { get; }
 
     public TaskObserver Tasks { get; }
+
+    /// <summary>Whether one of the <see cref="Tasks"/> ended early, which can leave messages neither leased nor queued.</summary>
+    public bool HasFailed => hasFailed;
 
     public Lock Gate { get; } = new();
 

@@ -83,7 +83,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
     public Task DecideAsync(TopicPartition partition, GroupId group) =>
         deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? delivery.Ender.DecideAsync() : Task.CompletedTask;
 
-    /// <summary>Drops deliveries that are idle or from past leader epochs, and ticks the others.</summary>
+    /// <summary>Drops deliveries that have failed, are idle or are from past leader epochs, and ticks the others.</summary>
     public void Sweep(Func<TopicPartition, LeaderEpoch> leadershipOf)
     {
         bool evicts = Count > DeliveryUsage.MaxRetained;
@@ -95,7 +95,11 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
                 .OrderBy(static delivery => delivery.Key)
         )
         {
-            if (leadershipOf(key.partition) != delivery.Leadership || (evicts && delivery.Usage.TryEvict(HasLeases(key.group, delivery))))
+            if (
+                delivery.HasFailed
+                || leadershipOf(key.partition) != delivery.Leadership
+                || (evicts && delivery.Usage.TryEvict(HasLeases(key.group, delivery)))
+            )
             {
                 Drop(key, delivery);
             }

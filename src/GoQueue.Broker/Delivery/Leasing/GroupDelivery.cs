@@ -97,6 +97,9 @@ internal sealed class GroupDelivery : IHeldMessages
 
     public DeliveryUsage Usage => state.Usage;
 
+    /// <inheritdoc cref="DeliveryState.HasFailed"/>
+    public bool HasFailed => state.HasFailed;
+
     public DeliveryLimiter Limiter => state.EnsureLimiter();
 
     /// <summary>Whether the order of each key is kept.</summary>

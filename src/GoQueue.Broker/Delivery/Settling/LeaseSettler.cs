@@ -8,6 +8,7 @@ using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Replication;
 
 namespace GoQueue.Broker.Delivery.Settling;
 
@@ -543,6 +544,11 @@ internal sealed class LeaseSettler(
                 }
             })
         );
+        if (services.Has(DeliberateBugs.ThrowAfterExpiry))
+        {
+            throw new PlantedException();
+        }
+
         int maxFailures = services.MaxFailuresOf(partition, state.Group);
         List<MessageRun> again = failed.FindAll(run =>
             (run.History.Failures < run.History.MaxFailures(maxFailures) || run.History.IsSuspect) && !state.HasOutlivedRetention(run)

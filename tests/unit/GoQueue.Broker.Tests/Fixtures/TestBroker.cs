@@ -29,6 +29,7 @@ using GoQueue.Replication;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Journal;
 using GoQueue.Testing;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace GoQueue.Broker.Tests.Fixtures;
@@ -52,7 +53,8 @@ internal sealed class TestBroker : IAsyncDisposable
         MemoryBudget memory,
         DateTimeOffset? now,
         IObjectStore? store,
-        BackupOptions? backup
+        BackupOptions? backup,
+        ILogger logger
     )
     {
         Time.SetUtcNow(now ?? Time.Start);
@@ -84,7 +86,17 @@ internal sealed class TestBroker : IAsyncDisposable
             Groups = new GroupOptions { QuietBeforeJoin = TimeSpan.Zero },
         };
         node = BrokerNode
-            .OpenAsync(configure?.Invoke(options) ?? options, BrokerSide() with { ObjectStore = store, Backup = backup }, root, metadata)
+            .OpenAsync(
+                configure?.Invoke(options) ?? options,
+                BrokerSide() with
+                {
+                    ObjectStore = store,
+                    Backup = backup,
+                    Logger = logger,
+                },
+                root,
+                metadata
+            )
             .GetAwaiter()
             .GetResult();
     }
@@ -190,8 +202,9 @@ internal sealed class TestBroker : IAsyncDisposable
         MemoryBudget? memory = null,
         DateTimeOffset? now = null,
         IObjectStore? store = null,
-        BackupOptions? backup = null
-    ) => new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited, now, store, backup);
+        BackupOptions? backup = null,
+        ILogger? logger = null
+    ) => new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited, now, store, backup, logger ?? NullLogger.Instance);
 
     /// <summary>The first partition of a fresh topic.</summary>
     public async Task<TopicPartition> CreateAsync(string name, TopicSettingsPatch? settings = null, int partitions = 1)
