@@ -123,6 +123,11 @@ internal sealed class LeadershipProofs(ReplicationOptions options, BrokerEnviron
         {
             return false;
         }
+        catch (Exception failure)
+        {
+            environment.Tasks.Report(failure, "confirming leadership");
+            return false;
+        }
     }
 
     private readonly record struct LeadershipQuery(TopicPartition Partition, LeaderEpoch Epoch, Action<bool> Callback);

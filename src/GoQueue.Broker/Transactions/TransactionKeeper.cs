@@ -139,15 +139,22 @@ internal sealed class TransactionKeeper(
             }
         }
 
-        Result<TransactionImage> ended = await log.ApplyAsync(
-            new TransactionChange.End(
-                transaction.Current,
-                transaction.State == TransactionState.Ready ? TransactionEnd.Lapsed : TransactionEnd.TimedOut
-            )
-        );
-        lock (ending)
+        Result<TransactionImage> ended;
+        try
         {
-            ending.Remove(transaction.Current);
+            ended = await log.ApplyAsync(
+                new TransactionChange.End(
+                    transaction.Current,
+                    transaction.State == TransactionState.Ready ? TransactionEnd.Lapsed : TransactionEnd.TimedOut
+                )
+            );
+        }
+        finally
+        {
+            lock (ending)
+            {
+                ending.Remove(transaction.Current);
+            }
         }
 
         if (!ended.IsOk)

@@ -106,6 +106,11 @@ internal sealed class TransactionLog(IMetadataLog metadata, TimeProvider time, F
             {
                 decided = new Error(ErrorCode.ShuttingDown, "this node is shutting down");
             }
+            catch (Exception failure)
+            {
+                tasks.Report(failure, "proposing transaction changes");
+                decided = new Error(ErrorCode.OutcomeUnknown, failure.Message);
+            }
 
             IReadOnlyList<Result<TransactionImage>>? results = decided.IsOk
                 ? (decided.Value as MetadataOutcome.TransactionsAltered)?.Results

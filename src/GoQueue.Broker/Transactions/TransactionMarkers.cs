@@ -71,26 +71,31 @@ internal sealed class TransactionMarkers(
         }
     }
 
-    /// <summary>Writes a topic's missed markers in decision order. Never throws.</summary>
+    /// <summary>Writes a topic's missed markers in decision order.</summary>
     private async Task CatchUpAsync(TopicImage topic, MissedMarker[] missed)
     {
-        bool areWritten = true;
-        foreach (
-            IGrouping<(TopicPartition Partition, ProducerId), MissedMarker> ofProducer in missed.GroupBy(static marker =>
-                (marker.Partition, marker.Markers.Producer)
+        try
+        {
+            bool areWritten = true;
+            foreach (
+                IGrouping<(TopicPartition Partition, ProducerId), MissedMarker> ofProducer in missed.GroupBy(static marker =>
+                    (marker.Partition, marker.Markers.Producer)
+                )
             )
-        )
-        {
-            Error error = await WriteMissedAsync(new MarkerBatcher(ofProducer.Key.Partition, routes, tasks, stopping), ofProducer);
-            areWritten &= error.Code == ErrorCode.None;
-        }
+            {
+                Error error = await WriteMissedAsync(new MarkerBatcher(ofProducer.Key.Partition, routes, tasks, stopping), ofProducer);
+                areWritten &= error.Code == ErrorCode.None;
+            }
 
-        if (areWritten && !stopping.IsCancellationRequested)
-        {
-            await metadata.ProposeAsync(new ForgetMissedMarkersCommand(topic.Id, topic.Version), CancellationToken.None);
+            if (areWritten && !stopping.IsCancellationRequested)
+            {
+                await metadata.ProposeAsync(new ForgetMissedMarkersCommand(topic.Id, topic.Version), CancellationToken.None);
+            }
         }
-
-        restored.TryRemove(topic.Id, out _);
+        finally
+        {
+            restored.TryRemove(topic.Id, out _);
+        }
     }
 
     /// <summary>

@@ -214,24 +214,41 @@ internal sealed class TransactionTable(
         return fresh;
     }
 
-    /// <summary>Reports an open transaction. Never throws; the next sweep retries on failure.</summary>
-    private async Task ReportAsync(TopicPartition partition, Registration registration) =>
-        registration.IsReported = await registry.ReportAsync(registration.Transaction, partition);
+    /// <summary>Reports an open transaction. The next sweep retries on failure.</summary>
+    private async Task ReportAsync(TopicPartition partition, Registration registration)
+    {
+        bool isReported = false;
+        try
+        {
+            isReported = await registry.ReportAsync(registration.Transaction, partition);
+        }
+        finally
+        {
+            registration.IsReported = isReported;
+        }
+    }
 
-    /// <summary>Registers the partition with the coordinator. Never throws.</summary>
+    /// <summary>Registers the partition with the coordinator. Ends the registration even after an exception.</summary>
     private async Task RegisterAsync(PartitionLoop partition, ProducerIdentity transaction, Registration registration)
     {
-        Error error = options.Has(DeliberateBugs.SkipPartitionCheck)
-            ? default
-            : await registry.RegisterAsync(transaction, partition.Partition, CancellationToken.None);
-        if (error.Code != ErrorCode.None)
+        Error error = new(ErrorCode.Internal, "cannot add the partition to the transaction; see the log of the partition leader");
+        try
         {
-            // the next write registers again
-            registrations.TryRemove(
-                new KeyValuePair<(TopicPartition, ProducerId), Registration>((partition.Partition, transaction.Id), registration)
-            );
+            error = options.Has(DeliberateBugs.SkipPartitionCheck)
+                ? default
+                : await registry.RegisterAsync(transaction, partition.Partition, CancellationToken.None);
         }
+        finally
+        {
+            if (error.Code != ErrorCode.None)
+            {
+                // the next write registers again
+                registrations.TryRemove(
+                    new KeyValuePair<(TopicPartition, ProducerId), Registration>((partition.Partition, transaction.Id), registration)
+                );
+            }
 
-        registration.End(partition, error);
+            registration.End(partition, error);
+        }
     }
 }

@@ -43,7 +43,26 @@ internal sealed class LeaseReleases(IPartitionRoutes routes, IMetadataLog metada
             pending.Add((group, partition), deliveries);
         }
 
-        tasks.Observe(SendAsync(group, partition, deliveries), "releasing unreceived leases");
+        tasks.Observe(RunAsync(group, partition, deliveries), "releasing unreceived leases");
+    }
+
+    private async Task RunAsync(GroupId group, TopicPartition partition, List<long> deliveries)
+    {
+        try
+        {
+            await SendAsync(group, partition, deliveries);
+        }
+        finally
+        {
+            lock (pending)
+            {
+                // After an exception, the next release must start a new sender. These leases end by their visibility timeout.
+                if (pending.GetValueOrDefault((group, partition)) == deliveries)
+                {
+                    pending.Remove((group, partition));
+                }
+            }
+        }
     }
 
     private async Task SendAsync(GroupId group, TopicPartition partition, List<long> deliveries)

@@ -87,23 +87,30 @@ internal sealed class SettlementWriter(
             Merge(ranges);
         }
 
-        PublishReceipt settled =
-            ranges.Count == 0
-                ? default
-                : await partition.AppendStateAsync(CursorRecords.Settled(group, ranges, UnixMillis.From(services.Time)), leadership);
-        if (taken is not null)
+        bool isSettled = false;
+        try
         {
-            lock (gate)
+            PublishReceipt settled =
+                ranges.Count == 0
+                    ? default
+                    : await partition.AppendStateAsync(CursorRecords.Settled(group, ranges, UnixMillis.From(services.Time)), leadership);
+            isSettled = settled.IsOk;
+            return settled.Error;
+        }
+        finally
+        {
+            if (taken is not null)
             {
-                skipped.AddRange(settled.IsOk ? [] : taken);
-                if (--writing == 0)
+                lock (gate)
                 {
-                    closed?.TrySetResult();
+                    skipped.AddRange(isSettled ? [] : taken);
+                    if (--writing == 0)
+                    {
+                        closed?.TrySetResult();
+                    }
                 }
             }
         }
-
-        return settled.Error;
     }
 
     private static void Merge(List<OffsetRange> ranges)
