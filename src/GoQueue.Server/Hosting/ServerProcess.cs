@@ -63,6 +63,7 @@ internal static class ServerProcess
         StartupPreload.Start();
         using RecordingLoggerFactory logging = ServerLogging.Create(options.Logging);
         ILogger log = logging.CreateLogger("GoQueue.Server");
+        TaskScheduler.UnobservedTaskException += (_, unobserved) => Log.TaskFailed(log, unobserved.Exception);
         foreach (string warning in configuration.Warnings)
         {
             Log.ConfigurationWarning(log, warning);

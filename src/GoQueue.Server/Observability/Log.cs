@@ -23,6 +23,9 @@ internal static partial class Log
     [LoggerMessage(1005, LogLevel.Critical, "The node stopped after a fatal error")]
     public static partial void Failed(ILogger log, Exception failure);
 
+    [LoggerMessage(1012, LogLevel.Error, "A background task failed earlier, and its exception was not observed")]
+    public static partial void TaskFailed(ILogger log, Exception failure);
+
     [LoggerMessage(1006, LogLevel.Warning, "Aborted requests that were still in flight after {Seconds} s")]
     public static partial void DrainTimedOut(ILogger log, double seconds);
 
