@@ -68,6 +68,16 @@ public sealed class TaskTests
     public void Rings_0_to_2_leave_the_scheduler_to_their_owner(string name) =>
         Check.None(Tasks.ConfiguredAwaitsIn(CompiledAssembly.OfProject(name)).Select(use => use.ToString()));
 
+    [Theory]
+    [MemberData(nameof(SimulatedProjects))]
+    public void Rings_0_to_2_discard_no_task(string name) =>
+        Check.None(
+            Tasks
+                .DiscardedIn(CompiledAssembly.OfProject(name))
+                .Where(use => use.InType != "GoQueue.Threading.TaskObserver") // discards the continuation that reports a failure
+                .Select(use => $"{use.InType} ({use.InMethod}) discards a task: await it, or pass it to Tasks.Observe")
+        );
+
     [Fact]
     public void The_client_library_configures_every_await() =>
         Check.None(Tasks.PlainAwaitsIn(CompiledAssembly.OfProject("GoQueue.Client")).Select(use => use.ToString()));
@@ -88,6 +98,20 @@ public sealed class TaskTests
     [InlineData("async Task<int> M(Task<int> t) => await t;")]
     [InlineData("int M(ValueTask<int> t) => t.IsCompletedSuccessfully ? t.Result : 0;")]
     public void Awaiting_and_the_synchronous_fast_path_do_not_block(string member) => Assert.Empty(Tasks.BlockingIn(BuildClass(member)));
+
+    [Theory]
+    [InlineData("void M() => _ = Task.Delay(1);")]
+    [InlineData("void M() => N(); Task N() => null;")]
+    [InlineData("void M(bool b) => _ = b ? N() : null; Task N() => null;")]
+    [InlineData("void M(C c) => _ = c?.N(); Task N() => null;")]
+    [InlineData("void M() => _ = N<int>(); ValueTask<T> N<T>() => default;")]
+    [InlineData("void M() => _ = N(); Task[] N() => null;")]
+    [InlineData("System.Action M(ValueTask<int> t) => () => _ = t.AsTask();")]
+    public void A_discarded_task_is_seen(string member) => Assert.NotEmpty(Tasks.DiscardedIn(BuildClass(member)));
+
+    [Fact]
+    public void The_result_of_an_awaited_task_may_be_discarded() =>
+        Assert.Empty(Tasks.DiscardedIn(BuildClass("async Task M(Task<int> t) => _ = await t;")));
 
     [Fact]
     public void Async_void_is_seen() => Assert.NotEmpty(Tasks.AsyncVoidIn(BuildClass("async void M(Task t) => await t;")));

@@ -21,6 +21,7 @@ internal sealed class CompiledAssembly
 
     private readonly PEReader _file;
     private readonly MetadataReader _metadata;
+    private readonly List<MemberUse> _discards = [];
 
     private CompiledAssembly(ImmutableArray<byte> image)
     {
@@ -50,6 +51,9 @@ internal sealed class CompiledAssembly
     public IReadOnlyList<(string InType, string Name)> NativeImports { get; }
 
     public IReadOnlyList<MemberUse> Uses { get; }
+
+    /// <summary>The calls whose result is dropped, each as a use of its return type.</summary>
+    public IReadOnlyList<MemberUse> Discards => _discards;
 
     public static CompiledAssembly Load(ReadOnlySpan<byte> image) => new([.. image]);
 
@@ -85,14 +89,23 @@ internal sealed class CompiledAssembly
         (string outermost, string nested) = Owner(method.GetDeclaringType());
         string name = nested + _metadata.GetString(method.Name);
         BlobReader code = _file.GetMethodBody(method.RelativeVirtualAddress).GetILReader();
+        EntityHandle called = default; // by the previous instruction
         while (code.RemainingBytes > 0)
         {
             int first = code.ReadByte();
             OpCode opCode = OpCodesByValue[unchecked((short)(first == 0xFE ? 0xFE00 | code.ReadByte() : first))];
+            if (opCode == OpCodes.Pop && !called.IsNil)
+            {
+                _discards.Add(new MemberUse(outermost, name, ReturnTypeOf(called), "", ""));
+            }
+
+            called = default;
             switch (opCode.OperandType)
             {
                 case OperandType.InlineMethod or OperandType.InlineField or OperandType.InlineTok or OperandType.InlineType:
-                    if (Resolve(MetadataTokens.EntityHandle(code.ReadInt32())) is var (type, member, parameters))
+                    EntityHandle operand = MetadataTokens.EntityHandle(code.ReadInt32());
+                    called = opCode == OpCodes.Call || opCode == OpCodes.Callvirt ? operand : default;
+                    if (Resolve(operand) is var (type, member, parameters))
                     {
                         uses.Add(new MemberUse(outermost, name, type, member, parameters));
                     }
@@ -108,6 +121,17 @@ internal sealed class CompiledAssembly
             }
         }
     }
+
+    private string ReturnTypeOf(EntityHandle method) =>
+        method.Kind switch
+        {
+            HandleKind.MethodSpecification => ReturnTypeOf(_metadata.GetMethodSpecification((MethodSpecificationHandle)method).Method),
+            HandleKind.MethodDefinition => _metadata
+                .GetMethodDefinition((MethodDefinitionHandle)method)
+                .DecodeSignature(TypeNames.Decoder, null)
+                .ReturnType,
+            _ => _metadata.GetMemberReference((MemberReferenceHandle)method).DecodeMethodSignature(TypeNames.Decoder, null).ReturnType,
+        };
 
     private static int OperandSize(OperandType operand) =>
         operand switch

@@ -32,6 +32,10 @@ internal static class Tasks
             .Distinct();
     }
 
+    /// <summary>Calls whose task is dropped, so that its exception would disappear.</summary>
+    public static IEnumerable<MemberUse> DiscardedIn(CompiledAssembly assembly) =>
+        assembly.Discards.Where(use => use.Type.StartsWith("System.Threading.Tasks.", StringComparison.Ordinal));
+
     public static IEnumerable<MemberUse> AsyncVoidIn(CompiledAssembly assembly) =>
         assembly.Uses.Where(use => use.Type == Services + "AsyncVoidMethodBuilder" && use.Member == "Create");
 
