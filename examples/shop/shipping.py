@@ -18,7 +18,7 @@ def main() -> None:
             client.publish("shipments", shipment, key=payment["customer"], message_id=f"shipped-{order_id}")
             print(f"Shipped {order_id} to {payment['customer']}", flush=True)
 
-        client.worker("payments", group="shipping", concurrency=4).run(ship)
+        client.worker("shop-payments", group="shipping", concurrency=4).run(ship)
 
 
 if __name__ == "__main__":

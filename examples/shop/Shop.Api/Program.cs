@@ -7,7 +7,7 @@ builder.Services.AddDbContext<ShopDb>(options => options.UseSqlite(builder.Confi
 builder
     .Services.AddGoQueue()
     .AddOutbox<ShopDb>()
-    .AddTopic("orders")
+    .AddTopic("shop-orders")
     .AddTopic("shipments")
     .AddTopic("reports")
     .AddSchedule("reports", "sales", builder.Configuration["ReportCron"]!, new SalesReportDue())
@@ -30,7 +30,7 @@ app.MapPost("/orders", async (NewOrder request, ShopDb db) =>
     // One transaction saves the order and its message, so this works even while the broker is down.
     Order order = new() { Customer = request.Customer, Amount = request.Amount };
     db.Orders.Add(order);
-    db.AddOutboxMessage("orders", new OrderPlaced(order.Id, order.Customer, order.Amount), new() { Key = order.Customer });
+    db.AddOutboxMessage("shop-orders", new OrderPlaced(order.Id, order.Customer, order.Amount), new() { Key = order.Customer });
     await db.SaveChangesAsync();
     return Results.Ok(order);
 });

@@ -12,7 +12,7 @@ internal sealed class PaymentHandler(IMessagePublisher publisher, IConfiguration
 
         // If the order is redelivered, the message id lets the broker drop the second event.
         PublishOptions options = new() { Key = message.Customer, MessageId = $"paid-{message.OrderId}" };
-        await publisher.PublishAsync("payments", new OrderPaid(message.OrderId, message.Customer), options, cancellationToken);
+        await publisher.PublishAsync("shop-payments", new OrderPaid(message.OrderId, message.Customer), options, cancellationToken);
     }
 
     /// <summary>Simulates a payment provider. A real call would pass the order id as its idempotency key.</summary>

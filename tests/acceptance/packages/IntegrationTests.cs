@@ -18,7 +18,7 @@ public sealed class IntegrationTests
         (await http.PostAsJsonAsync("/orders", new { customer = "ann", amount = 12 })).EnsureSuccessStatusCode();
 
         using CancellationTokenSource deadline = new(TimeSpan.FromMinutes(1));
-        await using var reader = broker.Client.CreateConsumer(new() { Topic = "orders" });
+        await using var reader = broker.Client.CreateConsumer(new() { Topic = "shop-orders" });
         Assert.Equal("ann", (await reader.ReadAsync(deadline.Token).FirstAsync()).KeyText);
     }
 

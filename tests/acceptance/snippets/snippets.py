@@ -28,6 +28,7 @@ PREPARE = {
     "backup": """
         goqueue topic create orders
         goqueue produce orders -m kept""",
+    "jobs": '"$GOQUEUE_ROOT/tests/acceptance/quick-start" "$GOQUEUE_GRPC"',
     "rest-api": """
         for name in orders reports; do goqueue topic create $name --partitions 3; done
         for partition in 0 1 2; do seq 50 | goqueue produce orders --partition $partition --header trace=4711; done""",

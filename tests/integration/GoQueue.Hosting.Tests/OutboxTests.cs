@@ -27,7 +27,7 @@ public sealed class OutboxTests : HostTest
         using HttpResponseMessage response = await http.PostAsJsonAsync("/orders", new { customer = "ann", amount = 12 });
 
         response.EnsureSuccessStatusCode();
-        await StartAsync(goqueue => goqueue.AddHandler<Shop.Messages.OrderPlaced>("orders", "billing", RecordAsync));
+        await StartAsync(goqueue => goqueue.AddHandler<Shop.Messages.OrderPlaced>("shop-orders", "billing", RecordAsync));
         await HandledAsync(1);
         Assert.Equal("ann", Assert.IsType<Shop.Messages.OrderPlaced>(Assert.Single(Handled)).Customer);
 
