@@ -49,13 +49,13 @@ internal static class Welcome
         text.AppendLine();
         text.AppendLine("Try next, in another terminal:");
         text.AppendLine();
-        text.AppendLine(CultureInfo.InvariantCulture, $"  {program} topic create orders{server}");
-        text.AppendLine(CultureInfo.InvariantCulture, $"  {program} produce orders -m hello --key customer-1{server}");
-        text.AppendLine(CultureInfo.InvariantCulture, $"  {program} consume orders --from-beginning{server}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"  {program} topic create welcome{server}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"  {program} produce welcome -m hello --key customer-1{server}");
+        text.AppendLine(CultureInfo.InvariantCulture, $"  {program} consume welcome --from-beginning{server}");
         text.AppendLine();
-        text.AppendLine(Post("/v1/topics/orders/publish", """{"key":"customer-1","value":"hello"}"""));
+        text.AppendLine(Post("/v1/topics/welcome/publish", """{"key":"customer-1","value":"hello"}"""));
         // A poll reads every partition, so it returns the messages wherever their key has put them.
-        text.AppendLine(Post("/v1/groups/billing/poll", """{"topic":"orders","waitMs":5000}"""));
+        text.AppendLine(Post("/v1/groups/readers/poll", """{"topic":"welcome","waitMs":5000}"""));
         if (ready.Sqs is not null && security is null)
         {
             text.AppendLine();

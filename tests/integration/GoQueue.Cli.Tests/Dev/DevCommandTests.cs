@@ -33,7 +33,7 @@ public sealed class DevCommandTests : IDisposable
 
         Assert.Equal(0, outcome.Code);
         Assert.Contains("http://127.0.0.1:18080", outcome.Text, StringComparison.Ordinal);
-        Assert.Contains("goqueue topic create orders --server 127.0.0.1:19000", outcome.Text, StringComparison.Ordinal);
+        Assert.Contains("goqueue topic create welcome --server 127.0.0.1:19000", outcome.Text, StringComparison.Ordinal);
         Assert.Matches(
             $"arguments --data {folder.Path}/data --bind 127.0.0.1 --http-port 0 --grpc-port 0 --metrics-port 0 --peer-port 0 --kafka-port 0 --sqs-port 0 --log-level debug",
             outcome.Error
@@ -64,7 +64,7 @@ public sealed class DevCommandTests : IDisposable
         Assert.Equal(0, outcome.Code);
         string files = Path.Combine(folder.Path, "data-certificates");
         Assert.True(File.Exists($"{files}/ca.pem"));
-        Assert.Contains("goqueue topic create orders", outcome.Text, StringComparison.Ordinal);
+        Assert.Contains("goqueue topic create welcome", outcome.Text, StringComparison.Ordinal);
         Assert.Contains(
             $"--cacert {files}/ca.pem -H \"Authorization: Bearer $(cat {files}/admin.key)\" https://127.0.0.1:18080",
             outcome.Text,

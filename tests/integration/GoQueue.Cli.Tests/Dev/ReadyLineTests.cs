@@ -42,7 +42,7 @@ public sealed class ReadyLineTests
         );
 
         Assert.DoesNotContain("--server", usual, StringComparison.Ordinal);
-        Assert.Contains("goqueue topic create orders --server 127.0.0.1:9001", other, StringComparison.Ordinal);
+        Assert.Contains("goqueue topic create welcome --server 127.0.0.1:9001", other, StringComparison.Ordinal);
         Assert.Contains("deleted on exit", other, StringComparison.Ordinal);
     }
 }
