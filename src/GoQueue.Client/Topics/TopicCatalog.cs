@@ -159,6 +159,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
 
             asking.TryRemove(topic, out _);
             response.SetException(failure);
+            _ = response.Task.Exception; // marks the exception as observed, because every caller may have cancelled
         }
     }
 
