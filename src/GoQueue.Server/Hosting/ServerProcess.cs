@@ -3,6 +3,7 @@ using GoQueue.Server.Hosting.DataDirectory;
 using GoQueue.Server.Observability;
 using GoQueue.Server.Runtime;
 using GoQueue.Startup;
+using GoQueue.Threading;
 using Microsoft.AspNetCore.Connections;
 
 namespace GoQueue.Server.Hosting;
@@ -63,7 +64,13 @@ internal static class ServerProcess
         StartupPreload.Start();
         using RecordingLoggerFactory logging = ServerLogging.Create(options.Logging);
         ILogger log = logging.CreateLogger("GoQueue.Server");
-        TaskScheduler.UnobservedTaskException += (_, unobserved) => Log.TaskFailed(log, unobserved.Exception);
+        TaskScheduler.UnobservedTaskException += (_, unobserved) =>
+        {
+            if (!unobserved.Exception.InnerExceptions.All(DotNextSignals.IsSignal))
+            {
+                Log.TaskFailed(log, unobserved.Exception);
+            }
+        };
         foreach (string warning in configuration.Warnings)
         {
             Log.ConfigurationWarning(log, warning);

@@ -43,7 +43,8 @@ public sealed class ObservingTestFramework(IMessageSink diagnostics) : XunitTest
             RunSummary summary = await base.RunTestCollectionsAsync(messageBus, cancellationTokenSource);
             foreach (Exception failure in TaskFailures.Remaining())
             {
-                messageBus.QueueMessage(new ErrorMessage([], failure));
+                // The console prints only the type field of this message.
+                messageBus.QueueMessage(new ErrorMessage([], [failure.ToString()], [""], [""], [-1]));
             }
 
             return summary;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using GoQueue.Threading;
 
 namespace GoQueue.Testing.Framework;
 
@@ -71,8 +72,8 @@ public sealed class TaskFailures
 
     private static void Record(Exception failure)
     {
-        // The simulator has its own type of this name.
-        if (failure.GetType().Name != "PlantedException")
+        // PlantedException is internal to the broker.
+        if (failure.GetType().Name != "PlantedException" && !DotNextSignals.IsSignal(failure))
         {
             Unreported.TryAdd(failure, Origins.TryGetValue(failure, out Test? origin) ? origin : Scope.Value?.current);
         }
