@@ -13,7 +13,7 @@ internal sealed class Tunnel : IDisposable
     {
         Close();
         listener.Start();
-        _ = AcceptAsync(IPEndPoint.Parse(target));
+        _ = UntilClosedAsync(AcceptAsync(IPEndPoint.Parse(target)));
     }
 
     public string ConnectionString => $"Address={listener.LocalEndpoint};DirectConnection=true";
@@ -24,19 +24,23 @@ internal sealed class Tunnel : IDisposable
 
     public void Dispose() => listener.Dispose();
 
+    // A closed socket ends each task of the tunnel with an exception.
+    private static async Task UntilClosedAsync(Task work) => await work.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
     private static async Task ForwardAsync(Socket accepted, IPEndPoint target, CancellationToken closed)
     {
         await using NetworkStream client = new(accepted, ownsSocket: true);
         using TcpClient broker = new();
         await broker.ConnectAsync(target, closed);
-        await Task.WhenAny(client.CopyToAsync(broker.GetStream(), closed), broker.GetStream().CopyToAsync(client, closed));
+        NetworkStream upstream = broker.GetStream();
+        await Task.WhenAny(UntilClosedAsync(client.CopyToAsync(upstream, closed)), UntilClosedAsync(upstream.CopyToAsync(client, closed)));
     }
 
     private async Task AcceptAsync(IPEndPoint target)
     {
         while (true)
         {
-            _ = ForwardAsync(await listener.AcceptSocketAsync(), target, open.Token);
+            _ = UntilClosedAsync(ForwardAsync(await listener.AcceptSocketAsync(), target, open.Token));
         }
     }
 }

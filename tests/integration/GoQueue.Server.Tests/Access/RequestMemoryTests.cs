@@ -25,7 +25,8 @@ public sealed class RequestMemoryTests
         memory.Limit = 1;
         GrpcDuplex[] calls = [await OpenAsync(), await OpenAsync()];
 
-        Task<GrpcAnswer> rejected = await Task.WhenAny(calls.Select(static call => call.EndAsync()));
+        Task<GrpcAnswer>[] responses = [.. calls.Select(static call => call.EndAsync())];
+        Task<GrpcAnswer> rejected = await Task.WhenAny(responses);
 
         Assert.Equal("OVERLOADED", (await rejected).ErrorName);
         foreach (GrpcDuplex call in calls)
@@ -33,6 +34,7 @@ public sealed class RequestMemoryTests
             await call.DisposeAsync();
         }
 
+        await Record.ExceptionAsync(() => Task.WhenAll(responses)); // the disposal aborts the other call
         await Testing.Eventually.TrueAsync(() => memory.HeldBytes == 0, "the memory is released");
 
         async Task<GrpcDuplex> OpenAsync()

@@ -84,7 +84,11 @@ internal sealed class TestCluster : IAsyncDisposable
         foreach (TestNode node in Nodes.Where(node => node.IsRunning))
         {
             node.Crash(CrashMode.KeepAll, isSeen: false);
-            await node.Log.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromMilliseconds(1)).ContinueWith(_ => { }, TaskScheduler.Default);
+            await node
+                .Log.DisposeAsync()
+                .AsTask()
+                .WaitAsync(TimeSpan.FromMilliseconds(1))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }
