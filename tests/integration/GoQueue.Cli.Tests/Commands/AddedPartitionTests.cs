@@ -3,7 +3,8 @@ using GoQueue.Client;
 
 namespace GoQueue.Cli.Tests.Commands;
 
-public sealed class AddedPartitionTests(RunningBroker broker) : IClassFixture<RunningBroker>
+[Collection(nameof(SharedBroker))]
+public sealed class AddedPartitionTests(RunningBroker broker)
 {
     [Theory]
     [InlineData("ranges")]

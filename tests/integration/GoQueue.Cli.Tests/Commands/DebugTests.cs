@@ -5,7 +5,8 @@ using GoQueue.Testing;
 
 namespace GoQueue.Cli.Tests.Commands;
 
-public sealed class DebugTests(RunningBroker broker) : IClassFixture<RunningBroker>
+[Collection(nameof(SharedBroker))]
+public sealed class DebugTests(RunningBroker broker)
 {
     /// <summary>Who attaches it to a public report must not give away what is in the topics.</summary>
     [Fact]

@@ -4,7 +4,8 @@ using GoQueue.Cli.Tests.Running;
 namespace GoQueue.Cli.Tests.Commands;
 
 /// <summary>Publishing for later as a user would.</summary>
-public sealed class DelayedTests(RunningBroker broker) : IClassFixture<RunningBroker>
+[Collection(nameof(SharedBroker))]
+public sealed class DelayedTests(RunningBroker broker)
 {
     [Fact]
     public async Task A_delayed_message_is_consumed_when_it_is_due()

@@ -4,7 +4,8 @@ using GoQueue.Client;
 namespace GoQueue.Cli.Tests.Commands;
 
 /// <summary>Declared groups through the CLI and the .NET client.</summary>
-public sealed class GroupDeclarationTests(RunningBroker broker) : IClassFixture<RunningBroker>
+[Collection(nameof(SharedBroker))]
+public sealed class GroupDeclarationTests(RunningBroker broker)
 {
     [Fact]
     public async Task A_group_is_created_altered_and_described()

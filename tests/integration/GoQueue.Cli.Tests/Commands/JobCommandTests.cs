@@ -2,7 +2,8 @@ using System.Text.Json;
 
 namespace GoQueue.Cli.Tests.Commands;
 
-public sealed class JobCommandTests(RunningBroker broker) : IClassFixture<RunningBroker>
+[Collection(nameof(SharedBroker))]
+public sealed class JobCommandTests(RunningBroker broker)
 {
     [Fact]
     public async Task Jobs_are_counted_listed_cancelled_and_dead_lettered()

@@ -5,7 +5,8 @@ using GoQueue.Cli.Tests.Running;
 namespace GoQueue.Cli.Tests.Commands;
 
 /// <summary>Input that is sent again, over the .NET client and a real server.</summary>
-public sealed class MessageIdTests(RunningBroker broker) : IClassFixture<RunningBroker>
+[Collection(nameof(SharedBroker))]
+public sealed class MessageIdTests(RunningBroker broker)
 {
     [Theory]
     [InlineData("a\nb\nc\n", 3, "--message-id", "load-1")]

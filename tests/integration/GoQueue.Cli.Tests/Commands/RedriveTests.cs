@@ -4,7 +4,8 @@ using GoQueue.Core;
 
 namespace GoQueue.Cli.Tests.Commands;
 
-public sealed class RedriveTests(RunningBroker broker) : IClassFixture<RunningBroker>
+[Collection(nameof(SharedBroker))]
+public sealed class RedriveTests(RunningBroker broker)
 {
     [Fact]
     public async Task A_groups_own_dead_letter_topic_is_read_and_redriven_by_source()

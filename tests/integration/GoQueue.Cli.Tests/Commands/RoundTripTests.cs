@@ -5,7 +5,8 @@ using GoQueue.Testing;
 
 namespace GoQueue.Cli.Tests.Commands;
 
-public sealed class RoundTripTests(RunningBroker broker) : IClassFixture<RunningBroker>
+[Collection(nameof(SharedBroker))]
+public sealed class RoundTripTests(RunningBroker broker)
 {
     [Fact]
     public async Task Raw_lines_come_back_byte_for_byte_with_odd_bytes_and_empty_lines()

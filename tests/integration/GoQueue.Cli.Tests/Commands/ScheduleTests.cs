@@ -4,7 +4,8 @@ using GoQueue.Cli.Tests.Running;
 namespace GoQueue.Cli.Tests.Commands;
 
 /// <summary>Recurring schedules as a user would.</summary>
-public sealed class ScheduleTests(RunningBroker broker) : IClassFixture<RunningBroker>
+[Collection(nameof(SharedBroker))]
+public sealed class ScheduleTests(RunningBroker broker)
 {
     [Fact]
     public async Task Upsert_changes_the_timing_and_message_of_a_schedule()

@@ -85,6 +85,7 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
     [Theory]
     [InlineData("native")]
     [InlineData("json")]
+    [Trait("Speed", "Slow")]
     public async Task A_whole_cluster_comes_back_with_schemas_schedules_tenants_and_rules(string format)
     {
         using TempFolder folder = new();

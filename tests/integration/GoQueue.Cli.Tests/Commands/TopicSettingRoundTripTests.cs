@@ -11,7 +11,8 @@ namespace GoQueue.Cli.Tests.Commands;
 /// Sets each topic setting on its own through each interface, and reads all settings back through the others. The CLI uses the .NET
 /// client, so it also covers that client and gRPC.
 /// </summary>
-public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IClassFixture<RunningBroker>, IDisposable
+[Collection(nameof(SharedBroker))]
+public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IDisposable
 {
     /// <summary>A value other than the default for every setting.</summary>
     private static readonly Sample[] Samples =

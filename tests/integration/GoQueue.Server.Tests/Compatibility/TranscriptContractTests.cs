@@ -27,6 +27,7 @@ public sealed class TranscriptContractTests : IAsyncLifetime
     public Task DisposeAsync() => cluster.DisposeAsync();
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_REST_responses_are_the_recorded_ones()
     {
         JsonNode paths = JsonNode.Parse((await cluster.AsAdminAsync("GET", "/openapi/v1.json")).GetRawText())!["paths"]!;

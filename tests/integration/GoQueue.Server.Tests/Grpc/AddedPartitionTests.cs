@@ -13,6 +13,7 @@ public sealed class AddedPartitionTests
     [InlineData("producer", 6000)]
     [InlineData("transactions", 1800)]
     [InlineData("rest", 360)]
+    [Trait("Speed", "Slow")]
     public async Task Z4_the_order_of_keys_holds_while_partitions_are_added_under_a_running_producer(string how, int messages)
     {
         await using TestNode node = await TestNode.StartAsync();
