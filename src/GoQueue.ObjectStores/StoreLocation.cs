@@ -1,6 +1,7 @@
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Core.ObjectStores;
+using GoQueue.Platform;
 
 namespace GoQueue.ObjectStores;
 
@@ -45,7 +46,7 @@ public sealed record StoreLocation(string? Bucket, string Path)
     private static Result<StoreLocation> ParseDirectory(string path)
     {
         path = path.StartsWith("localhost/", StringComparison.OrdinalIgnoreCase) ? path["localhost".Length..] : path;
-        path = OperatingSystem.IsWindows() && path is ['/', _, ':', ..] ? path[1..] : path;
+        path = NativeFiles.HasDriveLetters && path is ['/', _, ':', ..] ? path[1..] : path;
         return System.IO.Path.IsPathFullyQualified(path) && !path.Any(char.IsControl)
             ? new StoreLocation(null, System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path)))
             : Invalid("a directory needs an absolute path, with three slashes as in file:///mnt/share/goqueue");

@@ -7,6 +7,7 @@ using GoQueue.Cli.Output;
 using GoQueue.Cli.Plans;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Access;
 
@@ -222,11 +223,7 @@ internal static class KeyCommands
         }
 
         FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
+        options.SetCreateMode(FilePermissions.OwnerOnly);
         try
         {
             return new FileStream(path, options);

@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using GoQueue.Cli.Failures;
-using GoQueue.Cli.Hosting;
+using GoQueue.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace GoQueue.Cli.Bench;
@@ -47,11 +46,7 @@ internal sealed record FlushProbe(long Flushes, double P50Millis, double P99Mill
         {
             long before = Stopwatch.GetTimestamp();
             RandomAccess.Write(file, block, position);
-            if (NativeMethods.SyncData((int)file.DangerousGetHandle()) != 0)
-            {
-                throw new IOException("fdatasync failed: " + Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError()));
-            }
-
+            NativeFiles.Flush(file);
             histogram.Record((long)Stopwatch.GetElapsedTime(before).TotalNanoseconds);
             position += WriteBytes;
         }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using GoQueue.Cli.Hosting;
 using GoQueue.Client;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Bench;
 
@@ -152,7 +152,7 @@ internal sealed class LoadSender
             // The first message must wait for topic metadata. The non-blocking path reports failure without a reason.
             if (accepted && ++rejections < MaxEnqueueAttempts)
             {
-                NativeMethods.Pause(BufferFullBackoffNanos);
+                NativeProcess.Pause(BufferFullBackoffNanos);
                 continue;
             }
 
@@ -170,7 +170,7 @@ internal sealed class LoadSender
         Task waiting = producer.EnqueueAsync(plan.Topic, message, tag, cancel).AsTask();
         while (!waiting.IsCompleted)
         {
-            NativeMethods.Pause(BufferFullBackoffNanos);
+            NativeProcess.Pause(BufferFullBackoffNanos);
         }
 
         if (waiting.Exception is { } failure)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Bench;
 
@@ -8,24 +9,20 @@ internal readonly record struct MachineTime(long Idle, long Total)
     /// <summary>Returns null if the operating system does not provide the values.</summary>
     public static MachineTime? Read()
     {
-        try
-        {
-            // cpu  user nice system idle iowait irq softirq steal guest guest_nice; the guests' are in the first two
-            long[] ticks =
-            [
-                .. File.ReadLines("/proc/stat")
-                    .First()
-                    .Split(' ', StringSplitOptions.RemoveEmptyEntries)
-                    .Skip(1)
-                    .Take(8)
-                    .Select(static field => long.Parse(field, CultureInfo.InvariantCulture)),
-            ];
-            return new MachineTime(ticks[3] + ticks[4], ticks.Sum());
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        if (ProcFiles.ReadCpuTimes() is not { } line)
         {
             return null;
         }
+
+        // cpu  user nice system idle iowait irq softirq steal guest guest_nice; the guests' are in the first two
+        long[] ticks =
+        [
+            .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                .Skip(1)
+                .Take(8)
+                .Select(static field => long.Parse(field, CultureInfo.InvariantCulture)),
+        ];
+        return new MachineTime(ticks[3] + ticks[4], ticks.Sum());
     }
 
     /// <summary>Returns CPU utilization in percent; 100 means that no CPU was idle.</summary>

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using GoQueue.Cli.Hosting;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Bench;
 
@@ -49,7 +49,7 @@ internal sealed class OpenLoopPacer
             }
 
             long nanos = (long)(left * (1e9 / Stopwatch.Frequency));
-            NativeMethods.Pause(Math.Clamp(nanos, ShortestPauseNanos, 500_000_000));
+            NativeProcess.Pause(Math.Clamp(nanos, ShortestPauseNanos, 500_000_000));
         }
     }
 }

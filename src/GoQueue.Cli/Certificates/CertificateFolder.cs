@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using GoQueue.Certificates;
 using GoQueue.Cli.Failures;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Certificates;
 
@@ -117,11 +118,7 @@ internal sealed class CertificateFolder(string path, bool mayOverwrite, TimeProv
     {
         string temporary = $"{file}.{Environment.ProcessId}.tmp";
         FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = mode;
-        }
-
+        options.SetCreateMode(mode);
         using (StreamWriter writer = new(temporary, options))
         {
             writer.Write(text + "\n");

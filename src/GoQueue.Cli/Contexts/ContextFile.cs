@@ -4,6 +4,7 @@ using GoQueue.Cli.Failures;
 using GoQueue.Cli.Output;
 using GoQueue.Client;
 using GoQueue.Core.Text;
+using GoQueue.Platform;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -15,8 +16,6 @@ namespace GoQueue.Cli.Contexts;
 /// </summary>
 internal sealed class ContextFile(string path)
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     // Anything larger is unlikely to be a configuration file.
     private const long MaxBytes = 1 << 20;
 
@@ -82,16 +81,8 @@ internal sealed class ContextFile(string path)
             string directory = System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(Path))!;
             byte[] text = Encoding.UTF8.GetBytes(YamlText.Of(ToDocument(book)));
             FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
-            if (OperatingSystem.IsWindows())
-            {
-                Directory.CreateDirectory(directory); // On Windows, profile folders are already private.
-            }
-            else
-            {
-                Directory.CreateDirectory(directory, OwnerOnly | UnixFileMode.UserExecute);
-                options.UnixCreateMode = OwnerOnly;
-            }
-
+            FilePermissions.CreatePrivateDirectory(directory);
+            options.SetCreateMode(FilePermissions.OwnerOnly);
             using (FileStream file = new(temporary, options))
             {
                 file.Write(text);

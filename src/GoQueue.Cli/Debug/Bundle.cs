@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Output;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Debug;
 
@@ -31,11 +32,7 @@ internal sealed class Bundle : IDisposable
         }
 
         FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
+        options.SetCreateMode(FilePermissions.OwnerOnly);
         string partial = path + ".part";
         return new Bundle(path, partial, new FileStream(partial, options), now);
     }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Dev;
 
@@ -46,11 +47,7 @@ internal static class DevClusterSecret
         if (!File.Exists(path))
         {
             FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            }
-
+            options.SetCreateMode(FilePermissions.OwnerOnly);
             using StreamWriter file = new(path, options);
             file.WriteLine(RandomNumberGenerator.GetHexString(64));
         }

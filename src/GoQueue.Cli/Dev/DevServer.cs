@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using GoQueue.Cli.Failures;
-using GoQueue.Cli.Hosting;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Dev;
 
@@ -73,7 +73,7 @@ internal sealed class DevServer : IDisposable
         }
         else if (!process.HasExited)
         {
-            _ = NativeMethods.Kill(process.Id, NativeMethods.SigTerm);
+            NativeProcess.Terminate(process.Id);
         }
     }
 

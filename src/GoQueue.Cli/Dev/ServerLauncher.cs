@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Runtime.InteropServices;
 using System.Text;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Dev;
 
@@ -31,24 +31,17 @@ internal static class ServerLauncher
 
     private static ExitCode Become(string[] command)
     {
-        int parent = NativeMethods.ParentProcess();
-        _ = NativeMethods.SetProcessGroup(0, 0);
-        _ = NativeMethods.ProcessControl(NativeMethods.ParentDeathSignal, NativeMethods.SigTerm);
-        if (NativeMethods.ParentProcess() != parent)
+        if (!NativeProcess.TryBindToParent())
         {
-            return ExitCode.Interrupted; // The parent died between the two calls, so no signal will arrive.
+            return ExitCode.Interrupted;
         }
 
-        NativeMethods.ResetSignal(NativeMethods.SigTerm);
         using (Stream output = Console.OpenStandardOutput())
         {
             output.Write(Encoding.ASCII.GetBytes(LaunchedLine + "\n"));
         }
 
-        _ = NativeMethods.Execute(command[0], [.. command, null]);
-        throw CommandFailure.Refused(
-            $"cannot start {command[0]}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}",
-            "rebuild it, or set GOQUEUE_SERVER_EXE to another server"
-        );
+        string reason = NativeProcess.Execute(command);
+        throw CommandFailure.Refused($"cannot start {command[0]}: {reason}", "rebuild it, or set GOQUEUE_SERVER_EXE to another server");
     }
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Output;
 
@@ -7,8 +8,6 @@ internal sealed class CommandStreams : IDisposable
 {
     // Big enough that a consumer of small messages makes one system call per few hundred of them.
     private const int OutputBufferBytes = 64 << 10;
-
-    private const int StandardOutput = 1;
 
     private TerminalStream? terminal;
 
@@ -47,10 +46,10 @@ internal sealed class CommandStreams : IDisposable
         {
             Input = Console.OpenStandardInput(),
             Output = new BufferedStream(
-                OperatingSystem.IsWindows() ? Console.OpenStandardOutput() : new DescriptorStream(StandardOutput),
+                NativeProcess.OutputDescriptor is { } descriptor ? new DescriptorStream(descriptor) : Console.OpenStandardOutput(),
                 OutputBufferBytes
             ),
-            OutputDescriptor = OperatingSystem.IsWindows() ? null : StandardOutput,
+            OutputDescriptor = NativeProcess.OutputDescriptor,
             Error = new StreamWriter(Console.OpenStandardError(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false))
             {
                 AutoFlush = true,

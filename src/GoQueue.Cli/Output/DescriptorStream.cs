@@ -1,5 +1,4 @@
-using System.Runtime.InteropServices;
-using GoQueue.Cli.Hosting;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Output;
 
@@ -10,9 +9,6 @@ namespace GoQueue.Cli.Output;
 /// <remarks>A closed pipe is a <see cref="BrokenPipeException"/>; any other failure an <see cref="IOException"/>.</remarks>
 internal sealed class DescriptorStream(int descriptor) : Stream
 {
-    // How long to wait before trying again when someone made the descriptor non-blocking and it is full.
-    private static readonly TimeSpan FullPause = TimeSpan.FromMilliseconds(1);
-
     public override bool CanRead => false;
 
     public override bool CanSeek => false;
@@ -27,35 +23,11 @@ internal sealed class DescriptorStream(int descriptor) : Stream
         set => throw new NotSupportedException();
     }
 
-    public override unsafe void Write(ReadOnlySpan<byte> buffer)
+    public override void Write(ReadOnlySpan<byte> buffer)
     {
-        while (!buffer.IsEmpty)
+        if (!NativeProcess.TryWrite(descriptor, buffer))
         {
-            nint written;
-            fixed (byte* bytes = buffer)
-            {
-                written = NativeMethods.Write(descriptor, bytes, buffer.Length);
-            }
-
-            if (written >= 0)
-            {
-                buffer = buffer[(int)written..];
-                continue;
-            }
-
-            int error = Marshal.GetLastPInvokeError();
-            switch (error)
-            {
-                case NativeMethods.Interrupted:
-                    break;
-                case NativeMethods.TryAgain:
-                    Thread.Sleep(FullPause);
-                    break;
-                case NativeMethods.BrokenPipe:
-                    throw new BrokenPipeException();
-                default:
-                    throw new IOException($"cannot write to descriptor {descriptor}: {Marshal.GetPInvokeErrorMessage(error)}");
-            }
+            throw new BrokenPipeException();
         }
     }
 

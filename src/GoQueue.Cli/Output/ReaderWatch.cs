@@ -1,4 +1,4 @@
-using GoQueue.Cli.Hosting;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Output;
 
@@ -36,7 +36,7 @@ internal sealed class ReaderWatch
 
     private void Wait(int descriptor, CancellationTokenSource reading)
     {
-        if (!NativeMethods.WaitForReaderGone(descriptor))
+        if (!NativeProcess.WaitForReaderGone(descriptor))
         {
             return;
         }

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Runtime.InteropServices;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Verify;
 
@@ -190,10 +190,7 @@ internal static class VerifyCommand
         }
 
         session.Streams.Output.Flush();
-        _ = NativeMethods.Execute(program, [program, .. words, null]);
-        throw CommandFailure.Refused(
-            $"cannot start {program}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}",
-            "rebuild it with `make build`"
-        );
+        string reason = NativeProcess.Execute([program, .. words]);
+        throw CommandFailure.Refused($"cannot start {program}: {reason}", "rebuild it with `make build`");
     }
 }

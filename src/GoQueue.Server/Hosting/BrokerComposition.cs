@@ -7,6 +7,7 @@ using GoQueue.Consensus;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
+using GoQueue.Platform;
 using GoQueue.Server.Api.Cluster;
 using GoQueue.Server.Api.DeadLetters;
 using GoQueue.Server.Api.Node;
@@ -89,7 +90,7 @@ internal static class BrokerComposition
                 Time = services.GetRequiredService<NodeClocks>().Messages,
                 Sessions = time,
                 EarlyTimers = services.GetRequiredService<NodeClocks>() == NodeClocks.System ? new CoalescingTimeProvider() : null,
-                IsMachineBusy = new CpuLoad(TimeProvider.System, CpuLoad.ReadTimes).IsBusy,
+                IsMachineBusy = new CpuLoad(TimeProvider.System, ProcFiles.ReadCpuTimes).IsBusy,
                 NewId = Guid.NewGuid,
                 Logger = logging.CreateLogger("GoQueue.Broker"),
                 Metrics = metrics,

@@ -1,4 +1,5 @@
 using System.Globalization;
+using GoQueue.Platform;
 
 namespace GoQueue.Server.Runtime;
 
@@ -6,10 +7,9 @@ namespace GoQueue.Server.Runtime;
 /// Reports whether the machine's CPUs are busy, from any process. Samples only on demand, so an idle node has no overhead. Thread-safe.
 /// </summary>
 /// <param name="time">Limits the sampling rate.</param>
-/// <param name="readTimes">Reads the CPU times; see <see cref="ReadTimes"/>.</param>
+/// <param name="readTimes">Reads the CPU times; see <see cref="ProcFiles.ReadCpuTimes"/>.</param>
 internal sealed class CpuLoad(TimeProvider time, Func<string?> readTimes)
 {
-    private const string TimesPath = "/proc/stat";
     private const int BusyPercent = 70;
 
     /// <summary>The minimum sampling interval. The kernel counts in ticks of 10 ms.</summary>
@@ -19,19 +19,6 @@ internal sealed class CpuLoad(TimeProvider time, Func<string?> readTimes)
     private long sampledAt = time.GetTimestamp();
     private (long Idle, long All) seen;
     private volatile bool isBusy;
-
-    /// <summary>Returns the aggregate CPU line of /proc/stat, or null if it is unavailable.</summary>
-    public static string? ReadTimes()
-    {
-        try
-        {
-            return OperatingSystem.IsLinux() ? File.ReadLines(TimesPath).FirstOrDefault() : null;
-        }
-        catch (Exception hidden) when (hidden is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
 
     /// <summary>Returns whether the CPUs were busy between the last two samples; false if unknown.</summary>
     public bool IsBusy()

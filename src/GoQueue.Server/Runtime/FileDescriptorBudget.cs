@@ -1,4 +1,5 @@
 using System.Globalization;
+using GoQueue.Platform;
 
 namespace GoQueue.Server.Runtime;
 
@@ -12,8 +13,6 @@ namespace GoQueue.Server.Runtime;
 /// <param name="Files">The number of data files that may stay open while idle. Other files are opened on each use.</param>
 internal readonly record struct FileDescriptorBudget(int Limit, int Wanted, int Connections, int Files)
 {
-    private const string LimitsPath = "/proc/self/limits";
-
     /// <summary>
     /// Descriptors reserved for the runtime (two for each of its 120 libraries), listeners, peers and briefly opened files.
     /// </summary>
@@ -40,7 +39,7 @@ internal readonly record struct FileDescriptorBudget(int Limit, int Wanted, int 
     public string ReserveMessage => $"this node is close to its limit of {Limit} open files; retry shortly, or use another node";
 
     public static FileDescriptorBudget OfThisProcess(int wantedConnections) =>
-        Of(Read(File.Exists(LimitsPath) ? File.ReadAllText(LimitsPath) : string.Empty), wantedConnections);
+        Of(Read(ProcFiles.ReadOpenFileLimits() ?? string.Empty), wantedConnections);
 
     public static FileDescriptorBudget Of(int limit, int wantedConnections)
     {

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using GoQueue.Core.Text;
 using GoQueue.Metadata.Tenants;
+using GoQueue.Platform;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security.Authentication;

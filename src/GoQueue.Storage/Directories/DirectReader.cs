@@ -1,3 +1,4 @@
+using GoQueue.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace GoQueue.Storage.Directories;
@@ -23,7 +24,7 @@ internal static class DirectReader
             start = aligned + before;
             try
             {
-                using SafeFileHandle? direct = Posix.OpenDirect(file, FileAccess.Read);
+                using SafeFileHandle? direct = NativeFiles.OpenDirect(file, FileAccess.Read);
                 return direct is not null
                     && RandomAccess.Read(
                         direct,

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using GoQueue.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace GoQueue.Storage.Directories;
@@ -34,7 +35,7 @@ internal sealed class DirectWriter : IDisposable
 
     /// <summary>Returns null if the platform or file system does not support direct I/O.</summary>
     public static DirectWriter? TryOpen(SafeFileHandle file) =>
-        Posix.OpenDirect(file, FileAccess.Write) is { } direct ? new DirectWriter(file, direct) : null;
+        NativeFiles.OpenDirect(file, FileAccess.Write) is { } direct ? new DirectWriter(file, direct) : null;
 
     /// <summary>Invalidates the cached last block after the file was modified by other means.</summary>
     public void InvalidateLastBlock() => lastBlockStart = -1;
@@ -80,7 +81,7 @@ internal sealed class DirectWriter : IDisposable
                 filled += taken;
                 if (filled == area.Length)
                 {
-                    if (!Posix.TryWriteDirect(direct, area, blockStart))
+                    if (!NativeFiles.TryWriteDirect(direct, area, blockStart))
                     {
                         return false;
                     }
@@ -98,7 +99,7 @@ internal sealed class DirectWriter : IDisposable
     {
         int padded = (filled + BlockBytes - 1) & ~(BlockBytes - 1);
         area[filled..padded].Clear();
-        if (!Posix.TryWriteDirect(direct, area[..padded], blockStart))
+        if (!NativeFiles.TryWriteDirect(direct, area[..padded], blockStart))
         {
             return false;
         }

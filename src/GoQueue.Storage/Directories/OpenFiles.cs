@@ -1,3 +1,5 @@
+using GoQueue.Platform;
+
 namespace GoQueue.Storage.Directories;
 
 /// <summary>
@@ -46,7 +48,7 @@ public sealed class OpenFiles(int max)
         {
             return open();
         }
-        catch (IOException failure) when (Posix.IsOutOfHandles(failure))
+        catch (IOException failure) when (NativeFiles.IsOutOfHandles(failure))
         {
             Close(2 * Count, keep: Count / 2);
         }
@@ -55,7 +57,7 @@ public sealed class OpenFiles(int max)
         {
             return open();
         }
-        catch (IOException failure) when (Posix.IsOutOfHandles(failure))
+        catch (IOException failure) when (NativeFiles.IsOutOfHandles(failure))
         {
             OnShortage?.Invoke();
             throw new OutOfHandlesException(path, failure);

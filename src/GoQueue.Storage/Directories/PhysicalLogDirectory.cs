@@ -1,6 +1,7 @@
 #pragma warning disable RS0030 // The only file system access below the server (docs/architecture.md).
 using System.IO.Enumeration;
 using System.Text;
+using GoQueue.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace GoQueue.Storage.Directories;
@@ -8,8 +9,6 @@ namespace GoQueue.Storage.Directories;
 /// <summary>A directory of the operating system, created with mode 0700 when missing.</summary>
 public sealed class PhysicalLogDirectory : ILogDirectory
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-
     private readonly OpenFiles files;
     private readonly List<PhysicalLogFile> named = []; // The files in use that still have a name. Also its own lock.
 
@@ -74,7 +73,7 @@ public sealed class PhysicalLogDirectory : ILogDirectory
                 File.Move(source, Full(to), overwrite: true);
             }
         }
-        catch (IOException failure) when (Posix.IsDiskFull(failure))
+        catch (IOException failure) when (NativeFiles.IsDiskFull(failure))
         {
             throw new DiskFullException(source, failure);
         }
@@ -94,11 +93,11 @@ public sealed class PhysicalLogDirectory : ILogDirectory
         Forget(deleted);
     }
 
-    public void Sync() => Posix.FlushDirectory(Path, files);
+    public void Sync() => Flush(Path);
 
-    public bool CanSyncTree => Posix.CanFlushFileSystem;
+    public bool CanSyncTree => NativeFiles.CanFlushFileSystem;
 
-    public void SyncTree() => Posix.FlushDirectory(Path, files, isWholeFileSystem: true);
+    public void SyncTree() => Flush(Path, isWholeFileSystem: true);
 
     public ILogDirectory Subdirectory(string name) => new PhysicalLogDirectory(Full(name), files, isDurable: false);
 
@@ -129,7 +128,7 @@ public sealed class PhysicalLogDirectory : ILogDirectory
         bool isTaken;
         try
         {
-            isTaken = OperatingSystem.IsWindows() || Posix.TryLock(handle); // On Windows, the share mode is already exclusive.
+            isTaken = NativeFiles.TryLock(handle);
         }
         catch (IOException failure)
         {
@@ -179,30 +178,39 @@ public sealed class PhysicalLogDirectory : ILogDirectory
 
         try
         {
-            if (OperatingSystem.IsWindows())
-            {
-                Directory.CreateDirectory(path);
-            }
-            else
-            {
-                Directory.CreateDirectory(path, OwnerOnly);
-            }
+            FilePermissions.CreatePrivateDirectory(path);
         }
-        catch (IOException failure) when (Posix.IsDiskFull(failure))
+        catch (IOException failure) when (NativeFiles.IsDiskFull(failure))
         {
             throw new DiskFullException(path, failure);
         }
 
         if (isDurable && !string.IsNullOrEmpty(parent))
         {
-            Posix.FlushDirectory(parent, files);
+            Flush(parent);
+        }
+    }
+
+    private void Flush(string path, bool isWholeFileSystem = false)
+    {
+        try
+        {
+            using SafeFileHandle? directory = files.Open(path, () => NativeFiles.OpenDirectory(path));
+            if (directory is not null)
+            {
+                NativeFiles.FlushDirectory(directory, isWholeFileSystem);
+            }
+        }
+        catch (IOException failure)
+        {
+            throw new FlushFailedException(path, failure);
         }
     }
 
     private static string Holder(string path)
     {
         string name = System.IO.Path.GetFileName(path);
-        using SafeFileHandle? reader = Posix.OpenUnlocked(path);
+        using SafeFileHandle? reader = NativeFiles.OpenUnlocked(path);
         if (reader is null)
         {
             return $"lock file {name} is held";

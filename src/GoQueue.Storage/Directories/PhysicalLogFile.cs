@@ -1,4 +1,5 @@
 using GoQueue.Core.Scheduling;
+using GoQueue.Platform;
 using Microsoft.Win32.SafeHandles;
 
 namespace GoQueue.Storage.Directories;
@@ -57,7 +58,7 @@ internal sealed class PhysicalLogFile : ILogFile
             }
 
             using Use use = new(this);
-            return Posix.TryGetLength(use.Handle) ?? RandomAccess.GetLength(use.Handle);
+            return NativeFiles.TryGetLength(use.Handle) ?? RandomAccess.GetLength(use.Handle);
         }
     }
 
@@ -97,7 +98,7 @@ internal sealed class PhysicalLogFile : ILogFile
         {
             RandomAccess.Write(use.Handle, data, position);
         }
-        catch (IOException full) when (Posix.IsDiskFull(full))
+        catch (IOException full) when (NativeFiles.IsDiskFull(full))
         {
             throw new DiskFullException(Path, full);
         }
@@ -122,7 +123,7 @@ internal sealed class PhysicalLogFile : ILogFile
     {
         using Use use = new(this, isChange: true);
         long current = RandomAccess.GetLength(use.Handle);
-        if (length > current && !Posix.TryReserve(use.Handle, Path, current, length))
+        if (length > current && !TryReserve(use.Handle, current, length))
         {
             SetLength(use.Handle, length);
         }
@@ -146,13 +147,13 @@ internal sealed class PhysicalLogFile : ILogFile
     public void DropFromCache(long position, long length)
     {
         using Use use = new(this);
-        Posix.DropFromCache(use.Handle, position, length);
+        NativeFiles.DropFromCache(use.Handle, position, length);
     }
 
     public void Prefetch(long position, long length)
     {
         using Use use = new(this);
-        Posix.BringIntoCache(use.Handle, position, length);
+        NativeFiles.BringIntoCache(use.Handle, position, length);
     }
 
     public void SetLength(long length)
@@ -306,7 +307,7 @@ internal sealed class PhysicalLogFile : ILogFile
         {
             handle = files.Open(path, () => directory.OpenHandle(Name, mode, access));
         }
-        catch (IOException full) when (Posix.IsDiskFull(full))
+        catch (IOException full) when (NativeFiles.IsDiskFull(full))
         {
             throw new DiskFullException(path, full);
         }
@@ -338,7 +339,7 @@ internal sealed class PhysicalLogFile : ILogFile
         {
             RandomAccess.Write(file, data, position);
         }
-        catch (IOException full) when (Posix.IsDiskFull(full))
+        catch (IOException full) when (NativeFiles.IsDiskFull(full))
         {
             throw new DiskFullException(Path, full);
         }
@@ -361,7 +362,7 @@ internal sealed class PhysicalLogFile : ILogFile
         {
             return false; // Fall back to a buffered write for this call only.
         }
-        catch (IOException full) when (Posix.IsDiskFull(full))
+        catch (IOException full) when (NativeFiles.IsDiskFull(full))
         {
             direct?.InvalidateLastBlock();
             throw new DiskFullException(Path, full);
@@ -370,6 +371,18 @@ internal sealed class PhysicalLogFile : ILogFile
 
     private DirectWriter? OpenDirect(SafeFileHandle file) => files.Open(Path, () => DirectWriter.TryOpen(file));
 
+    private bool TryReserve(SafeFileHandle file, long from, long length)
+    {
+        try
+        {
+            return NativeFiles.TryReserve(file, from, length);
+        }
+        catch (IOException full)
+        {
+            throw new DiskFullException(Path, full);
+        }
+    }
+
     private void SetLength(SafeFileHandle file, long length)
     {
         direct?.InvalidateLastBlock();
@@ -377,7 +390,7 @@ internal sealed class PhysicalLogFile : ILogFile
         {
             RandomAccess.SetLength(file, length);
         }
-        catch (IOException full) when (Posix.IsDiskFull(full))
+        catch (IOException full) when (NativeFiles.IsDiskFull(full))
         {
             throw new DiskFullException(Path, full);
         }
@@ -387,14 +400,7 @@ internal sealed class PhysicalLogFile : ILogFile
     {
         try
         {
-            if (OperatingSystem.IsLinux())
-            {
-                Posix.Flush(file);
-            }
-            else
-            {
-                RandomAccess.FlushToDisk(file);
-            }
+            NativeFiles.Flush(file);
         }
         catch (IOException refused)
         {

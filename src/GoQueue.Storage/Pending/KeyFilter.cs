@@ -5,6 +5,7 @@ using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
 using GoQueue.Core;
+using GoQueue.Platform;
 using GoQueue.Storage.Directories;
 using Microsoft.Win32.SafeHandles;
 
@@ -204,7 +205,7 @@ internal sealed unsafe class KeyFilter : IDisposable
             SetHandle((nint)start);
             if (isLarge)
             {
-                Posix.WantLargePages(handle, (nint)bytes);
+                NativeFiles.WantLargePages(handle, (nint)bytes);
             }
 
             NativeMemory.Clear(start, bytes);

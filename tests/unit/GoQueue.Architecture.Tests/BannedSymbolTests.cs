@@ -47,7 +47,6 @@ public sealed class BannedSymbolTests
     {
         string[] common =
         [
-            "close",
             "execv",
             "fallocate",
             "fdatasync",

@@ -1,3 +1,4 @@
+using GoQueue.Platform;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
 using Microsoft.Win32.SafeHandles;
@@ -37,7 +38,7 @@ public sealed class PhysicalLogDirectoryTests : LogDirectoryContract
         if (!OperatingSystem.IsWindows())
         {
             using SafeFileHandle nothing = new(-1, ownsHandle: false);
-            Assert.Contains("flock", Assert.Throws<IOException>(() => Posix.TryLock(nothing)).Message, StringComparison.Ordinal);
+            Assert.Contains("flock", Assert.Throws<IOException>(() => NativeFiles.TryLock(nothing)).Message, StringComparison.Ordinal);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using GoQueue.Platform;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Node;
@@ -19,7 +20,7 @@ internal static class ThreadFigures
                     new V1.ThreadFigures
                     {
                         Id = thread.Id,
-                        Name = NameOf(thread.Id),
+                        Name = ProcFiles.ReadThreadName(thread.Id) ?? string.Empty,
                         State = thread.ThreadState.ToString().ToLowerInvariant(),
                         CpuMs = (long)thread.TotalProcessorTime.TotalMilliseconds,
                     }
@@ -33,7 +34,4 @@ internal static class ThreadFigures
 
         return threads.OrderByDescending(static thread => thread.CpuMs);
     }
-
-    private static string NameOf(int id) =>
-        $"/proc/self/task/{id}/comm" is var path && File.Exists(path) ? File.ReadAllText(path).TrimEnd() : string.Empty;
 }

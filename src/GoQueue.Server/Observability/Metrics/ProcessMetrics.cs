@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using GoQueue.Platform;
 using GoQueue.Server.Runtime;
 using Prometheus;
 
@@ -24,9 +25,9 @@ internal static class ProcessMetrics
             (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds
         );
         Gauged("process_threads", "Operating system threads of the process.", static process => process.Threads.Count);
-        if (Directory.Exists("/proc/self/fd"))
+        if (ProcFiles.CountOpenFiles() is not null)
         {
-            Gauged("process_open_fds", "Open file descriptors.", static _ => Directory.EnumerateFileSystemEntries("/proc/self/fd").Count());
+            Gauged("process_open_fds", "Open file descriptors.", static _ => ProcFiles.CountOpenFiles() ?? double.NaN);
         }
 
         Counter collections = values.CreateCounter("dotnet_gc_collections_total", "Garbage collections by generation.", "generation");

@@ -7,6 +7,7 @@ using GoQueue.Kafka.Serving;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
+using GoQueue.Platform;
 using GoQueue.Server.Protocols.Connections;
 using GoQueue.Server.Security;
 using GoQueue.Server.Security.Audit;
@@ -26,9 +27,6 @@ internal sealed class KafkaCaller : IKafkaClient
 {
     /// <summary>The capacity of the authorization cache, which reduces a check to one lookup.</summary>
     private const int MaxAllowed = 10_000;
-
-    private const int TcpLevel = 6;
-    private const int QuickAck = 12;
 
     private readonly HttpContext http = new DefaultHttpContext();
     private readonly ConnectionContext connection;
@@ -101,14 +99,14 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public void AcknowledgeReceived()
     {
-        if (!OperatingSystem.IsLinux() || connection.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
+        if (connection.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
         {
-            return; // other systems lack TCP_QUICKACK and have shorter delays
+            return;
         }
 
         try
         {
-            socket.SetRawSocketOption(TcpLevel, QuickAck, [1, 0, 0, 0]);
+            Networking.AcknowledgeReceived(socket);
         }
         catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
         {

@@ -4,6 +4,7 @@ using System.Threading.Channels;
 using GoQueue.Core.Text;
 using GoQueue.Metadata.Planning;
 using GoQueue.Metadata.Tenants;
+using GoQueue.Platform;
 using GoQueue.Server.Configuration;
 
 namespace GoQueue.Server.Security.Audit;
@@ -187,11 +188,7 @@ internal sealed class AuditLog : IAsyncDisposable
             Access = FileAccess.Write,
             Share = FileShare.ReadWrite | FileShare.Delete,
         };
-        if (!OperatingSystem.IsWindows())
-        {
-            mode.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
+        mode.SetCreateMode(FilePermissions.OwnerOnly);
         return new FileStream(options.File!, mode);
     }
 

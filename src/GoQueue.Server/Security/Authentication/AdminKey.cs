@@ -1,6 +1,7 @@
 using System.Text;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
+using GoQueue.Platform;
 using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Security.Authentication;
@@ -48,8 +49,7 @@ internal sealed class AdminKey
                 );
             }
 
-            bool isReadByOthers =
-                !OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & (UnixFileMode.OtherRead | UnixFileMode.OtherWrite)) != 0;
+            bool isReadByOthers = FilePermissions.IsWorldAccessible(path);
             return new AdminKey(
                 key!.ToStored(User, [AccessRoles.Admin], AccessKey.DefaultTenant, UnixMillis.From(time), UnixMillis.None),
                 path,
@@ -74,11 +74,7 @@ internal sealed class AdminKey
     {
         string temporary = $"{path}.{key.Id}.tmp";
         FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
+        options.SetCreateMode(FilePermissions.OwnerOnly);
         using (FileStream file = new(temporary, options))
         {
             file.Write(Encoding.ASCII.GetBytes(key.Reveal() + "\n"));

@@ -74,12 +74,6 @@ internal static class BannedSymbols
             ["T:System.IO.RandomAccess"],
             "large reads of a PhysicalLogFile"
         ),
-        new(
-            "GoQueue.Storage",
-            "GoQueue.Storage.Directories.Posix",
-            [NativeImport],
-            "what PhysicalLogDirectory needs and the base library lacks"
-        ),
     ];
 
     /// <summary>Stands in an exemption for the right to call native code.</summary>

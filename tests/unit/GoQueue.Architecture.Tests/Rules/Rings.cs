@@ -2,7 +2,7 @@ namespace GoQueue.Architecture.Tests.Rules;
 
 /// <summary>One project of <c>src</c>: where it stands and what it may see.</summary>
 /// <param name="Ring">
-/// 0 kernel, 1 pure state machines and storage, 2 async loops, 3 hosts and libraries for users (DESIGN section 2).
+/// -1 operating system, 0 kernel, 1 pure state machines and storage, 2 async loops, 3 hosts and libraries for users (DESIGN section 2).
 /// </param>
 /// <param name="Projects">Projects of ours it may reference, directly or by what they bring along.</param>
 /// <param name="Packages">Packages it may reference. A third-party package stays in one room.</param>
@@ -12,7 +12,7 @@ internal sealed record Project(string Name, int Ring, string[] Projects, string[
     public string File => $"src/{Name}/{Name}.csproj";
 
     /// <summary>Rings 0-2: time, disk, randomness and peers come through ports, so that a simulator can own them.</summary>
-    public bool IsSimulated => Ring <= 2;
+    public bool IsSimulated => Ring is >= 0 and <= 2;
 }
 
 /// <summary>The reference list. References point inwards only; ring-1 projects do not see each other; Broker is where they meet.</summary>
@@ -29,7 +29,8 @@ internal static class Rings
             ["K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
             ["K4os.Compression.LZ4*", "Snappier", "ZstdSharp"]
         ),
-        new("GoQueue.Storage", 1, ["GoQueue.Core"], [], []),
+        new("GoQueue.Platform", -1, [], [], []),
+        new("GoQueue.Storage", 1, ["GoQueue.Core", "GoQueue.Platform"], [], []),
         new("GoQueue.Partitions", 1, ["GoQueue.Core"], [], []),
         new("GoQueue.Replication", 1, ["GoQueue.Core"], [], []),
         new("GoQueue.Metadata", 1, ["GoQueue.Core"], [], []),
@@ -62,7 +63,13 @@ internal static class Rings
             ["DotNext.Net.Cluster"],
             ["DotNext*", "Microsoft.AspNetCore*", "Microsoft.Extensions.*"]
         ),
-        new("GoQueue.ObjectStores", 3, ["GoQueue.Core", "GoQueue.Storage"], ["AWSSDK.S3", "AWSSDK.SecurityToken"], ["AWSSDK.*"]),
+        new(
+            "GoQueue.ObjectStores",
+            3,
+            ["GoQueue.Core", "GoQueue.Platform", "GoQueue.Storage"],
+            ["AWSSDK.S3", "AWSSDK.SecurityToken"],
+            ["AWSSDK.*"]
+        ),
         new("GoQueue.Contracts", 3, [], ["Google.Protobuf", "Grpc.Tools"], ["Google.Protobuf"]),
         new("GoQueue.Certificates", 3, [], [], []),
         // Runs in the compiler and is in no program.
@@ -126,6 +133,7 @@ internal static class Rings
                 "GoQueue.Kafka",
                 "GoQueue.Sqs",
                 "GoQueue.ObjectStores",
+                "GoQueue.Platform",
                 "GoQueue.Storage",
                 "GoQueue.Partitions",
                 "GoQueue.Replication",
@@ -190,6 +198,7 @@ internal static class Rings
                 "GoQueue.Kafka",
                 "GoQueue.Sqs",
                 "GoQueue.ObjectStores",
+                "GoQueue.Platform",
                 "GoQueue.Storage",
                 "GoQueue.Partitions",
                 "GoQueue.Replication",
@@ -218,7 +227,7 @@ internal static class Rings
         new(
             "GoQueue.Cli",
             3,
-            ["GoQueue.Certificates", "GoQueue.Client", "GoQueue.Contracts", "GoQueue.Core", "GoQueue.Schemas"],
+            ["GoQueue.Certificates", "GoQueue.Client", "GoQueue.Contracts", "GoQueue.Core", "GoQueue.Platform", "GoQueue.Schemas"],
             [
                 "Confluent.Kafka",
                 "CsvHelper",

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace GoQueue.Storage.Directories;
+namespace GoQueue.Platform;
 
 /// <summary>
 /// C library calls that .NET does not expose: directory fsync, file fsync with strict errors, preallocation, direct I/O, huge pages and
@@ -11,7 +11,7 @@ namespace GoQueue.Storage.Directories;
 /// Uses only functions that both glibc and musl provide. The large-file variants (pwrite64) are glibc-specific, and the plain ones are
 /// equivalent on 64-bit platforms. Lengths are therefore native integers.
 /// </remarks>
-internal static partial class Posix
+public static partial class NativeFiles
 {
     private const int ReadOnlyCloseOnExec = 0x80000; // O_RDONLY | O_CLOEXEC, the same on x64 and arm64
     private const int WriteOnlyCloseOnExec = 0x80001; // O_WRONLY | O_CLOEXEC
@@ -33,40 +33,24 @@ internal static partial class Posix
     /// <summary>True if <c>syncfs</c> is usable. Kernels before Linux 5.8 do not report its errors.</summary>
     public static bool CanFlushFileSystem { get; } = OperatingSystem.IsLinux() && Environment.OSVersion.Version >= new Version(5, 8);
 
-    /// <param name="files">Closes idle files if no handle is available for the directory.</param>
+    /// <summary>True if an absolute path can start with a drive letter.</summary>
+    public static bool HasDriveLetters => OperatingSystem.IsWindows();
+
+    /// <summary>Opens a directory for <see cref="FlushDirectory"/>. Returns null if the system does not flush directories.</summary>
+    public static SafeFileHandle? OpenDirectory(string path) =>
+        OperatingSystem.IsLinux() ? OpenUnlocked(path) ?? throw LastError("open") : null;
+
     /// <param name="isWholeFileSystem">Flushes the directory's whole file system, so that many new files need only one flush.</param>
-    public static void FlushDirectory(string path, OpenFiles files, bool isWholeFileSystem = false)
+    /// <exception cref="IOException">The flush failed for any reason.</exception>
+    public static void FlushDirectory(SafeFileHandle directory, bool isWholeFileSystem)
     {
-        if (!OperatingSystem.IsLinux())
+        if (isWholeFileSystem)
         {
-            return; // other systems order directory changes themselves, or have no such call
+            Call("syncfs", SyncFileSystem, directory);
         }
-
-        int descriptor;
-        try
+        else
         {
-            descriptor = files.Open(path, () => Open(path, ReadOnlyCloseOnExec) is >= 0 and int opened ? opened : throw LastError("open"));
-        }
-        catch (IOException failure)
-        {
-            throw new FlushFailedException(path, failure);
-        }
-
-        try
-        {
-            int result;
-            do
-            {
-                result = isWholeFileSystem ? SyncFileSystem(descriptor) : FSync(descriptor);
-            } while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
-            if (result < 0)
-            {
-                throw new FlushFailedException(path, LastError(isWholeFileSystem ? "syncfs" : "fsync"));
-            }
-        }
-        finally
-        {
-            _ = Close(descriptor);
+            Call("fsync", FSync, directory);
         }
     }
 
@@ -78,14 +62,13 @@ internal static partial class Posix
     /// <exception cref="IOException">The flush failed for any reason.</exception>
     public static void Flush(SafeFileHandle file)
     {
-        int result;
-        do
+        if (OperatingSystem.IsLinux())
         {
-            result = FDataSync(file);
-        } while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
-        if (result < 0)
+            Call("fdatasync", FDataSync, file);
+        }
+        else
         {
-            throw LastError("fdatasync");
+            RandomAccess.FlushToDisk(file);
         }
     }
 
@@ -165,7 +148,8 @@ internal static partial class Posix
     /// <summary>
     /// Extends a file with preallocated space. Returns false if that is unsupported; the caller then extends it without preallocation.
     /// </summary>
-    public static bool TryReserve(SafeFileHandle file, string path, long from, long length)
+    /// <exception cref="IOException">The disk is full.</exception>
+    public static bool TryReserve(SafeFileHandle file, long from, long length)
     {
         if (!OperatingSystem.IsLinux())
         {
@@ -179,7 +163,7 @@ internal static partial class Posix
         } while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
         if (result < 0 && Marshal.GetLastPInvokeError() is NoSpace or QuotaExceeded)
         {
-            throw new DiskFullException(path, LastError("fallocate"));
+            throw LastError("fallocate");
         }
 
         return result == 0;
@@ -215,6 +199,11 @@ internal static partial class Posix
     /// <exception cref="IOException">The file system does not support locks.</exception>
     public static bool TryLock(SafeFileHandle file)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            return true; // The share mode is already exclusive.
+        }
+
         int result;
         do
         {
@@ -243,6 +232,18 @@ internal static partial class Posix
         }
     }
 
+    /// <summary>Retries a call that a signal interrupted, and throws any other error.</summary>
+    private static void Call(string name, Func<SafeFileHandle, int> function, SafeFileHandle file)
+    {
+        while (function(file) < 0)
+        {
+            if (Marshal.GetLastPInvokeError() != Interrupted)
+            {
+                throw LastError(name);
+            }
+        }
+    }
+
     private static IOException LastError(string call) =>
         new($"{call}: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
 
@@ -250,17 +251,13 @@ internal static partial class Posix
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int Open(string path, int flags);
 
-    [LibraryImport("libc", EntryPoint = "close", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Close(int descriptor);
-
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int FSync(int descriptor);
+    private static partial int FSync(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "syncfs", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int SyncFileSystem(int descriptor);
+    private static partial int SyncFileSystem(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -1,12 +1,12 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 
-namespace GoQueue.Server.Runtime;
+namespace GoQueue.Platform;
 
 /// <summary>A connection's byte counters, read on demand from the kernel (Linux TCP_INFO), so counting adds no overhead.</summary>
 /// <param name="Received">Bytes received from the client.</param>
 /// <param name="Acknowledged">Bytes sent to and acknowledged by the client.</param>
-internal readonly record struct TrafficStats(long Received, long Acknowledged)
+public readonly record struct TrafficStats(long Received, long Acknowledged)
 {
     // From struct tcp_info in linux/tcp.h, whose field offsets are stable.
     private const int ProtocolTcp = 6;
