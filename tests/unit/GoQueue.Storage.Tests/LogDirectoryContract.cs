@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using GoQueue.Platform;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
@@ -17,14 +18,10 @@ public sealed class PhysicalLogDirectoryTests : LogDirectoryContract
         base.Dispose();
     }
 
-    [Fact]
+    [UnixFact("Unix file modes")]
+    [UnsupportedOSPlatform("windows")]
     public void Directories_are_for_the_owner_only()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         _ = Directory.Subdirectory("inner");
         foreach (string path in new[] { Directory.Path, Path.Join(Directory.Path, "inner") })
         {
@@ -32,27 +29,21 @@ public sealed class PhysicalLogDirectoryTests : LogDirectoryContract
         }
     }
 
-    [Fact]
+    [UnixFact("flock")]
     public void A_lock_that_the_system_refuses_is_never_taken_for_held()
     {
-        if (!OperatingSystem.IsWindows())
-        {
-            using SafeFileHandle nothing = new(-1, ownsHandle: false);
-            Assert.Contains("flock", Assert.Throws<IOException>(() => NativeFiles.TryLock(nothing)).Message, StringComparison.Ordinal);
-        }
+        using SafeFileHandle nothing = new(-1, ownsHandle: false);
+        Assert.Contains("flock", Assert.Throws<IOException>(() => NativeFiles.TryLock(nothing)).Message, StringComparison.Ordinal);
     }
 
     /// <summary>
     /// The null device answers a flush with an error that .NET's own flush forgives, as it forgives a file system gone read-only.
     /// </summary>
-    [Fact]
+    [LinuxFact("a /dev/null that rejects fdatasync")]
     public void A_flush_that_the_system_refuses_is_never_taken_for_done()
     {
-        if (OperatingSystem.IsLinux())
-        {
-            using ILogFile file = new PhysicalLogDirectory("/dev").Open("null", writable: true);
-            Assert.Throws<FlushFailedException>(file.Flush);
-        }
+        using ILogFile file = new PhysicalLogDirectory("/dev").Open("null", writable: true);
+        Assert.Throws<FlushFailedException>(file.Flush);
     }
 }
 
@@ -153,7 +144,7 @@ public abstract class LogDirectoryContract : IDisposable
         }
     }
 
-    [Fact]
+    [LinuxFact("a case-sensitive file system")]
     public void Entries_are_listed_in_ordinal_order_with_their_lengths()
     {
         foreach (string name in new[] { "b", "B", "a" })

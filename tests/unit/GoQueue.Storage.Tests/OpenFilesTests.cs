@@ -93,7 +93,7 @@ public sealed class OpenFilesTests : IDisposable
     }
 
     /// <summary>The system may have no handle left though this process has few files open: others use them.</summary>
-    [Fact]
+    [UnixFact("EMFILE")]
     public void Without_a_handle_files_are_closed_and_it_is_tried_again_and_then_it_is_as_if_the_disk_were_full()
     {
         const int TooManyOpenFiles = 24; // EMFILE
@@ -114,17 +114,14 @@ public sealed class OpenFilesTests : IDisposable
     /// Writes that nobody flushed are flushed when their file is closed. The null device refuses that, and the log must hear of it, or it
     /// would count what is lost.
     /// </summary>
-    [Fact]
+    [LinuxFact("a /dev/null that rejects fdatasync")]
     public void A_flush_that_fails_while_a_file_is_closed_is_told_to_the_next_writer()
     {
-        if (OperatingSystem.IsLinux())
-        {
-            using ILogFile file = new PhysicalLogDirectory("/dev", files).Open("null", writable: true);
-            file.Write(0, [1]);
-            files.CloseIdle();
-            files.CloseIdle();
-            Assert.Throws<FlushFailedException>(() => file.Write(1, [1]));
-            Assert.Throws<FlushFailedException>(file.Flush);
-        }
+        using ILogFile file = new PhysicalLogDirectory("/dev", files).Open("null", writable: true);
+        file.Write(0, [1]);
+        files.CloseIdle();
+        files.CloseIdle();
+        Assert.Throws<FlushFailedException>(() => file.Write(1, [1]));
+        Assert.Throws<FlushFailedException>(file.Flush);
     }
 }

@@ -164,7 +164,7 @@ public sealed class PartitionLogTests : IDisposable
         Assert.Throws<InvariantViolationException>(() => log.Append([older], Batches.Now));
     }
 
-    [Fact]
+    [UnixFact("a lock file that other processes can read")]
     public void A_second_holder_of_the_lock_is_refused_with_the_process_named()
     {
         using IDisposable held = Directory.Lock("lock");

@@ -1,10 +1,11 @@
 using GoQueue.Chaos.Commands;
+using GoQueue.Testing;
 
 namespace GoQueue.Chaos.Tests.Commands;
 
 public sealed class ChaosOptionsTests
 {
-    [Fact]
+    [UnixFact("Unix paths")]
     public void Without_anything_it_is_one_mixture_with_a_fresh_seed()
     {
         ChaosOptions options = Parse();

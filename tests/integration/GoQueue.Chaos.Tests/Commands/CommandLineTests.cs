@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using GoQueue.Chaos.Commands;
+using GoQueue.Testing;
 
 namespace GoQueue.Chaos.Tests.Commands;
 
@@ -17,7 +18,7 @@ public sealed class CommandLineTests : IDisposable
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
-    [Fact]
+    [UnixFact("geteuid")]
     public async Task A_fault_that_does_not_exist_leaves_no_folder()
     {
         string target = Path.Combine(folder, "results");
@@ -29,7 +30,7 @@ public sealed class CommandLineTests : IDisposable
         Assert.False(Directory.Exists(target));
     }
 
-    [Fact]
+    [UnixFact("geteuid")]
     public async Task List_report_and_mutate_succeed()
     {
         string history = Path.Combine(folder, "history.jsonl");
@@ -41,7 +42,7 @@ public sealed class CommandLineTests : IDisposable
         Assert.Equal(0, await ListCommand.RunAsync());
     }
 
-    [Theory]
+    [UnixTheory("geteuid")]
     [InlineData("run", "--plain", "--faults", "kill-one", "--server", "{file}", "--out", "{file}/below")]
     [InlineData("model", "--operations", "100", "--to", "{file}/below")]
     [InlineData("report", "{history}", "--to", "{file}/below")]

@@ -1,5 +1,6 @@
 using GoQueue.Chaos.Machine;
 using GoQueue.Harness;
+using GoQueue.Testing;
 
 namespace GoQueue.Chaos.Tests.Machine;
 
@@ -13,7 +14,7 @@ public sealed class ToolTests
         Assert.Contains("goqueue-no-such-program is not installed", result.Errors, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [UnixFact("sh")]
     public async Task A_program_that_fails_is_quoted()
     {
         HarnessException failure = await Assert.ThrowsAsync<HarnessException>(() =>
@@ -35,7 +36,7 @@ public sealed class ToolTests
     }
 
     /// <summary>The hook that starts a node of an attached cluster again does this.</summary>
-    [Fact]
+    [UnixFact("sh")]
     public async Task A_program_that_leaves_another_in_the_background_has_ended_all_the_same()
     {
         ToolResult result = await Tool.TryAsync("sh", "-c", "sleep 25 & echo $!");

@@ -2,6 +2,7 @@ using GoQueue.Chaos.Clients;
 using GoQueue.Harness;
 using GoQueue.History.Events;
 using GoQueue.History.Format;
+using GoQueue.Testing;
 
 namespace GoQueue.Chaos.Tests.Workloads;
 
@@ -25,7 +26,7 @@ public sealed class ClientHostTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => host.DisposeAsync();
 
-    [Fact]
+    [LinuxFact("the harness's signal numbers")]
     public async Task What_was_open_when_it_was_killed_is_unknown_and_another_process_goes_on()
     {
         host.Start();
@@ -53,7 +54,7 @@ public sealed class ClientHostTests : IAsyncDisposable
         );
     }
 
-    [Fact]
+    [LinuxFact("the harness's signal numbers")]
     [Trait("Speed", "Slow")]
     public async Task Stopped_it_says_nothing_and_goes_on_afterwards()
     {
@@ -82,7 +83,7 @@ public sealed class ClientHostTests : IAsyncDisposable
         AssertIsHistory(history.Events);
     }
 
-    [Fact]
+    [LinuxFact("the harness's signal numbers")]
     public async Task One_that_ends_by_itself_is_no_sound_run()
     {
         host.Start();

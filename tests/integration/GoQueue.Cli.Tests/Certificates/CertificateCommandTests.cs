@@ -18,7 +18,7 @@ public sealed class CertificateCommandTests : IDisposable
         folder.Dispose();
     }
 
-    [Fact]
+    [UnixFact("Unix file modes")]
     public async Task Certificates_are_made_once_and_more_come_from_the_same_authority()
     {
         CommandOutcome made = await CreateAsync("--host", "broker1.example", "--client", "billing");

@@ -1,11 +1,12 @@
 using System.Text.Json;
 using GoQueue.Cli.Tests.Running;
+using GoQueue.Testing;
 
 namespace GoQueue.Cli.Tests.Commands;
 
 public sealed class BenchTests(RunningBroker broker) : IClassFixture<RunningBroker>
 {
-    [Fact]
+    [LinuxFact("/proc/stat")]
     public async Task Publishing_is_measured_with_all_conditions_and_leaves_no_topic_behind()
     {
         JsonElement report = Report(

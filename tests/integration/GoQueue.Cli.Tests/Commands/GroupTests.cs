@@ -8,7 +8,7 @@ namespace GoQueue.Cli.Tests.Commands;
 /// <summary>Sharing work as a user would: several processes, one killed, and looking after the group.</summary>
 public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBroker>
 {
-    [Fact]
+    [UnixFact("SIGINT")]
     [Trait("Speed", "Slow")]
     public async Task Two_workers_share_a_topic_and_when_one_is_killed_nothing_is_lost()
     {

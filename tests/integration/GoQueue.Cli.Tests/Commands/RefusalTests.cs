@@ -185,7 +185,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
         Assert.Equal(0, (await broker.RunAsync("consume", topic, "--max", "2")).Code);
     }
 
-    [Fact]
+    [LinuxFact("/dev/full")]
     public async Task A_full_disk_under_standard_output_is_said()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -197,7 +197,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
         Assert.Contains("No space left", outcome.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [UnixFact("bash")]
     public async Task Standard_output_and_error_in_one_file_do_not_overwrite_each_other()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

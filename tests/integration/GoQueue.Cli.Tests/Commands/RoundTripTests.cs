@@ -154,7 +154,7 @@ public sealed class RoundTripTests(RunningBroker broker)
         Assert.Equal(string.Empty, (await broker.RunAsync("consume", topic, "--header", "Trace")).Text);
     }
 
-    [Fact]
+    [UnixFact("bash")]
     public async Task A_file_with_a_mistake_in_its_last_line_sends_nothing_and_a_pipe_is_read_once()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -215,7 +215,7 @@ public sealed class RoundTripTests(RunningBroker broker)
         Assert.EndsWith("2\n3\n", (await broker.RunAsync("consume", topic, "--from-time", $"{third}")).Text, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [UnixFact("SIGINT")]
     public async Task Following_prints_messages_as_they_come_and_ctrl_c_ends_it_with_130()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -231,7 +231,7 @@ public sealed class RoundTripTests(RunningBroker broker)
         Assert.Equal((130, "interrupted after 2 messages\n"), (outcome.Code, outcome.Error));
     }
 
-    [Fact]
+    [LinuxFact("a poll that reports a closed pipe")]
     public async Task A_reader_that_goes_away_ends_a_following_consumer_quietly()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -245,7 +245,7 @@ public sealed class RoundTripTests(RunningBroker broker)
         Assert.Empty(outcome.Error);
     }
 
-    [Theory]
+    [LinuxTheory("a poll that reports a closed pipe")]
     [InlineData("--follow --from-beginning")]
     [InlineData("--group readers")]
     public async Task A_reader_that_goes_away_ends_a_consumer_that_waits_for_more(string how)
@@ -261,7 +261,7 @@ public sealed class RoundTripTests(RunningBroker broker)
         Assert.Empty(outcome.Error);
     }
 
-    [Fact]
+    [UnixFact("SIGINT")]
     public async Task Interrupted_producing_acknowledges_what_was_accepted_and_says_how_many()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

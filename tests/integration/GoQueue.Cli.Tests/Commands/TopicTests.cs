@@ -280,7 +280,7 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
         Assert.Equal((0, 0, string.Empty), (unreachable.Code, unreachable.Output.Length, unreachable.Error));
     }
 
-    [Fact]
+    [UnixFact("bash")]
     public async Task The_commands_that_dev_shows_work()
     {
         string topic = await broker.CreateTopicAsync();

@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using GoQueue.Cli.Tests.Running;
+using GoQueue.Testing;
 
 namespace GoQueue.Cli.Tests.Completion;
 
 /// <summary>The bash script is loaded by a real bash and asked as bash asks it.</summary>
 public sealed class CompletionScriptTests
 {
-    [Theory]
+    [UnixTheory("bash")]
     [InlineData("goqueue cont", "context")]
     [InlineData("goqueue context us", "use")]
     [InlineData("goqueue version -o js", "json")]

@@ -31,7 +31,7 @@ public sealed class ContextFileTests : IDisposable
         Assert.Equal(book.Contexts, back.Contexts);
     }
 
-    [Fact]
+    [UnixFact("Unix file modes")]
     [SupportedOSPlatform("linux")]
     public void Only_the_owner_can_read_the_file_even_if_it_was_open_to_all_before()
     {
@@ -79,7 +79,7 @@ public sealed class ContextFileTests : IDisposable
         Assert.Contains(FilePath, failure.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [UnixFact("Unix paths")]
     public void The_file_is_found_by_variable_then_xdg_then_home()
     {
         Assert.Equal("x/y", Locate(("GOQUEUE_CLI_CONFIG", "x/y"), ("XDG_CONFIG_HOME", "/xdg")));

@@ -18,7 +18,7 @@ public sealed class DevClusterTests : IDisposable
 
     private readonly TempFolder folder = new();
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task Every_node_gets_its_name_its_folder_and_the_peers()
     {
         using GoQueueProcess dev = Start($"echo \"arguments $*\" >&2; trap 'exit 0' TERM; {Ready} {Forever}", "--logs");
@@ -39,7 +39,7 @@ public sealed class DevClusterTests : IDisposable
         Assert.Contains("--replication-factor 3", outcome.Text, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task With_authentication_every_node_gets_the_same_cluster_secret()
     {
         using GoQueueProcess dev = Start(
@@ -59,7 +59,7 @@ public sealed class DevClusterTests : IDisposable
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task With_json_one_line_names_every_node()
     {
         using GoQueueProcess dev = Start($"trap 'exit 0' TERM; {Ready} {Forever}", "-o", "json");
@@ -72,7 +72,7 @@ public sealed class DevClusterTests : IDisposable
         Assert.Equal("127.0.0.1:19000", nodes[0].GetProperty("grpc").GetString());
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task One_signal_stops_them_one_after_the_other_the_last_first()
     {
         string order = Path.Combine(folder.Path, "order");
@@ -86,7 +86,7 @@ public sealed class DevClusterTests : IDisposable
         Assert.Equal(["stop n3", "end n3", "stop n2", "end n2", "stop n1", "end n1"], await File.ReadAllLinesAsync(order));
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task When_one_ends_by_itself_the_others_go_on_and_it_comes_back_on_its_ports()
     {
         string go = Path.Combine(folder.Path, "go");
@@ -112,7 +112,7 @@ public sealed class DevClusterTests : IDisposable
         );
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task A_killed_node_does_not_decide_how_the_cluster_ends()
     {
         using GoQueueProcess dev = Start(
@@ -139,7 +139,7 @@ public sealed class DevClusterTests : IDisposable
         Assert.Contains("node n3 was killed", outcome.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task One_that_does_not_start_stops_the_others()
     {
         using GoQueueProcess dev = Start(
@@ -150,7 +150,7 @@ public sealed class DevClusterTests : IDisposable
         Assert.Contains("no such cluster", outcome.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task A_third_signal_ends_servers_that_will_not_stop()
     {
         using GoQueueProcess dev = Start($"trap 'echo stubborn >&2' TERM; {Ready} {Forever}", "--logs");

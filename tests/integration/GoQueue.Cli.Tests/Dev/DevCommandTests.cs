@@ -18,7 +18,7 @@ public sealed class DevCommandTests : IDisposable
 
     private readonly TempFolder folder = new();
 
-    [Fact]
+    [UnixFact("bash")]
     public async Task The_server_gets_its_arguments_and_the_greeting_names_its_addresses()
     {
         CommandOutcome outcome = await RunAsync(
@@ -40,7 +40,7 @@ public sealed class DevCommandTests : IDisposable
         );
     }
 
-    [Fact]
+    [UnixFact("bash")]
     public async Task Secure_makes_certificates_and_leaves_a_context_that_works()
     {
         GoQueueProcess.Launcher own = new([
@@ -77,7 +77,7 @@ public sealed class DevCommandTests : IDisposable
         Assert.Matches(@"\* +goqueue-dev +https://127\.0\.0\.1:19000", (await own.RunAsync("context", "list")).Text);
     }
 
-    [Fact]
+    [UnixFact("bash")]
     public async Task Verbose_raises_the_level_of_the_servers_log()
     {
         string server = $"echo \"level ${{GOQUEUE_LOG_LEVEL:-usual}}\" >&2; {Ready}; exit 0";
@@ -86,7 +86,7 @@ public sealed class DevCommandTests : IDisposable
         Assert.Contains("level usual", (await RunAsync(server, "--logs")).Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [UnixFact("bash")]
     public async Task With_json_only_the_ready_line_is_printed()
     {
         CommandOutcome outcome = await RunAsync($"{Ready}; exit 0", "-o", "json");
@@ -95,7 +95,7 @@ public sealed class DevCommandTests : IDisposable
         Assert.Single(outcome.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 
-    [Fact]
+    [UnixFact("bash")]
     public async Task A_server_that_does_not_start_is_explained_by_its_own_last_lines_and_exit_code()
     {
         CommandOutcome outcome = await RunAsync("echo 'the data directory is in use' >&2; exit 4");
@@ -105,7 +105,7 @@ public sealed class DevCommandTests : IDisposable
         Assert.Contains("next:", outcome.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task The_first_signal_is_passed_on_once_and_the_exit_code_is_the_servers()
     {
         using GoQueueProcess dev = Start(
@@ -121,7 +121,7 @@ public sealed class DevCommandTests : IDisposable
         Assert.Contains("term", outcome.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task A_server_that_will_not_stop_is_killed_by_the_third_signal()
     {
         using GoQueueProcess dev = Start($"trap 'echo stubborn >&2' TERM; {Ready}; {Forever}", "--logs");
@@ -137,7 +137,7 @@ public sealed class DevCommandTests : IDisposable
         Assert.Equal(137, (await dev.EndAsync()).Code);
     }
 
-    [Fact]
+    [UnixFact("bash")]
     public async Task The_data_of_an_ephemeral_server_is_gone_at_the_end()
     {
         CommandOutcome outcome = await GoQueueProcess
@@ -150,7 +150,7 @@ public sealed class DevCommandTests : IDisposable
         Assert.False(Directory.Exists(data));
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task A_killed_dev_leaves_no_server_behind()
     {
         string pidFile = Path.Combine(folder.Path, "pid");
@@ -164,7 +164,7 @@ public sealed class DevCommandTests : IDisposable
         await Eventually.TrueAsync(() => HasExited(server), "the server ended with its parent");
     }
 
-    [Fact]
+    [UnixFact("bash")]
     public async Task A_port_that_was_asked_for_and_is_taken_is_refused_with_the_way_out()
     {
         using TcpListener other = new(IPAddress.Loopback, 0);

@@ -12,7 +12,7 @@ public sealed class DevServerTests
 {
     private const string Forever = "while :; do sleep 0.05; done";
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task A_server_that_is_not_there_yet_does_not_outlive_the_wish_to_end_it()
     {
         // Like the launcher's runtime it takes the signal and goes on.
@@ -23,7 +23,7 @@ public sealed class DevServerTests
         Assert.Equal((int)ExitCode.Interrupted, await server.Ended);
     }
 
-    [Fact]
+    [LinuxFact("the server launcher")]
     public async Task One_that_is_there_ends_in_its_own_time()
     {
         using DevServer server = await StartAsync(

@@ -7,7 +7,7 @@ public sealed class ProgramNameTests : IDisposable
 {
     private readonly TempFolder folder = new();
 
-    [Fact]
+    [UnixFact("Unix paths")]
     public void What_is_suggested_can_be_typed()
     {
         string bin = Path.Combine(folder.Path, "bin"),

@@ -1,4 +1,5 @@
 using GoQueue.Cli.Tests.Running;
+using GoQueue.Testing;
 
 namespace GoQueue.Cli.Tests.Verify;
 
@@ -6,7 +7,7 @@ public sealed class VerifyCommandTests : IDisposable
 {
     private readonly InProcess cli = new();
 
-    [Fact]
+    [LinuxFact("goqueue verify")]
     public async Task Without_goqueue_chaos_beside_it_says_how_to_get_it()
     {
         CommandOutcome outcome = await cli.RunAsync("verify", "--faults", "kill-one");

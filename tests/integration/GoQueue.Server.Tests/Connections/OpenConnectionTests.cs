@@ -5,6 +5,7 @@ using GoQueue.Contracts.V1;
 using GoQueue.Server.Tests.Access;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Server.Tests.Grpc;
+using GoQueue.Testing;
 using Eventually = GoQueue.Testing.Eventually;
 
 namespace GoQueue.Server.Tests.Connections;
@@ -12,7 +13,7 @@ namespace GoQueue.Server.Tests.Connections;
 /// <summary>Who is connected, and how much one client may have.</summary>
 public sealed class OpenConnectionTests
 {
-    [Fact]
+    [LinuxFact("TCP_INFO")]
     public async Task A_connection_is_listed_with_its_client_its_bytes_and_its_subscriptions_until_it_ends()
     {
         await using TestNode node = await TestNode.StartAsync();

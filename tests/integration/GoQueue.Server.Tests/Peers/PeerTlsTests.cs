@@ -100,7 +100,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     /// <summary>As Kubernetes changes a secret: the files are symbolic links through a folder that is swapped.</summary>
-    [Fact]
+    [UnixFact("symbolic links")]
     public async Task New_files_are_taken_up_when_they_fit_together()
     {
         using TestAuthority old = new(folder.Path, "old");

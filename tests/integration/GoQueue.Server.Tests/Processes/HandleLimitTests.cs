@@ -22,7 +22,7 @@ public sealed class HandleLimitTests : IDisposable
         folder.Dispose();
     }
 
-    [Fact]
+    [LinuxFact("/proc/self/limits")]
     [Trait("Speed", "Slow")]
     public async Task More_callers_and_partitions_than_handles_do_not_stop_it()
     {
@@ -70,7 +70,7 @@ public sealed class HandleLimitTests : IDisposable
     }
 
     /// <summary>Connections come faster than those without a place are told so and closed.</summary>
-    [Fact]
+    [LinuxFact("/proc/self/limits")]
     [Trait("Speed", "Slow")]
     public async Task A_burst_of_callers_does_not_take_the_last_handle()
     {

@@ -38,7 +38,7 @@ public sealed class ListenerTlsTests : IDisposable
         folder.Dispose();
     }
 
-    [Fact]
+    [LinuxFact("TLS 1.3 from OpenSSL")]
     public async Task Every_listener_speaks_tls_in_both_versions_and_the_callers_version_of_http()
     {
         await using TestNode node = await TestNode.StartAsync(Secured);
@@ -181,7 +181,7 @@ public sealed class ListenerTlsTests : IDisposable
         }
     }
 
-    [Fact]
+    [UnixFact("Unix file modes")]
     [SupportedOSPlatform("linux")]
     public async Task A_key_that_everybody_can_read_is_told()
     {
