@@ -14,20 +14,14 @@ namespace GoQueue.Platform;
 public static partial class NativeFiles
 {
     private const int ReadOnlyCloseOnExec = 0x80000; // O_RDONLY | O_CLOEXEC, the same on x64 and arm64
+    private const int ReadOnlyCloseOnExecOnMacOS = 0x1000000;
+    private const int FullSync = 51; // F_FULLFSYNC of macOS
     private const int WriteOnlyCloseOnExec = 0x80001; // O_WRONLY | O_CLOEXEC
     private const int DirectOnX64 = 0x4000; // O_DIRECT, which differs by architecture
     private const int DirectOnArm64 = 0x10000;
     private const int WillNeed = 3; // POSIX_FADV_WILLNEED, the same on x64 and arm64
     private const int NotNeeded = 4; // POSIX_FADV_DONTNEED, the same on x64 and arm64
     private const int LargePages = 14; // MADV_HUGEPAGE
-    private const int Interrupted = 4;
-    private const int Invalid = 22;
-    private const int TooManyOfTheSystem = 23; // ENFILE
-    private const int TooManyOfTheProcess = 24; // EMFILE
-    private const int NoSpace = 28;
-    private const int QuotaExceeded = 122;
-    private const int WouldBlockOnLinux = 11;
-    private const int WouldBlockElsewhere = 35;
     private const int ExclusiveWithoutWaiting = 6; // LOCK_EX | LOCK_NB
 
     /// <summary>True if <c>syncfs</c> is usable. Kernels before Linux 5.8 do not report its errors.</summary>
@@ -36,9 +30,9 @@ public static partial class NativeFiles
     /// <summary>True if an absolute path can start with a drive letter.</summary>
     public static bool HasDriveLetters => OperatingSystem.IsWindows();
 
-    /// <summary>Opens a directory for <see cref="FlushDirectory"/>. Returns null if the system does not flush directories.</summary>
+    /// <summary>Opens a directory for <see cref="FlushDirectory"/>. Returns null on Windows, where NTFS journals directory changes.</summary>
     public static SafeFileHandle? OpenDirectory(string path) =>
-        OperatingSystem.IsLinux() ? OpenUnlocked(path) ?? throw LastError("open") : null;
+        OperatingSystem.IsWindows() ? null : OpenUnlocked(path) ?? throw LastError("open");
 
     /// <param name="isWholeFileSystem">Flushes the directory's whole file system, so that many new files need only one flush.</param>
     /// <exception cref="IOException">The flush failed for any reason.</exception>
@@ -50,7 +44,7 @@ public static partial class NativeFiles
         }
         else
         {
-            Call("fsync", FSync, directory);
+            Call("fsync", OperatingSystem.IsMacOS() ? SyncOnMacOS : FSync, directory);
         }
     }
 
@@ -65,6 +59,10 @@ public static partial class NativeFiles
         if (OperatingSystem.IsLinux())
         {
             Call("fdatasync", FDataSync, file);
+        }
+        else if (OperatingSystem.IsMacOS())
+        {
+            Call("fsync", SyncOnMacOS, file);
         }
         else
         {
@@ -130,13 +128,13 @@ public static partial class NativeFiles
                 continue;
             }
 
-            int error = written == 0 ? NoSpace : Marshal.GetLastPInvokeError();
-            if (error == Invalid)
+            int error = written == 0 ? ErrorNumbers.NoSpace : Marshal.GetLastPInvokeError();
+            if (error == ErrorNumbers.Invalid)
             {
                 return false;
             }
 
-            if (error != Interrupted)
+            if (error != ErrorNumbers.Interrupted)
             {
                 throw new IOException($"pwrite: {Marshal.GetPInvokeErrorMessage(error)}", error);
             }
@@ -160,10 +158,10 @@ public static partial class NativeFiles
         do
         {
             result = Fallocate(file, 0, (nint)from, (nint)(length - from));
-        } while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
-        if (result < 0 && Marshal.GetLastPInvokeError() is NoSpace or QuotaExceeded)
+        } while (result < 0 && Marshal.GetLastPInvokeError() == ErrorNumbers.Interrupted);
+        if (result < 0 && LastError("fallocate") is var failure && IsDiskFull(failure))
         {
-            throw LastError("fallocate");
+            throw failure;
         }
 
         return result == 0;
@@ -187,7 +185,8 @@ public static partial class NativeFiles
     /// <summary>Opens for reading without the advisory lock that .NET takes; null when it cannot.</summary>
     public static SafeFileHandle? OpenUnlocked(string path)
     {
-        int descriptor = OperatingSystem.IsLinux() ? Open(path, ReadOnlyCloseOnExec) : -1;
+        int flags = OperatingSystem.IsLinux() ? ReadOnlyCloseOnExec : ReadOnlyCloseOnExecOnMacOS;
+        int descriptor = OperatingSystem.IsWindows() ? -1 : Open(path, flags);
         return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
     }
 
@@ -208,8 +207,8 @@ public static partial class NativeFiles
         do
         {
             result = FLock(file, ExclusiveWithoutWaiting);
-        } while (result < 0 && Marshal.GetLastPInvokeError() == Interrupted);
-        if (result < 0 && Marshal.GetLastPInvokeError() != (OperatingSystem.IsLinux() ? WouldBlockOnLinux : WouldBlockElsewhere))
+        } while (result < 0 && Marshal.GetLastPInvokeError() == ErrorNumbers.Interrupted);
+        if (result < 0 && Marshal.GetLastPInvokeError() != ErrorNumbers.Current.WouldBlock)
         {
             throw LastError("flock");
         }
@@ -217,12 +216,10 @@ public static partial class NativeFiles
         return result == 0;
     }
 
-    public static bool IsDiskFull(IOException failure) =>
-        OperatingSystem.IsWindows() ? (failure.HResult & 0xFFFF) is 0x27 or 0x70 : failure.HResult is NoSpace or QuotaExceeded;
+    public static bool IsDiskFull(IOException failure) => ErrorNumbers.Current.DiskFull.Contains(failure.HResult);
 
     /// <summary>Returns true if the process or the system has reached its limit of open files.</summary>
-    public static bool IsOutOfHandles(IOException failure) =>
-        OperatingSystem.IsWindows() ? (failure.HResult & 0xFFFF) == 4 : failure.HResult is TooManyOfTheSystem or TooManyOfTheProcess;
+    public static bool IsOutOfHandles(IOException failure) => ErrorNumbers.Current.OutOfHandles.Contains(failure.HResult);
 
     private static void Advise(SafeFileHandle file, long from, long length, int advice)
     {
@@ -232,12 +229,19 @@ public static partial class NativeFiles
         }
     }
 
+    /// <summary>A plain fsync on macOS leaves the data in the disk's cache, so it is only the fallback.</summary>
+    private static int SyncOnMacOS(SafeFileHandle file)
+    {
+        int result = FileControl(file, FullSync);
+        return result < 0 && ErrorNumbers.LacksFullSync(Marshal.GetLastPInvokeError()) ? FSync(file) : result;
+    }
+
     /// <summary>Retries a call that a signal interrupted, and throws any other error.</summary>
     private static void Call(string name, Func<SafeFileHandle, int> function, SafeFileHandle file)
     {
         while (function(file) < 0)
         {
-            if (Marshal.GetLastPInvokeError() != Interrupted)
+            if (Marshal.GetLastPInvokeError() != ErrorNumbers.Interrupted)
             {
                 throw LastError(name);
             }
@@ -250,6 +254,10 @@ public static partial class NativeFiles
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int Open(string path, int flags);
+
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int FileControl(SafeFileHandle file, int command);
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

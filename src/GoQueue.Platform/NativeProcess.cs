@@ -5,9 +5,6 @@ namespace GoQueue.Platform;
 /// <summary>C library functions for processes and their standard output that have no .NET equivalent.</summary>
 public static partial class NativeProcess
 {
-    private const int Interrupted = 4; // EINTR
-    private const int TryAgain = 11; // EAGAIN
-    private const int BrokenPipe = 32; // EPIPE
     private const int SigTerm = 15;
     private const int ParentDeathSignal = 1; // PR_SET_PDEATHSIG
     private const short PollError = 8; // POLLERR
@@ -59,15 +56,15 @@ public static partial class NativeProcess
             {
                 buffer = buffer[(int)written..];
             }
-            else if (error == BrokenPipe)
+            else if (error == ErrorNumbers.BrokenPipe)
             {
                 return false;
             }
-            else if (error == TryAgain)
+            else if (error == ErrorNumbers.Current.WouldBlock)
             {
                 Thread.Sleep(1); // The descriptor is non-blocking and full.
             }
-            else if (error != Interrupted)
+            else if (error != ErrorNumbers.Interrupted)
             {
                 throw new IOException($"cannot write to descriptor {descriptor}: {Marshal.GetPInvokeErrorMessage(error)}");
             }
@@ -85,7 +82,7 @@ public static partial class NativeProcess
         do
         {
             answered = Poll(&request, 1, -1);
-        } while (answered < 0 && Marshal.GetLastPInvokeError() == Interrupted);
+        } while (answered < 0 && Marshal.GetLastPInvokeError() == ErrorNumbers.Interrupted);
 
         return answered > 0 && (request.Happened & (PollError | PollHangUp)) != 0;
     }

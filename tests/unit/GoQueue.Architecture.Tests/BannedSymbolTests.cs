@@ -49,6 +49,7 @@ public sealed class BannedSymbolTests
         [
             "execv",
             "fallocate",
+            "fcntl",
             "fdatasync",
             "flock",
             "fsync",

@@ -1,0 +1,36 @@
+using System.Runtime.InteropServices;
+using GoQueue.Platform;
+using GoQueue.Testing;
+
+namespace GoQueue.Storage.Tests;
+
+/// <summary>The values and fallbacks of each system, checked on any system.</summary>
+public sealed class PlatformTests
+{
+    [Fact]
+    public void An_exceeded_quota_has_a_different_number_on_each_system()
+    {
+        ErrorNumbers[] systems = [ErrorNumbers.Linux, ErrorNumbers.MacOS, ErrorNumbers.Windows];
+        int[] quotas = [122, 69, unchecked((int)0x8007050F)];
+
+        Assert.Equal(systems, quotas.Select(quota => systems.Single(system => system.DiskFull.Contains(quota))));
+    }
+
+    [UnixFact("strerror")]
+    public void The_C_library_confirms_the_error_numbers()
+    {
+        ErrorNumbers numbers = ErrorNumbers.Current;
+
+        Assert.Matches("temporarily unavailable", Marshal.GetPInvokeErrorMessage(numbers.WouldBlock!.Value));
+        Assert.All(numbers.DiskFull, static error => Assert.Matches("No space|uota exceeded", Marshal.GetPInvokeErrorMessage(error)));
+        Assert.All(numbers.OutOfHandles, static error => Assert.Matches("open files|descriptors", Marshal.GetPInvokeErrorMessage(error)));
+    }
+
+    [Theory]
+    [InlineData(45, true)] // ENOTSUP
+    [InlineData(5, false)] // EIO
+    [InlineData(28, false)] // ENOSPC
+    [InlineData(30, false)] // EROFS
+    public void A_disk_error_on_macOS_does_not_fall_back_to_a_plain_fsync(int error, bool fallsBack) =>
+        Assert.Equal(fallsBack, ErrorNumbers.LacksFullSync(error));
+}
