@@ -1,6 +1,6 @@
 using System.Net.Security;
-using System.Security.Authentication;
 using GoQueue.Certificates;
+using GoQueue.Platform;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
@@ -39,7 +39,7 @@ internal sealed class ListenerTls(CertificateSource source, bool isCertificateRe
         {
             ServerCertificateContext = credentials.Own,
             ApplicationProtocols = protocols,
-            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
+            EnabledSslProtocols = Networking.ServerTlsVersions,
             AllowRenegotiation = false,
             ClientCertificateRequired = asks,
             RemoteCertificateValidationCallback = asks
