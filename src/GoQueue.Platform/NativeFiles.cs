@@ -216,10 +216,42 @@ public static partial class NativeFiles
         return result == 0;
     }
 
+    /// <summary>Renames a file over one that this process has open. The open handles keep reading the old content.</summary>
+    /// <remarks>On Windows, a crash can leave the source without the target, and recovery must then repeat the rename.</remarks>
+    public static void ReplaceOpenFile(string source, string target)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            ReplaceInTwoSteps(source, target);
+        }
+        else
+        {
+            File.Move(source, target, overwrite: true);
+        }
+    }
+
     public static bool IsDiskFull(IOException failure) => ErrorNumbers.Current.DiskFull.Contains(failure.HResult);
 
     /// <summary>Returns true if the process or the system has reached its limit of open files.</summary>
     public static bool IsOutOfHandles(IOException failure) => ErrorNumbers.Current.OutOfHandles.Contains(failure.HResult);
+
+    /// <summary>Windows can rename and delete an open file, but cannot overwrite its name. Log recovery deletes .tmp files.</summary>
+    internal static void ReplaceInTwoSteps(string source, string target)
+    {
+        string aside = $"{target}.{Guid.NewGuid():N}.tmp";
+        File.Move(target, aside);
+        try
+        {
+            File.Move(source, target);
+        }
+        catch
+        {
+            File.Move(aside, target);
+            throw;
+        }
+
+        File.Delete(aside);
+    }
 
     private static void Advise(SafeFileHandle file, long from, long length, int advice)
     {

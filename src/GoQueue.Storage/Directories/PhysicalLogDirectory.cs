@@ -68,6 +68,10 @@ public sealed class PhysicalLogDirectory : ILogDirectory
             {
                 Directory.Move(source, Full(to));
             }
+            else if (replaced.Length > 0)
+            {
+                NativeFiles.ReplaceOpenFile(source, Full(to));
+            }
             else
             {
                 File.Move(source, Full(to), overwrite: true);

@@ -33,4 +33,21 @@ public sealed class PlatformTests
     [InlineData(30, false)] // EROFS
     public void A_disk_error_on_macOS_does_not_fall_back_to_a_plain_fsync(int error, bool fallsBack) =>
         Assert.Equal(fallsBack, ErrorNumbers.LacksFullSync(error));
+
+    [Fact]
+    public void A_two_step_replacement_restores_the_target_on_failure_and_leaves_no_temporary_file()
+    {
+        using TempFolder folder = new();
+        string source = Path.Join(folder.Path, "source");
+        string target = Path.Join(folder.Path, "target");
+        File.WriteAllText(target, "old");
+
+        Assert.Throws<FileNotFoundException>(() => NativeFiles.ReplaceInTwoSteps(source, target));
+        Assert.Equal("old", File.ReadAllText(target));
+
+        File.WriteAllText(source, "new");
+        NativeFiles.ReplaceInTwoSteps(source, target);
+        Assert.Equal("new", File.ReadAllText(target));
+        Assert.Equal(target, Assert.Single(Directory.GetFiles(folder.Path)));
+    }
 }
