@@ -87,9 +87,15 @@ public static partial class NativeProcess
         return answered > 0 && (request.Happened & (PollError | PollHangUp)) != 0;
     }
 
-    /// <summary>Sleeps for about this long; Thread.Sleep knows whole milliseconds only.</summary>
+    /// <summary>Sleeps for about this long; Windows sleeps for at least one timer tick.</summary>
     public static unsafe void Pause(long nanos)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            Thread.Sleep((int)Math.Max(1, nanos / 1_000_000));
+            return;
+        }
+
         Timespec time = new() { Seconds = (nint)(nanos / 1_000_000_000), Nanos = (nint)(nanos % 1_000_000_000) };
 
         // A signal may end it early; callers look at the clock again.
