@@ -12,6 +12,12 @@ public static partial class NativeProcess
 
     private const string Library = "libc";
 
+    /// <summary>True if <see cref="TryBindToParent"/> is available.</summary>
+    public static bool CanBindToParent => OperatingSystem.IsLinux();
+
+    /// <summary>The file name extension of a program.</summary>
+    public static string ExecutableSuffix => OperatingSystem.IsWindows() ? ".exe" : string.Empty;
+
     /// <summary>The file descriptor of standard output, or null on Windows.</summary>
     public static int? OutputDescriptor => OperatingSystem.IsWindows() ? null : 1;
 

@@ -13,11 +13,10 @@ internal static class OfflineServer
     public static async Task<string> RunAsync(Session session, string dataDirectory, string[] arguments, string hint)
     {
         ServerExecutable server = ServerExecutable.Find(session.Environment.BaseDirectory, session.Environment.Variable);
-        using Process process = Process.Start(server.Start(["--data", Path.GetFullPath(dataDirectory), .. arguments]))
-            ?? throw CommandFailure.Refused("the server did not start", "rebuild goqueue-server");
+        using Process process = ServerExecutable.Run(server.Start(["--data", Path.GetFullPath(dataDirectory), .. arguments]));
         Task<string> output = process.StandardOutput.ReadToEndAsync(session.Cancel);
         string error = (await process.StandardError.ReadToEndAsync(session.Cancel)).Trim();
-        string[] lines = (await output).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        string[] lines = (await output).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
         await process.WaitForExitAsync(session.Cancel);
         return process.ExitCode == 0
             ? lines.LastOrDefault(static line => line != ServerLauncher.LaunchedLine, string.Empty)

@@ -54,7 +54,11 @@ internal sealed class DevServer : IDisposable
         Thread starter = new(() => StartAndWait(start, started)) { IsBackground = true, Name = "server" };
         starter.Start();
         DevServer server = new(await started.Task);
-        server.process.StandardInput.Close();
+        if (!StopPipe.IsEnabled(start))
+        {
+            server.process.StandardInput.Close();
+        }
+
         Task output = server.ReadAsync(server.process.StandardOutput, log);
         Task errors = server.ReadAsync(server.process.StandardError, log);
         server.Ended = server.WaitAsync(output, errors);
@@ -66,7 +70,11 @@ internal sealed class DevServer : IDisposable
     /// </summary>
     public void Terminate()
     {
-        if (!isLaunched)
+        if (StopPipe.IsEnabled(process.StartInfo))
+        {
+            StopPipe.RequestStop(process);
+        }
+        else if (!isLaunched)
         {
             isLaunchCancelled = true;
             Kill();
@@ -96,7 +104,7 @@ internal sealed class DevServer : IDisposable
     {
         try
         {
-            Process process = Process.Start(start) ?? throw new IOException($"cannot start {start.FileName}");
+            Process process = ServerExecutable.Run(start);
             started.SetResult(process);
             process.WaitForExit();
         }

@@ -1,6 +1,8 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using GoQueue.Cli.Failures;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Dev;
 
@@ -22,7 +24,7 @@ internal sealed record ServerExecutable(string Path)
                 );
         }
 
-        foreach (string candidate in new[] { "goqueue-server", "goqueue-server.dll" })
+        foreach (string candidate in new[] { "goqueue-server" + NativeProcess.ExecutableSuffix, "goqueue-server.dll" })
         {
             string path = System.IO.Path.Combine(baseDirectory, candidate);
             if (File.Exists(path))
@@ -38,29 +40,27 @@ internal sealed record ServerExecutable(string Path)
     }
 
     /// <summary>
-    /// Returns start information that runs the server through <see cref="ServerLauncher"/>, in its own process group. Ctrl-C then reaches
-    /// only goqueue, which forwards it once; a second signal would make the server skip its graceful shutdown.
+    /// Returns start information that runs the server through <see cref="ServerLauncher"/> on Linux, and with a <see cref="StopPipe"/>
+    /// elsewhere. Only goqueue then reacts to Ctrl-C, and forwards it once; a second signal would make the server skip its graceful shutdown.
     /// </summary>
-    public ProcessStartInfo Start(IEnumerable<string> arguments)
+    public ProcessStartInfo Start(IEnumerable<string> arguments) => Start(arguments, NativeProcess.CanBindToParent);
+
+    internal ProcessStartInfo Start(IEnumerable<string> arguments, bool usesLauncher)
     {
-        string self = Environment.ProcessPath ?? throw new InvalidOperationException("this process has no path");
-        ProcessStartInfo start = new(self)
+        bool isLibrary = Path.EndsWith(".dll", StringComparison.OrdinalIgnoreCase);
+        string[] server = isLibrary ? [DotnetHost(), Path] : [Path];
+        string[] command = usesLauncher ? [.. OwnCommand(), ServerLauncher.CommandName, "--", .. server] : server;
+        ProcessStartInfo start = new(command[0], [.. command[1..], .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             UseShellExecute = false,
         };
-        if (System.IO.Path.GetFileNameWithoutExtension(self) is "dotnet")
+        start.Environment.Remove(StopPipe.Variable);
+        if (!usesLauncher)
         {
-            start.ArgumentList.Add(typeof(ServerExecutable).Assembly.Location);
-        }
-
-        bool isLibrary = Path.EndsWith(".dll", StringComparison.OrdinalIgnoreCase);
-        string[] command = isLibrary ? [DotnetHost(), Path] : [Path];
-        foreach (string argument in (string[])[ServerLauncher.CommandName, "--", .. command, .. arguments])
-        {
-            start.ArgumentList.Add(argument);
+            StopPipe.Enable(start);
         }
 
         // The server's own launcher must find the runtime that already runs us, wherever that is installed.
@@ -71,7 +71,26 @@ internal sealed record ServerExecutable(string Path)
         return start;
     }
 
-    private static string DotnetHost() => System.IO.Path.Combine(RuntimeRoot(), "dotnet");
+    /// <exception cref="CommandFailure">The system cannot run the program.</exception>
+    public static Process Run(ProcessStartInfo start)
+    {
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Win32Exception failure)
+        {
+            throw CommandFailure.Refused(failure.Message, "rebuild goqueue-server, or set GOQUEUE_SERVER_EXE to another server", failure);
+        }
+    }
+
+    private static string[] OwnCommand()
+    {
+        string self = Environment.ProcessPath ?? throw new InvalidOperationException("this process has no path");
+        return System.IO.Path.GetFileNameWithoutExtension(self) is "dotnet" ? [self, typeof(ServerExecutable).Assembly.Location] : [self];
+    }
+
+    private static string DotnetHost() => System.IO.Path.Combine(RuntimeRoot(), "dotnet" + NativeProcess.ExecutableSuffix);
 
     // .../shared/Microsoft.NETCore.App/10.0.x/ -> ...
     private static string RuntimeRoot() =>

@@ -7,8 +7,8 @@ using GoQueue.Platform;
 namespace GoQueue.Cli.Dev;
 
 /// <summary>
-/// The hidden launcher between <c>goqueue dev</c> and the server. It creates its own process group, requests SIGTERM on parent death (to
-/// avoid an orphaned server), prints <see cref="LaunchedLine"/> and execs the server.
+/// The hidden launcher between <c>goqueue dev</c> and the server on Linux. It creates its own process group, requests SIGTERM on parent
+/// death (to avoid an orphaned server), prints <see cref="LaunchedLine"/> and execs the server.
 /// <para>
 /// Until that line is printed, the runtime's handler could swallow a SIGTERM. The parent therefore uses SIGKILL before the line, which is
 /// safe because no server is running yet, and SIGTERM after it.

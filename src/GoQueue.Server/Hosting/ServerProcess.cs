@@ -1,3 +1,4 @@
+using GoQueue.Platform;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Hosting.DataDirectory;
 using GoQueue.Server.Observability;
@@ -85,7 +86,7 @@ internal static class ServerProcess
         try
         {
             options = change is null ? options : change(options);
-            using StopSignals signals = new(log);
+            using StopSignals signals = new(log, environment.ContainsKey(StopPipe.Variable));
             using StopDeadline deadline = new(options.ShutdownTimeout, log, Environment.Exit, signals.Stopping);
 
             // A run ends without a signal only if the node has requested its own restart.

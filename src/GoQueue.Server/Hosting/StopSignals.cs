@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using GoQueue.Platform;
 using GoQueue.Server.Observability;
 using GoQueue.Server.Runtime;
 
@@ -8,18 +9,28 @@ namespace GoQueue.Server.Hosting;
 internal sealed class StopSignals : IDisposable
 {
     private readonly CancellationTokenSource stopping = new();
-    private readonly PosixSignalRegistration[] registrations;
+    private readonly List<PosixSignalRegistration> registrations;
     private readonly ILogger log;
     private int seen;
 
-    public StopSignals(ILogger log)
+    /// <param name="hasStopPipe">
+    /// The parent sends stop requests through a <see cref="StopPipe"/>. It also forwards the terminal's signals, so this process ignores
+    /// them; otherwise one Ctrl-C would count twice.
+    /// </param>
+    public StopSignals(ILogger log, bool hasStopPipe)
     {
         this.log = log;
-        registrations =
-        [
-            PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
-            PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),
-        ];
+        registrations = [PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal)];
+        if (hasStopPipe)
+        {
+            registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, Ignore));
+            registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGHUP, Ignore));
+            StopPipe.Listen(OnRequest, BeginShutdown);
+        }
+        else
+        {
+            registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal));
+        }
     }
 
     /// <summary>Cancelled by the first signal.</summary>
@@ -35,9 +46,16 @@ internal sealed class StopSignals : IDisposable
         stopping.Dispose();
     }
 
+    private static void Ignore(PosixSignalContext context) => context.Cancel = true;
+
     private void OnSignal(PosixSignalContext context)
     {
         context.Cancel = true;
+        OnRequest();
+    }
+
+    private void OnRequest()
+    {
         if (Interlocked.Increment(ref seen) > 1)
         {
             // Equivalent to a crash: no acknowledged data is lost, and the next startup recovers.
@@ -45,6 +63,18 @@ internal sealed class StopSignals : IDisposable
             Environment.Exit(ExitCodes.Aborted);
         }
 
-        stopping.Cancel();
+        BeginShutdown();
+    }
+
+    private void BeginShutdown()
+    {
+        try
+        {
+            stopping.Cancel();
+        }
+        catch (ObjectDisposedException)
+        {
+            // The server has already stopped. A read of standard input cannot be cancelled, so the pipe's thread outlives this object.
+        }
     }
 }

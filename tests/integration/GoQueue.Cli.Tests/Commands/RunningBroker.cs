@@ -40,6 +40,10 @@ public sealed class RunningBroker : IAsyncLifetime
         dev!.Signal("TERM");
         CommandOutcome outcome = await dev.EndAsync();
         dev.Dispose();
+        if (OperatingSystem.IsWindows())
+        {
+            return; // The process was killed. The acceptance test `windows` checks Ctrl-C.
+        }
 
         // A slow machine may also be told that the server is still starting.
         Assert.True(

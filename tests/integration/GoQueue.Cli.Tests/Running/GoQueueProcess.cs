@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Tests.Running;
 
@@ -25,7 +26,7 @@ internal sealed class GoQueueProcess : IDisposable
     /// <summary>The published goqueue, which <c>make long-tests</c> tests; null in <c>make test</c>.</summary>
     public static string? Published { get; } = Environment.GetEnvironmentVariable("PUBLISHED_GOQUEUE");
 
-    public static string ExecutablePath => Published ?? Path.Combine(AppContext.BaseDirectory, "goqueue");
+    public static string ExecutablePath => Published ?? Path.Combine(AppContext.BaseDirectory, "goqueue" + NativeProcess.ExecutableSuffix);
 
     public Stream Input => process.StandardInput.BaseStream;
 
@@ -45,8 +46,15 @@ internal sealed class GoQueueProcess : IDisposable
 
     public void Interrupt() => Signal("INT");
 
+    /// <summary>Windows cannot signal a single process, so every signal kills it there.</summary>
     public void Signal(string name)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            process.Kill();
+            return;
+        }
+
         using Process kill = Process.Start("sh", ["-c", $"kill -{name} {process.Id}"]);
         kill.WaitForExit();
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
+using GoQueue.Platform;
 using GoQueue.Server.Tests.Fixtures;
 
 namespace GoQueue.Server.Tests.Processes;
@@ -54,6 +55,11 @@ internal sealed class ServerProcessHandle : IDisposable
             start.Environment[name] = value;
         }
 
+        if (OperatingSystem.IsWindows())
+        {
+            StopPipe.Enable(start);
+        }
+
         ServerProcessHandle handle = new(Process.Start(start)!);
         handle.Process.ErrorDataReceived += (_, line) =>
         {
@@ -88,10 +94,22 @@ internal sealed class ServerProcessHandle : IDisposable
         return new HttpClient { BaseAddress = new Uri($"http://{ready.GetProperty("http").GetString()}") };
     }
 
+    /// <summary>Windows has no signals, so the stop pipe replaces TERM and INT there.</summary>
     public void Signal(string name)
     {
-        using Process kill = Process.Start("sh", ["-c", $"kill -{name} {Process.Id}"]);
-        kill.WaitForExit();
+        if (!OperatingSystem.IsWindows())
+        {
+            using Process kill = Process.Start("sh", ["-c", $"kill -{name} {Process.Id}"]);
+            kill.WaitForExit();
+        }
+        else if (name == "KILL")
+        {
+            Process.Kill();
+        }
+        else
+        {
+            StopPipe.RequestStop(Process);
+        }
     }
 
     /// <summary>The exit code, and what was on standard output after what was read.</summary>

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using GoQueue.Platform;
 using GoQueue.Server.Runtime;
 using GoQueue.Testing;
 
@@ -38,6 +39,33 @@ public sealed class ServerProcessTests : IDisposable
         Assert.Equal(["kept"], await ValuesAsync(next));
         again.Signal("INT");
         Assert.Equal(0, (await again.EndAsync()).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_closed_stop_pipe_stops_it_cleanly()
+    {
+        using ServerProcessHandle server = ServerProcessHandle.StartOn([(StopPipe.Variable, "1")], Data);
+        using HttpClient http = await server.ReadyAsync();
+
+        server.Process.StandardInput.Close();
+
+        Assert.Equal(0, (await server.EndAsync()).ExitCode);
+        Assert.Contains("marked clean", server.Errors, StringComparison.Ordinal);
+    }
+
+    [UnixFact("SIGINT and SIGHUP")]
+    public async Task With_a_stop_pipe_it_ignores_the_signals_of_the_terminal()
+    {
+        using ServerProcessHandle server = ServerProcessHandle.StartOn([(StopPipe.Variable, "1")], Data);
+        using HttpClient http = await server.ReadyAsync();
+
+        server.Signal("INT");
+        server.Signal("HUP");
+        await PostAsync(http, "/v1/topics", """{"name":"t"}""", HttpStatusCode.Created);
+        StopPipe.RequestStop(server.Process);
+        server.Process.StandardInput.Close(); // not a second request
+
+        Assert.Equal(0, (await server.EndAsync()).ExitCode);
     }
 
     [Fact]
