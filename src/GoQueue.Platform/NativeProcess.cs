@@ -15,6 +15,9 @@ public static partial class NativeProcess
     /// <summary>True if <see cref="TryBindToParent"/> is available.</summary>
     public static bool CanBindToParent => OperatingSystem.IsLinux();
 
+    /// <summary>True if the system has the namespaces, cgroups and signal numbers that fault injection uses.</summary>
+    public static bool CanInjectFaults => OperatingSystem.IsLinux();
+
     /// <summary>The file name extension of a program.</summary>
     public static string ExecutableSuffix => OperatingSystem.IsWindows() ? ".exe" : string.Empty;
 

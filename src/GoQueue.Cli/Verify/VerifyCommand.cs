@@ -178,6 +178,14 @@ internal static class VerifyCommand
     /// <summary>Execs goqueue-chaos, which then receives this process's signals and sets its exit code.</summary>
     private static Task<ExitCode> BecomeAsync(Session session)
     {
+        if (!NativeProcess.CanInjectFaults)
+        {
+            throw CommandFailure.Refused(
+                "goqueue verify runs only on Linux, because it injects faults through the Linux kernel",
+                "run it in a Linux virtual machine or container, or in WSL 2"
+            );
+        }
+
         string[] words = [.. session.Words.SkipWhile(word => word != Name).Skip(1)];
         string folder = session.Environment.BaseDirectory;
         string program = Path.Combine(folder, "goqueue-chaos");
