@@ -50,4 +50,22 @@ public sealed class PlatformTests
         Assert.Equal("new", File.ReadAllText(target));
         Assert.Equal(target, Assert.Single(Directory.GetFiles(folder.Path)));
     }
+
+    [Fact]
+    public void A_Windows_time_zone_gets_its_IANA_name_and_keeps_daylight_saving_time()
+    {
+        TimeSpan hour = TimeSpan.FromHours(1);
+        TimeZoneInfo.AdjustmentRule summer = TimeZoneInfo.AdjustmentRule.CreateAdjustmentRule(
+            DateTime.MinValue,
+            DateTime.MaxValue.Date,
+            hour,
+            TimeZoneInfo.TransitionTime.CreateFloatingDateRule(DateTime.MinValue.AddHours(2), 3, 5, DayOfWeek.Sunday),
+            TimeZoneInfo.TransitionTime.CreateFloatingDateRule(DateTime.MinValue.AddHours(3), 10, 5, DayOfWeek.Sunday)
+        );
+        TimeZoneInfo windows = TimeZoneInfo.CreateCustomTimeZone("W. Europe Standard Time", hour, "", "", "", [summer]);
+
+        TimeZoneInfo berlin = Assert.Single(SystemTimeZones.WithIanaNames([windows]), static zone => zone.Id == "Europe/Berlin");
+
+        Assert.True(berlin.HasSameRules(windows));
+    }
 }

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Platform;
 
 namespace GoQueue.Broker.Delayed.Recurring;
 
@@ -29,17 +30,9 @@ internal static class TimeZones
             return TimeZoneInfo.Utc;
         }
 
-        // Restrict the characters, because the system treats the name as a file path.
-        bool isName = wanted.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '-' or '+');
-        if (isName && !wanted.StartsWith('/') && TimeZoneInfo.TryFindSystemTimeZoneById(wanted, out TimeZoneInfo? zone) && zone.HasIanaId)
-        {
-            return zone;
-        }
-
-        IReadOnlyCollection<TimeZoneInfo> all = TimeZoneInfo.GetSystemTimeZones();
-        return all.FirstOrDefault(known => known.Id.Equals(wanted, StringComparison.OrdinalIgnoreCase)) is { } found
+        return SystemTimeZones.Find(wanted) is { } found
             ? found
-            : new Error(ErrorCode.InvalidArgument, DescribeUnknownZone(name, wanted, all));
+            : new Error(ErrorCode.InvalidArgument, DescribeUnknownZone(name, wanted, SystemTimeZones.All));
     }
 
     private static string DescribeUnknownZone(string name, string wanted, IReadOnlyCollection<TimeZoneInfo> all)

@@ -29,7 +29,7 @@ internal static class Rings
             ["K4os.Compression.LZ4.Streams", "Snappier", "ZstdSharp.Port"],
             ["K4os.Compression.LZ4*", "Snappier", "ZstdSharp"]
         ),
-        new("GoQueue.Platform", -1, [], [], []),
+        new("GoQueue.Platform", -1, [], ["TimeZoneConverter"], ["TimeZoneConverter"]),
         new("GoQueue.Storage", 1, ["GoQueue.Core", "GoQueue.Platform"], [], []),
         new("GoQueue.Partitions", 1, ["GoQueue.Core"], [], []),
         new("GoQueue.Replication", 1, ["GoQueue.Core"], [], []),
@@ -44,7 +44,15 @@ internal static class Rings
         new(
             "GoQueue.Broker",
             2,
-            ["GoQueue.Core", "GoQueue.Storage", "GoQueue.Partitions", "GoQueue.Replication", "GoQueue.Metadata", "GoQueue.Schemas"],
+            [
+                "GoQueue.Core",
+                "GoQueue.Platform",
+                "GoQueue.Storage",
+                "GoQueue.Partitions",
+                "GoQueue.Replication",
+                "GoQueue.Metadata",
+                "GoQueue.Schemas",
+            ],
             ["Cronos", "Microsoft.Extensions.Diagnostics", "Microsoft.Extensions.Logging.Abstractions"],
             ["Cronos", .. LoopAssemblies]
         ),
@@ -220,6 +228,7 @@ internal static class Rings
                 "protobuf-net.Reflection",
                 "Serilog",
                 "Serilog.AspNetCore",
+                "TimeZoneConverter",
                 "YamlDotNet",
             ],
             ["Microsoft.AspNetCore*", "Microsoft.Extensions.*", "Microsoft.OpenApi"]
