@@ -64,7 +64,7 @@ internal static class ClusterWelcome
         text.AppendLine(CultureInfo.InvariantCulture, $"  {program} produce orders -m hello{other}");
         text.AppendLine(CultureInfo.InvariantCulture, $"  {program} consume orders --from-beginning{one}");
         text.AppendLine(CultureInfo.InvariantCulture, $"  {program} cluster partitions --topic orders{one}");
-        return text.ToString();
+        return text.Replace("\r\n", "\n").ToString();
     }
 
     private static string Line(IReadOnlyList<DevNode> nodes, IReadOnlyList<ReadyLine> lines, DevSecurity? security)

@@ -65,7 +65,7 @@ internal static class Welcome
             );
         }
 
-        return text.ToString();
+        return text.Replace("\r\n", "\n").ToString();
 
         string Post(string path, string body) => $"  {curl} {http}://{ready.Http}{path} -H 'content-type: application/json' -d '{body}'";
     }

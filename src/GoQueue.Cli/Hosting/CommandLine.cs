@@ -34,7 +34,7 @@ internal static class CommandLine
             {
                 EnableDefaultExceptionHandler = false,
                 ProcessTerminationTimeout = null,
-                Output = new StreamWriter(environment.Streams.Output) { AutoFlush = true },
+                Output = new StreamWriter(environment.Streams.Output) { AutoFlush = true, NewLine = "\n" },
                 Error = environment.Streams.Error,
             };
             int code = await parse.InvokeAsync(configuration);

@@ -12,6 +12,7 @@ internal sealed class ResultWriter(CommandStreams streams, OutputFormat format, 
     internal static readonly JsonSerializerOptions Indented = new()
     {
         WriteIndented = true,
+        NewLine = "\n",
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 

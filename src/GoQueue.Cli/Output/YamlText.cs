@@ -10,6 +10,7 @@ internal static class YamlText
 {
     public static string Of(JsonNode document) =>
         new SerializerBuilder()
+            .WithNewLine("\n")
             .WithQuotingNecessaryStrings(quoteYaml1_1Strings: true)
             .WithIndentedSequences()
             .Build()

@@ -24,7 +24,7 @@ internal static class CommandReference
             Describe(text, tree, command, "goqueue " + command.Name, level: 2);
         }
 
-        return text.ToString();
+        return text.Replace("\r\n", "\n").ToString();
     }
 
     /// <summary>The document with its generated part replaced.</summary>

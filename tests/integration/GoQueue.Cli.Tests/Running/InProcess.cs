@@ -20,7 +20,7 @@ internal sealed class InProcess : IDisposable
     {
         using MemoryStream input = new(bytes);
         using MemoryStream output = new();
-        using StringWriter error = new();
+        using StringWriter error = new() { NewLine = "\n" };
         CliEnvironment environment = Environment(input, output, error);
         using Interruption interruption = new();
         int code = await CommandLine.RunAsync(arguments, environment, interruption);
