@@ -5,7 +5,7 @@ ready=$(mktemp)
 dev=$!
 trap 'kill $dev 2>/dev/null || true' EXIT
 until [ -s "$ready" ]; do kill -0 $dev; sleep 0.1; done
-GOQUEUE_SERVER=$(jq -r .grpc "$ready")
+GOQUEUE_SERVER=$(jq -r .grpc "$ready" | tr -d '\r') # jq prints CRLF on Windows
 export GOQUEUE_SERVER
 "$1/bin/goqueue" topic create greetings
 "$1/bin/goqueue" produce greetings -m hello
