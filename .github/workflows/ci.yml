@@ -20,3 +20,29 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       # As root, because the acceptance tests install their tools and mount file systems.
       - run: sudo --preserve-env=CI,DOTNET_ROOT env "PATH=$PATH" .ci/run
+
+  other-systems:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - system: macos-15
+            test: make test
+          - system: windows-latest
+            test: dotnet test GoQueue.Raft.sln -c Release -p:RunAnalyzers=false --filter "Speed!=Slow&Speed!=SeedSearch"
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      # The commands of docs/platforms.md, in the system's default shell.
+      - run: dotnet publish src/GoQueue.Server -o bin -p:RunAnalyzers=false
+      - run: dotnet publish src/GoQueue.Cli -o bin -p:RunAnalyzers=false
+      - run: bash tests/acceptance/install/main-job.sh .
+        shell: bash
+      - run: ${{ matrix.test }}
