@@ -230,16 +230,19 @@ public static partial class NativeFiles
         }
     }
 
+    /// <summary>Deletes a file that this process has open. Windows may keep such a file's name in use, so it is renamed first.</summary>
+    public static void DeleteOpenFile(string path) =>
+        File.Delete(OperatingSystem.IsWindows() && File.Exists(path) ? MoveAside(path) : path);
+
     public static bool IsDiskFull(IOException failure) => ErrorNumbers.Current.DiskFull.Contains(failure.HResult);
 
     /// <summary>Returns true if the process or the system has reached its limit of open files.</summary>
     public static bool IsOutOfHandles(IOException failure) => ErrorNumbers.Current.OutOfHandles.Contains(failure.HResult);
 
-    /// <summary>Windows can rename and delete an open file, but cannot overwrite its name. Log recovery deletes .tmp files.</summary>
+    /// <summary>Windows can rename and delete an open file, but cannot overwrite its name.</summary>
     internal static void ReplaceInTwoSteps(string source, string target)
     {
-        string aside = $"{target}.{Guid.NewGuid():N}.tmp";
-        File.Move(target, aside);
+        string aside = MoveAside(target);
         try
         {
             File.Move(source, target);
@@ -251,6 +254,14 @@ public static partial class NativeFiles
         }
 
         File.Delete(aside);
+    }
+
+    /// <summary>Returns the new path. If a crash leaves the file, log recovery deletes it because of its suffix.</summary>
+    private static string MoveAside(string path)
+    {
+        string aside = $"{path}.{Guid.NewGuid():N}.tmp";
+        File.Move(path, aside);
+        return aside;
     }
 
     private static void Advise(SafeFileHandle file, long from, long length, int advice)

@@ -93,7 +93,15 @@ public sealed class PhysicalLogDirectory : ILogDirectory
     public void Delete(string name)
     {
         PhysicalLogFile[] deleted = KeepOpen(name);
-        File.Delete(Full(name));
+        if (deleted.Length > 0)
+        {
+            NativeFiles.DeleteOpenFile(Full(name));
+        }
+        else
+        {
+            File.Delete(Full(name));
+        }
+
         Forget(deleted);
     }
 

@@ -229,6 +229,20 @@ public abstract class LogDirectoryContract : IDisposable
     }
 
     [Fact]
+    public void An_open_handle_keeps_the_content_of_a_replaced_file()
+    {
+        using ILogFile replaced = Directory.Create("x");
+        replaced.Write(0, [7]);
+        using ILogFile source = Directory.Create("y");
+        source.Write(0, [8, 9]);
+
+        Directory.Rename("y", "x");
+
+        using ILogFile current = Directory.Open("x", writable: false);
+        Assert.Equal((1, 2), (replaced.Read(0, new byte[2]), current.Read(0, new byte[2])));
+    }
+
+    [Fact]
     public void Subdirectories_are_renamed_and_deleted_with_their_content()
     {
         Directory.Subdirectory("dir").Create("x").Dispose();
