@@ -37,6 +37,7 @@ public sealed class DatabaseTests : HostTest
     [InlineData(7, 10)]
     [InlineData(255, 10)]
     [InlineData(7, 0)] // Only the consumer's inbox compares the ids.
+    [Trait("Speed", "Slow")]
     public async Task Tenants_can_use_the_same_message_id(int idLength, int windowMinutes)
     {
         string[] tenants = ["main"];
@@ -168,6 +169,7 @@ public sealed class DatabaseTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_message_without_any_relay_degrades_the_health()
     {
         IHost host = await StartWithDatabaseAsync(goqueue =>
@@ -317,6 +319,7 @@ public sealed class DatabaseTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_inbox_deletes_expired_rows()
     {
         IHost host = await StartWithDatabaseAsync(goqueue =>

@@ -118,6 +118,7 @@ public sealed class HandlerTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_handler_that_hangs_times_out()
     {
         IHost host = await StartAsync(

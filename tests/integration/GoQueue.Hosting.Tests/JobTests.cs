@@ -101,6 +101,7 @@ public sealed class JobTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_job_that_is_cancelled_while_it_waits_for_its_key_does_not_start()
     {
         await Broker.Client.Admin.CreateTopicAsync("orders", 1);
@@ -135,6 +136,7 @@ public sealed class JobTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_worker_continues_with_its_other_topic_while_one_is_deleted()
     {
         await Broker.Client.Admin.CreateTopicAsync("orders", 1);

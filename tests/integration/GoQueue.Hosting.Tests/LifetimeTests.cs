@@ -42,6 +42,7 @@ public sealed class LifetimeTests : HostTest
     [Theory]
     [InlineData(ConsumerGroupType.Shared)]
     [InlineData(ConsumerGroupType.Exclusive)]
+    [Trait("Speed", "Slow")]
     public async Task A_worker_waits_for_its_topic(ConsumerGroupType type)
     {
         IHost host = await StartAsync(goqueue =>

@@ -39,6 +39,7 @@ public sealed class OutboxTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_rejected_message_blocks_only_its_key_until_the_cause_is_fixed()
     {
         IHost host = await StartOutboxAsync();

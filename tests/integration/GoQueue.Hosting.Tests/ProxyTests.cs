@@ -10,6 +10,7 @@ public sealed class ProxyTests : HostTest
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
+    [Trait("Speed", "Slow")]
     public async Task A_message_passes_the_outbox_and_the_inbox(bool loadsLazily, bool tracksChanges)
     {
         DbContextOptionsBuilder<Db> setupOptions = new();

@@ -46,6 +46,7 @@ public sealed class S3FaultTests
     [InlineData(400, "ExpiredToken", "renew the credentials")]
     [InlineData(301, "PermanentRedirect", "tiering.region")]
     [InlineData(200, "", "different range")]
+    [Trait("Speed", "Slow")]
     public async Task A_failure_is_retriable_and_names_its_cause(int status, string code, string advice)
     {
         await using ScriptedServer server = new(Failure(status, code));

@@ -39,6 +39,7 @@ public sealed class DamagedReplicaTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Slow")]
     public async Task A_log_that_has_disappeared_counts_as_corrupt_and_is_copied_again(bool isDirectoryGone)
     {
         await using TestCluster cluster = await StartAsync();
@@ -63,6 +64,7 @@ public sealed class DamagedReplicaTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task A_replica_that_has_lost_the_snapshot_of_its_deleted_records_is_rebuilt(bool hasLeaderLostItToo)
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: static options =>

@@ -18,6 +18,7 @@ public sealed class FetchSessionTests
     /// again (found by power-all, seed 21, of the chaos runs).
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Every_partition_comes_level_after_answers_were_lost_one_at_a_time()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -60,6 +61,7 @@ public sealed class FetchSessionTests
     /// times out. Method: the answer that carries a message is lost without a word, and requests have ten minutes.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_follower_notices_a_lost_answer_before_its_request_times_out()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(2, configure: static options =>

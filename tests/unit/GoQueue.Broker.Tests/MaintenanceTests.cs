@@ -54,6 +54,7 @@ public sealed class MaintenanceTests
     [Theory]
     [InlineData(1 << 20, -1L, 100_000, 20)]
     [InlineData(-1, 4000L, 10, 70)]
+    [Trait("Speed", "Slow")]
     public async Task Retention_closes_segments_so_that_little_more_is_kept(
         int retentionBytes,
         long retentionMillis,

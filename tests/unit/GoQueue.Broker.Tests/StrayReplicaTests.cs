@@ -52,6 +52,7 @@ public sealed class StrayReplicaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_replica_that_a_reassignment_is_still_taking_away_or_brings_back_is_kept_and_follows_again()
     {
         await using TestCluster cluster = await StartAsync(partitions: 3);

@@ -19,6 +19,7 @@ namespace GoQueue.Broker.Tests;
 public sealed class StuckReplicaTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task R9_a_follower_with_a_full_disk_says_so_and_acknowledgements_do_not_wait_for_the_window()
     {
         await using TestCluster cluster = await StartAsync();
@@ -117,6 +118,7 @@ public sealed class StuckReplicaTests
     /// else changed, alone in its ISR, and took nothing.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task R5_a_leader_that_waited_for_room_takes_in_who_came_back_meanwhile()
     {
         await using TestCluster cluster = await StartAsync();
@@ -216,6 +218,7 @@ public sealed class StuckReplicaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_replica_that_is_being_added_gets_no_more_than_the_rate_and_the_others_are_not_held_up()
     {
         await using TestCluster cluster = await StartAsync(count: 4, ship: null);
@@ -224,6 +227,7 @@ public sealed class StuckReplicaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Shipping_to_a_replica_that_is_being_added_obeys_the_rate_too()
     {
         await using TestCluster cluster = await StartAsync(count: 4, ship: 0);

@@ -42,6 +42,7 @@ public sealed class UncleanElectionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task L5_the_old_leader_that_comes_back_longer_adds_what_it_alone_had()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

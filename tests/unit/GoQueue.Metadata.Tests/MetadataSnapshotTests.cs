@@ -193,6 +193,7 @@ public sealed class MetadataSnapshotTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Ten_thousand_topics_are_saved_and_restored()
     {
         MetadataState state = StateAfter([.. Enumerable.Range(1, 10_000).Select(i => Create(i))]);

@@ -153,6 +153,7 @@ public sealed class TransactionStateTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_full_table_gives_the_place_of_the_longest_idle_id_away_and_never_that_of_an_open_one()
     {
         TransactionId open = Open("open", P0);

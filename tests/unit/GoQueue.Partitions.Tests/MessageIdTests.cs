@@ -115,6 +115,7 @@ public sealed class MessageIdTests
     /// restores on the way.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Many_ids_are_sealed_alike_and_found_where_they_are_kept()
     {
         Log log = new();

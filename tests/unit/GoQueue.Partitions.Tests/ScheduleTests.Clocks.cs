@@ -41,6 +41,7 @@ public sealed partial class ScheduleTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Speed", "Slow")]
     public void DL6_messages_leave_once_by_clocks_that_jump_to_and_fro(int seed)
     {
         Random random = new(seed);

@@ -133,6 +133,7 @@ public sealed partial class ScheduleTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Speed", "Slow")]
     public void Replicas_agree_with_a_model_and_with_each_other(int seed)
     {
         Random random = new(seed);

@@ -38,6 +38,7 @@ public sealed class JsonPayloadTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_pattern_that_would_go_back_for_ever_is_bounded()
     {
         byte[] payload = Encoding.UTF8.GetBytes($"\"{new string('a', 5000)}!\"");
@@ -115,6 +116,7 @@ public sealed class JsonPayloadTests
 
     /// <summary>What other keywords have looked at depends on which alternatives fit.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Unevaluated_properties_and_items_agree_with_JsonSchema_Net()
     {
         Random random = new(20261224);

@@ -328,6 +328,7 @@ public sealed class LogCleanerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_disk_that_is_full_at_any_step_of_a_compaction_keeps_no_compacted_file()
     {
         int refused = 0;

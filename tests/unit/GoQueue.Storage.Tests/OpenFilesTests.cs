@@ -26,6 +26,7 @@ public sealed class OpenFilesTests : IDisposable
     public void Dispose() => folder.Dispose();
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Logs_that_nobody_uses_keep_no_file_open_and_go_on_when_they_are_used()
     {
         PhysicalLogDirectory root = new(folder.Path, files);

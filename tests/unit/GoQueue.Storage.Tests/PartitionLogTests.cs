@@ -133,6 +133,7 @@ public sealed class PartitionLogTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void The_first_batch_is_whole_even_when_it_is_larger_than_asked()
     {
         using PartitionLog log = PartitionLog.Open(Directory, Batches.Log, new PartitionLogOptions { TailCacheBytes = 0 }, Batches.Now);

@@ -93,6 +93,7 @@ public sealed class PendingFilesTests
     [InlineData(CrashMode.KeepAll)]
     [InlineData(CrashMode.DropUnflushed)]
     [InlineData(CrashMode.Tear)]
+    [Trait("Speed", "Slow")]
     public void A_crash_at_any_operation_loses_nothing_that_was_written_before(CrashMode mode)
     {
         long operations = Run(new VirtualDisk(5), out _);
@@ -289,6 +290,7 @@ public sealed class PendingFilesTests
     /// hashes.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Single_keys_are_found_and_the_filter_rules_out_nearly_all_others()
     {
         VirtualDisk disk = new();

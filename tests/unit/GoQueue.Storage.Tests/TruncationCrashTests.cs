@@ -29,6 +29,7 @@ public sealed class TruncationCrashTests
     [InlineData(CrashMode.KeepAll)]
     [InlineData(CrashMode.DropUnflushed)]
     [InlineData(CrashMode.Tear)]
+    [Trait("Speed", "Slow")]
     public void E8_a_truncation_cut_at_any_operation_is_whole_or_has_not_happened(CrashMode mode)
     {
         long operations = OperationsOfTruncation();
@@ -84,6 +85,7 @@ public sealed class TruncationCrashTests
     /// Goal: a disk without room refuses a truncation whole, at whatever step it runs out. Method: room for one byte more in each attempt.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public void E8_a_truncation_on_a_full_disk_is_whole_or_refused_and_comes_about_when_there_is_room()
     {
         bool isDone = false;

@@ -31,6 +31,7 @@ public sealed class CommandLineTests : IDisposable
     }
 
     [UnixFact("geteuid")]
+    [Trait("Speed", "Slow")]
     public async Task List_report_and_mutate_succeed()
     {
         string history = Path.Combine(folder, "history.jsonl");
@@ -48,6 +49,7 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("report", "{history}", "--to", "{file}/below")]
     [InlineData("export", "{history}", "--to", "{file}/below")]
     [InlineData("mutate", "{history}", "--to", "{file}/below")]
+    [Trait("Speed", "Slow")]
     public async Task A_target_below_a_file_is_named_in_one_line(params string[] arguments)
     {
         string history = Path.Combine(folder, "history.jsonl");

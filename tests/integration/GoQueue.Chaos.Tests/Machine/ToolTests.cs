@@ -37,6 +37,7 @@ public sealed class ToolTests
 
     /// <summary>The hook that starts a node of an attached cluster again does this.</summary>
     [UnixFact("sh")]
+    [Trait("Speed", "Slow")]
     public async Task A_program_that_leaves_another_in_the_background_has_ended_all_the_same()
     {
         ToolResult result = await Tool.TryAsync("sh", "-c", "sleep 25 & echo $!");

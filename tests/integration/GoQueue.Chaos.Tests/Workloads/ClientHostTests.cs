@@ -27,6 +27,7 @@ public sealed class ClientHostTests : IAsyncDisposable
     public ValueTask DisposeAsync() => host.DisposeAsync();
 
     [LinuxFact("the harness's signal numbers")]
+    [Trait("Speed", "Slow")]
     public async Task What_was_open_when_it_was_killed_is_unknown_and_another_process_goes_on()
     {
         host.Start();
@@ -84,6 +85,7 @@ public sealed class ClientHostTests : IAsyncDisposable
     }
 
     [LinuxFact("the harness's signal numbers")]
+    [Trait("Speed", "Slow")]
     public async Task One_that_ends_by_itself_is_no_sound_run()
     {
         host.Start();

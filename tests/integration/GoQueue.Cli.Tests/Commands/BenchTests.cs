@@ -43,6 +43,7 @@ public sealed class BenchTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_open_loop_sends_what_was_asked_for()
     {
         JsonElement report = Report(
@@ -72,6 +73,7 @@ public sealed class BenchTests(RunningBroker broker) : IClassFixture<RunningBrok
     [Theory]
     [InlineData("--tail")]
     [InlineData("--consumers=2")]
+    [Trait("Speed", "Slow")]
     public async Task Reading_is_measured_and_every_message_is_proved_to_be_there_once_and_in_order(string option)
     {
         JsonElement report = Report(
@@ -100,6 +102,7 @@ public sealed class BenchTests(RunningBroker broker) : IClassFixture<RunningBrok
     [Theory]
     [InlineData("--workers=2")]
     [InlineData("--tail")]
+    [Trait("Speed", "Slow")]
     public async Task Workers_of_a_group_are_measured_until_every_message_is_acknowledged(string option)
     {
         JsonElement report = Report(await broker.RunAsync("bench", "queue", option, "--messages", "20000", "--size", "200", "-o", "json"));

@@ -7,6 +7,7 @@ using GoQueue.Testing;
 namespace GoQueue.Cli.Tests.Commands;
 
 /// <summary>Commands that copy, read or count a whole topic leave nothing out silently.</summary>
+[Trait("Speed", "Slow")]
 public sealed class CompletenessTests(RunningBroker broker) : IClassFixture<RunningBroker>
 {
     [Fact]

@@ -45,6 +45,7 @@ public sealed class ConfigTests(RunningBroker broker) : IClassFixture<RunningBro
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_topic_has_the_same_verbs()
     {
         string topic = await broker.CreateTopicAsync();

@@ -143,6 +143,7 @@ public sealed class DelayedTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Explain_says_when_a_message_was_due_and_why()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

@@ -49,6 +49,7 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Explain_names_whose_reset_skipped_a_message_and_says_that_a_transaction_was_aborted()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -79,6 +80,7 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_member_is_described_with_its_address_and_its_client()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

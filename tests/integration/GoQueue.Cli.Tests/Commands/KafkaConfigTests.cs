@@ -5,6 +5,7 @@ using GoQueue.Cli.Tests.Running;
 namespace GoQueue.Cli.Tests.Commands;
 
 /// <summary>Topic and broker configs as a Kafka client sees them, and their interaction with the native interfaces.</summary>
+[Trait("Speed", "Slow")]
 public sealed class KafkaConfigTests(RunningBroker broker) : IClassFixture<RunningBroker>, IDisposable
 {
     private readonly DirectoryInfo folder = Directory.CreateTempSubdirectory("goqueue-configs-");

@@ -8,6 +8,7 @@ namespace GoQueue.Cli.Tests.Commands;
 public sealed class RedriveTests(RunningBroker broker)
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_groups_own_dead_letter_topic_is_read_and_redriven_by_source()
     {
         await using GoQueueClient client = GoQueueClient.Connect(broker.Grpc);

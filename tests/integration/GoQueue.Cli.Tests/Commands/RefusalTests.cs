@@ -100,6 +100,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     [Theory]
     [InlineData]
     [InlineData("--follow")]
+    [Trait("Speed", "Slow")]
     public async Task An_offset_beyond_the_end_is_said(params string[] more)
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2");
@@ -126,6 +127,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Producing_and_consuming_without_a_server_are_exit_code_3_too()
     {
         Assert.Equal(3, (await GoQueueProcess.RunAsync("produce", "x", "-m", "a", "--server", "127.0.0.1:1")).Code);
@@ -165,6 +167,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Fewer_messages_than_asked_for_before_the_time_out_are_exit_codes_4_and_1()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -198,6 +201,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     }
 
     [UnixFact("bash")]
+    [Trait("Speed", "Slow")]
     public async Task Standard_output_and_error_in_one_file_do_not_overwrite_each_other()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

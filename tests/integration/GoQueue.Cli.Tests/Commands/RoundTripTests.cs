@@ -155,6 +155,7 @@ public sealed class RoundTripTests(RunningBroker broker)
     }
 
     [UnixFact("bash")]
+    [Trait("Speed", "Slow")]
     public async Task A_file_with_a_mistake_in_its_last_line_sends_nothing_and_a_pipe_is_read_once()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -232,6 +233,7 @@ public sealed class RoundTripTests(RunningBroker broker)
     }
 
     [LinuxFact("a poll that reports a closed pipe")]
+    [Trait("Speed", "Slow")]
     public async Task A_reader_that_goes_away_ends_a_following_consumer_quietly()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -248,6 +250,7 @@ public sealed class RoundTripTests(RunningBroker broker)
     [LinuxTheory("a poll that reports a closed pipe")]
     [InlineData("--follow --from-beginning")]
     [InlineData("--group readers")]
+    [Trait("Speed", "Slow")]
     public async Task A_reader_that_goes_away_ends_a_consumer_that_waits_for_more(string how)
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -262,6 +265,7 @@ public sealed class RoundTripTests(RunningBroker broker)
     }
 
     [UnixFact("SIGINT")]
+    [Trait("Speed", "Slow")]
     public async Task Interrupted_producing_acknowledges_what_was_accepted_and_says_how_many()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

@@ -8,6 +8,7 @@ namespace GoQueue.Cli.Tests.Commands;
 public sealed class ScheduleTests(RunningBroker broker)
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Upsert_changes_the_timing_and_message_of_a_schedule()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2");

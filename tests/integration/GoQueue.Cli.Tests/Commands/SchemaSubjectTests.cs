@@ -8,6 +8,7 @@ using GoQueue.Cli.Tests.Running;
 namespace GoQueue.Cli.Tests.Commands;
 
 /// <summary>The topic setting schemaSubject on a real broker: publish paths, Kafka configs, dead letters and backups.</summary>
+[Trait("Speed", "Slow")]
 public sealed class SchemaSubjectTests(RunningBroker broker) : IClassFixture<RunningBroker>, IDisposable
 {
     private const string Rejection = "is not registered under the subject";
@@ -104,7 +105,6 @@ public sealed class SchemaSubjectTests(RunningBroker broker) : IClassFixture<Run
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_message_is_dead_lettered_without_validation_and_validated_when_it_is_redriven()
     {
         (string topic, string own, _) = await PrepareAsync();

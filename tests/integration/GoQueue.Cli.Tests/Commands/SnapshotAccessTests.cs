@@ -9,6 +9,7 @@ public sealed class SnapshotAccessTests(RunningBroker broker) : IClassFixture<Ru
     [Theory]
     [InlineData("first", "")]
     [InlineData("second", "old-")]
+    [Trait("Speed", "Slow")]
     public async Task A_dead_letter_topic_keeps_its_sources(string name, string prefix)
     {
         using TempFolder folder = new();

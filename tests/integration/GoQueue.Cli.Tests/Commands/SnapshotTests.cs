@@ -174,6 +174,7 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
     [Theory]
     [InlineData("native")]
     [InlineData("json")]
+    [Trait("Speed", "Slow")]
     public async Task A_restore_keeps_messages_that_exceed_a_later_size_limit(string format)
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

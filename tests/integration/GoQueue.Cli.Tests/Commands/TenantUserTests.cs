@@ -7,6 +7,7 @@ namespace GoQueue.Cli.Tests.Commands;
 public sealed class TenantUserTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Commands_need_only_the_permissions_on_the_resources_that_they_return()
     {
         using TempFolder folder = new();

@@ -87,6 +87,7 @@ public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IDisposab
     [InlineData("option")]
     [InlineData("config")]
     [InlineData("kafka")]
+    [Trait("Speed", "Slow")]
     public async Task A_setting_changed_through_one_interface_is_read_back_through_all(string via)
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

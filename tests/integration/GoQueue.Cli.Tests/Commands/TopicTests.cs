@@ -112,6 +112,7 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_busiest_topics_stand_first_with_their_messages_of_the_last_hour()
     {
         foreach ((string topic, string count) in new[] { ("ranked-a", "1"), ("ranked-b", "3"), ("ranked-c", "2") })
@@ -264,6 +265,7 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Names_of_topics_complete_by_asking_the_server_named_on_the_line()
     {
         string topic = await broker.CreateTopicAsync();

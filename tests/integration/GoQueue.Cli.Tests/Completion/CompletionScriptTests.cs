@@ -13,6 +13,7 @@ public sealed class CompletionScriptTests
     [InlineData("goqueue version -o js", "json")]
     [InlineData("goqueue version --output=js", "json")]
     [InlineData("goqueue completion ", "bash,fish,zsh")]
+    [Trait("Speed", "Slow")]
     public async Task Bash_completes_a_line(string line, string expected)
     {
         // COMP_WORDS is what bash itself makes of the line with its own word breaks; = is one of them.

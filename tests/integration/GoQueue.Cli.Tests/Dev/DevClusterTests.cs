@@ -87,6 +87,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [LinuxFact("the server launcher")]
+    [Trait("Speed", "Slow")]
     public async Task When_one_ends_by_itself_the_others_go_on_and_it_comes_back_on_its_ports()
     {
         string go = Path.Combine(folder.Path, "go");
@@ -113,6 +114,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [LinuxFact("the server launcher")]
+    [Trait("Speed", "Slow")]
     public async Task A_killed_node_does_not_decide_how_the_cluster_ends()
     {
         using GoQueueProcess dev = Start(

@@ -13,6 +13,7 @@ public sealed class ReleaseTests
     [InlineData(4, true)]
     [InlineData(1, false)]
     [InlineData(4, false)]
+    [Trait("Speed", "Slow")]
     public async Task The_later_messages_of_a_key_are_released_as_unstarted_before_a_nack(int concurrency, bool throws)
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();

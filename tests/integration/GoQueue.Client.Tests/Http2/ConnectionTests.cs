@@ -50,6 +50,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_second_connection_replaces_one_that_a_load_balancer_routed_to_a_frozen_node()
     {
         using TcpListener balancer = new(IPAddress.Loopback, 0);

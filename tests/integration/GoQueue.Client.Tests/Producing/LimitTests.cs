@@ -149,6 +149,7 @@ public sealed class LimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_message_that_never_left_fails_in_time_and_says_that_it_is_not_stored()
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync();

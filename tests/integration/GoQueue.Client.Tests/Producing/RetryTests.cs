@@ -70,6 +70,7 @@ public sealed class RetryTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("Speed", "Slow")]
     public async Task Random_faults_keep_every_message_once_and_in_order_per_partition(int seed)
     {
         Random random = new(seed);

@@ -12,6 +12,7 @@ public sealed class TimerTests
     /// noted.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_loop_waits_in_whole_milliseconds()
     {
         await using ScriptedServer server = await ScriptedServer.StartAsync();

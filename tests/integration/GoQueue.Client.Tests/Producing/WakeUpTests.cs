@@ -47,6 +47,7 @@ public sealed class WakeUpTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_send_that_follows_a_failed_metadata_request_starts_another()
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(); // the clock stands still, so no send expires

@@ -86,6 +86,7 @@ public sealed class AmplificationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_count_of_repeated_denials_is_written_without_a_further_denial()
     {
         await using SecureNode node = await StartAsync();

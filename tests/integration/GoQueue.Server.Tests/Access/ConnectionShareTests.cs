@@ -37,6 +37,7 @@ public sealed class ConnectionShareTests
     [InlineData("/health")]
     [InlineData("/v1/topics")]
     [InlineData(null)]
+    [Trait("Speed", "Slow")]
     public async Task Connections_that_never_authenticate_cannot_take_the_connections_of_a_tenant(string? path)
     {
         const int Limit = 8;

@@ -39,6 +39,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Clients_cannot_delay_messages_beyond_the_quota()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -49,6 +50,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Only_the_broker_stores_messages_beyond_the_quota()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -140,6 +142,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_schedule_cannot_be_replaced_beyond_the_quota()
     {
         await using SecureNode node = await SecureNode.StartAsync();

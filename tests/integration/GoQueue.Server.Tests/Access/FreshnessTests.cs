@@ -69,6 +69,7 @@ public sealed class FreshnessTests
     [InlineData("POST", "/v1/admin/keys", """{"user":"eve","roles":["admin"]}""")]
     [InlineData("PUT", "/v1/schedules/orders/daily", """{"cron":"0 0 * * *","value":"x"}""")]
     [InlineData("DELETE", "/v1/topics/orders/delayed/0/0", null)]
+    [Trait("Speed", "Slow")]
     public async Task An_administrative_change_needs_a_confirmation_of_its_own(string method, string path, string? body)
     {
         await using SecureNode node = await SecureNode.StartAsync(static broker => broker with { Offsets = new Unconfirmed() });

@@ -25,6 +25,7 @@ public sealed class KafkaSessionTests : IDisposable
     [InlineData("SCRAM-SHA-256", "DELETE", "", null)]
     [InlineData("OAUTHBEARER", "DELETE", "", null)]
     [InlineData("PLAIN", "POST", "/rotate", """{"overlapMs":0}""")]
+    [Trait("Speed", "Slow")]
     public async Task A_revoked_or_rotated_key_cannot_delete_a_topic(string mechanism, string method, string action, string? body)
     {
         await using SecureNode node = await SecureNode.StartAsync("kafka-port=0");

@@ -10,6 +10,7 @@ public sealed class PatternAccessTests
     [Theory]
     [InlineData("exclusive")]
     [InlineData("shared")]
+    [Trait("Speed", "Slow")]
     public async Task A_member_is_not_assigned_denied_topics(string type)
     {
         await using SecureNode node = await SecureNode.StartAsync();

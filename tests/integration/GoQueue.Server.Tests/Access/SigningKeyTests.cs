@@ -24,6 +24,7 @@ public sealed class SigningKeyTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Each_rollover_is_followed_and_ends_the_tokens_of_the_previous_key()
     {
         await using SecureNode node = await SecureNode.StartAsync(issuer.Settings);
@@ -100,6 +101,7 @@ public sealed class SigningKeyTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Concurrent_tokens_with_an_unknown_key_share_reads_of_the_key_set()
     {
         const int Tokens = 40;

@@ -33,6 +33,7 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
     [InlineData("/goqueue.v1.Groups/Reject", """{"group":"$group","receipts":["$receipt"]}""")]
     [InlineData("/goqueue.v1.Groups/Snooze", """{"group":"$group","receipts":["$receipt"]}""")]
     [InlineData("/goqueue.v1.Groups/SetVisibility", """{"group":"$group","receipts":["$receipt"]}""")]
+    [Trait("Speed", "Slow")]
     public async Task Settling_requires_the_right_to_the_topic_of_each_receipt(string path, string body)
     {
         await using Scene own = await cluster.DefaultScene().WithAsync("receipt", "producer");
@@ -216,6 +217,7 @@ public sealed class TenantIsolationTests(TenantCluster cluster) : IClassFixture<
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_plans_of_one_tenant_do_not_evict_the_plan_of_another()
     {
         await using Scene quiet = await cluster.DefaultScene().WithAsync("redrive");

@@ -33,6 +33,7 @@ public sealed class TokenClaimTests : IDisposable
         );
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public Task A_missing_or_unreadable_claim_rejects_the_token() =>
         AssertIdentitiesAsync(
             ["auth.jwt-roles-claim=groups", "auth.jwt-tenant-claim=org"],

@@ -81,6 +81,7 @@ public sealed class WaitingRequestTests
     [InlineData("gRPC poll", "14")]
     [InlineData("Kafka fetch", "None, then closed")]
     [InlineData("Kafka share fetch", "None, then closed")]
+    [Trait("Speed", "Slow")]
     public async Task A_waiting_request_delivers_nothing_once_the_ACLs_may_be_outdated(string request, string expected)
     {
         await using SecureNode node = await StartAsync();

@@ -13,6 +13,7 @@ namespace GoQueue.Server.Tests.Compatibility;
 /// node and sends one request at a time, so every request meets the same state in every run.
 /// </summary>
 [Trait("Kind", "Contract")]
+[Trait("Speed", "Slow")]
 public sealed class TranscriptContractTests : IAsyncLifetime
 {
     private const string InvalidText = "not valid!";
@@ -27,7 +28,6 @@ public sealed class TranscriptContractTests : IAsyncLifetime
     public Task DisposeAsync() => cluster.DisposeAsync();
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task The_REST_responses_are_the_recorded_ones()
     {
         JsonNode paths = JsonNode.Parse((await cluster.AsAdminAsync("GET", "/openapi/v1.json")).GetRawText())!["paths"]!;

@@ -172,6 +172,7 @@ public sealed class ClusterOperationsTests : IAsyncLifetime, IDisposable
     [InlineData("node.identity", false)]
     [InlineData("formation.state", true)]
     [InlineData("formation.state", false)]
+    [Trait("Speed", "Slow")]
     public async Task A_lost_startup_file_is_restored_from_its_copy(string name, bool isDeleted)
     {
         await StartAsync(0);

@@ -34,6 +34,7 @@ public sealed class GrpcProtocolTests
 
     /// <summary>The web server ends request bodies at 30 MB by itself.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_stream_may_be_longer_than_any_request_body()
     {
         await using GrpcHost host = await GrpcPublishTests.StartAsync(partitions: 1, maxMessageBytes: 4 << 20);

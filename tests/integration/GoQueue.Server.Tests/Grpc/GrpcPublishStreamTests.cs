@@ -99,6 +99,7 @@ public sealed class GrpcPublishStreamTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_decompression_bomb_is_refused_and_the_call_stays_up()
     {
         await using GrpcHost host = await GrpcPublishTests.StartAsync(partitions: 1);
@@ -263,6 +264,7 @@ public sealed class GrpcPublishStreamTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_deadline_ends_the_stream_though_answers_are_missing()
     {
         await using GrpcHost host = await GrpcPublishTests.StartAsync(partitions: 1);
@@ -298,6 +300,7 @@ public sealed class GrpcPublishStreamTests
     /// moment of the call; which of the two Kestrel tells first, the read that fails or the request that is aborted, is a matter of luck.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Streams_reset_by_their_client_are_no_errors_of_the_node()
     {
         await using GrpcHost host = await GrpcPublishTests.StartAsync(partitions: 1);

@@ -325,6 +325,7 @@ public sealed class GrpcPublishTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_deadline_ends_the_wait_for_the_answer_and_the_write_stands()
     {
         await using GrpcHost host = await StartAsync(partitions: 1);

@@ -33,6 +33,7 @@ public sealed class ConnectionTests
     /// The gRPC listener speaks HTTP/2 only: what begins otherwise, or does not go on, has the header time-out and no more.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Callers_of_grpc_without_an_http2_preface_are_cut_after_the_header_timeout()
     {
         await using TestNode node = await TestNode.StartAsync(["http.header-timeout=1s", "http.idle-timeout=1h"]);
@@ -92,6 +93,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Two_thousand_idle_connections_do_no_harm()
     {
         await using TestNode node = await TestNode.StartAsync();
@@ -157,6 +159,7 @@ public sealed class ConnectionTests
     )]
     [InlineData("GET / HTTP/9.9\r\n\r\n", 505)]
     [InlineData("\u0016\u0003\u0001 not http at all\r\n\r\n", 400)]
+    [Trait("Speed", "Slow")]
     public async Task Odd_requests_are_refused_and_the_server_stays_up(string request, int status)
     {
         await using TestNode node = await TestNode.StartAsync();

@@ -133,6 +133,7 @@ public sealed class HealthTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_node_that_is_ready_has_taken_up_every_partition_it_leads()
     {
         const int Partitions = 300;

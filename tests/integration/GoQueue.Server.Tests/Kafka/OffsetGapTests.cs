@@ -56,6 +56,7 @@ public sealed class OffsetGapTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_stopped_consumer_resumes_although_many_state_records_follow_a_purge()
     {
         Assert.Equal(KafkaError.None, await client.CommitAsync(await RunJobAsync() + 1, metadata: "kept"));

@@ -42,6 +42,7 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_closed_stop_pipe_stops_it_cleanly()
     {
         using ServerProcessHandle server = ServerProcessHandle.StartOn([(StopPipe.Variable, "1")], Data);
@@ -54,6 +55,7 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [UnixFact("SIGINT and SIGHUP")]
+    [Trait("Speed", "Slow")]
     public async Task With_a_stop_pipe_it_ignores_the_signals_of_the_terminal()
     {
         using ServerProcessHandle server = ServerProcessHandle.StartOn([(StopPipe.Variable, "1")], Data);
@@ -163,6 +165,7 @@ public sealed class ServerProcessTests : IDisposable
     [InlineData("--version", "goqueue-server ")]
     [InlineData("--help", "Usage: goqueue-server")]
     [InlineData("--print-config", "http-port: 8080 # default")]
+    [Trait("Speed", "Slow")]
     public async Task Questions_are_answered_on_standard_output(string flag, string expected)
     {
         using ServerProcessHandle server = ServerProcessHandle.Start(flag);

@@ -108,6 +108,7 @@ public sealed class MessageIdTests(NodeFixture fixture) : IClassFixture<NodeFixt
     /// Partitions are added twice, so a key or id may have moved twice: the answer to the first try was lost before, between or after.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_repeat_of_a_delayed_publish_is_recognised_after_partitions_were_added()
     {
         const int Requests = 20;

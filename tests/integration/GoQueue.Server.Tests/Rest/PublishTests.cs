@@ -27,6 +27,7 @@ public sealed class PublishTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     [InlineData(ErrorCode.NotEnoughReplicasAfterAppend, "", false, true)]
     [InlineData(ErrorCode.OutcomeUnknown, "?producer=7&number=3", true, true)]
     [InlineData(ErrorCode.NotEnoughReplicas, "", true, false)]
+    [Trait("Speed", "Slow")]
     public async Task A_problem_does_not_invite_to_store_a_message_twice(ErrorCode code, string query, bool isRetriable, bool mayBeStored)
     {
         await using TestNode refusing = await TestNode.StartAsync(wrap: broker =>

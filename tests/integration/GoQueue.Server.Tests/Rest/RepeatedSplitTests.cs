@@ -18,6 +18,7 @@ public sealed class RepeatedSplitTests
     [InlineData(2, 7, null)]
     [InlineData(1, 5, "request-1")]
     [InlineData(2, 7, "request-1")]
+    [Trait("Speed", "Slow")]
     public async Task Z4_each_message_is_stored_once_and_each_key_keeps_its_order(int firstSplit, int secondSplit, string? idempotencyKey)
     {
         SplittingPartitions? splitting = null;

@@ -102,6 +102,7 @@ public sealed class ChangingSettingsTests
     [InlineData("""{"node":"n9","set":[{"key":"log-level","value":"debug"}]}""", "n9")]
     [InlineData("""{"node":"no node","set":[{"key":"log-level","value":"debug"}]}""", "node id")]
     [InlineData("{}", "no setting to set or unset")]
+    [Trait("Speed", "Slow")]
     public async Task What_cannot_be_is_refused_whole_and_says_why(string body, string why)
     {
         await using TestNode node = await TestNode.StartAsync();

@@ -24,6 +24,7 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Expired_messages_return_in_order_and_their_old_receipts_are_rejected()
     {
         string queue = await Sqs.CreateAsync("expiry.fifo");
@@ -56,6 +57,7 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_leases_after_a_returned_message_survive_a_restart()
     {
         using TempFolder folder = new();
@@ -143,6 +145,7 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_delay_of_the_queue_holds_messages_back_in_order()
     {
         string held = await Sqs.CreateAsync("held.fifo", ("DelaySeconds", "900"));

@@ -36,6 +36,7 @@ public sealed class ReceiptTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_late_extension_hides_the_message_again_and_counts_no_receive()
     {
         (string queue, SqsMessage expired) = await ExpireAsync("late-extend");
@@ -65,6 +66,7 @@ public sealed class ReceiptTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_earlier_receipt_can_delete_a_message_in_flight_but_cannot_reveal_it()
     {
         (string queue, SqsMessage expired) = await ExpireAsync("earlier");

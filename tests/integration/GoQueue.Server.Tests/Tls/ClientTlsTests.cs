@@ -66,6 +66,7 @@ public sealed class ClientTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task What_does_not_fit_is_named_with_what_to_do()
     {
         await using TestNode secured = await StartAsync(

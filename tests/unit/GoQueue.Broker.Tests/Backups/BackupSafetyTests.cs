@@ -20,6 +20,7 @@ public sealed class BackupSafetyTests
     private readonly BackupSite site = new();
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_restore_takes_over_only_from_an_owner_that_has_stopped_and_the_owner_can_take_the_store_back()
     {
         VirtualDisk disk = new();
@@ -269,6 +270,7 @@ public sealed class BackupSafetyTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_background_check_repairs_a_range_and_records_the_last_verified_backup()
     {
         await using TestBroker source = site.Open(options: new BackupOptions { VerifyInterval = TimeSpan.FromMinutes(15) });

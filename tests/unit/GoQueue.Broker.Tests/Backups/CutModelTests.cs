@@ -3,6 +3,7 @@ namespace GoQueue.Broker.Tests.Backups;
 public sealed class CutModelTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_cut_is_consistent_in_every_interleaving() => Assert.Empty(Violations(CutRule.None));
 
     [Theory]

@@ -48,6 +48,7 @@ public sealed class DamagedRestoreTests
     [InlineData(false, 0)]
     [InlineData(false, 1)]
     [InlineData(false, 2)]
+    [Trait("Speed", "Slow")]
     public async Task The_intact_messages_of_a_damaged_topic_are_restored_on_request(bool isTiered, int damaged)
     {
         await using TestBroker broker = site.Open();

@@ -20,6 +20,7 @@ public sealed class LostRangeTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Speed", "Slow")]
     public async Task A_partial_copy_lacks_only_the_lost_range_and_the_next_copy_is_complete_again(int lost)
     {
         await using TestBroker source = site.Open();

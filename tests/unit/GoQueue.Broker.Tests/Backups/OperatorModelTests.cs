@@ -34,6 +34,7 @@ public sealed class OperatorModelTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("Speed", "Slow")]
     public async Task No_sequence_of_actions_destroys_the_last_copy(int seed)
     {
         random = new Random(seed);

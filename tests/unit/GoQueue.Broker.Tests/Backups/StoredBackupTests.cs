@@ -225,6 +225,7 @@ public sealed class StoredBackupTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Deleted_ranges_are_kept_until_their_backups_have_expired()
     {
         await using TestBroker source = site.Open(options: new BackupOptions { Retention = BackupRetention.Parse("1m:1m")! });
@@ -265,6 +266,7 @@ public sealed class StoredBackupTests
     [InlineData("memory://store/tier/data")]
     [InlineData(" ")]
     [InlineData(Tier)]
+    [Trait("Speed", "Slow")]
     public async Task A_backup_is_written_only_below_a_configured_location(string url)
     {
         await using TestBroker broker = site.Open();

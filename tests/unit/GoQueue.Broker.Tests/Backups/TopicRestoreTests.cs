@@ -238,6 +238,7 @@ public sealed class TopicRestoreTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Retention_restarts_for_the_tiered_ranges_of_an_old_backup()
     {
         await using TestBroker source = site.Open();

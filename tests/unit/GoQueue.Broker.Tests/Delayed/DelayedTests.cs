@@ -273,6 +273,7 @@ public sealed class DelayedTests
     /// with retention of a minute, due after two hours.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task What_waits_survives_the_retention_of_the_segment_that_brought_it()
     {
         VirtualDisk disk = new();

@@ -50,6 +50,7 @@ public sealed class RecurringTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task DL6_a_schedule_goes_on_when_a_clock_that_was_far_ahead_is_right_again()
     {
         await using TestBroker broker = TestBroker.Open();

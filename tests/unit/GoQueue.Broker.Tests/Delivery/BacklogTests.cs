@@ -26,6 +26,7 @@ public sealed class BacklogTests
     [InlineData("purged", 0, 0, false, 0, 0)]
     [InlineData("aborted", 0, 0, false, 0, 0)]
     [InlineData("redriven", 0, 0, false, 0, 1)] // only a group with a filter reads its backlog to measure the lag
+    [Trait("Speed", "Slow")]
     public async Task Each_reader_counts_each_kind_of_message_as_documented(
         string kind,
         int polled,
@@ -175,6 +176,7 @@ public sealed class BacklogTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_large_backlog_of_expired_messages_does_not_count_as_lost()
     {
         await using TestBroker broker = TestBroker.Open();

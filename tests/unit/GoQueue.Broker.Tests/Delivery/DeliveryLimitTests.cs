@@ -279,6 +279,7 @@ public sealed class DeliveryLimitTests
     [InlineData("n1", "n2")]
     [InlineData("n2", "n3")]
     [InlineData("n3", "n1")]
+    [Trait("Speed", "Slow")]
     public async Task Concurrency_limits_hold_across_a_failover_with_durable_leases(string failing, string surviving)
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -104,6 +104,7 @@ public sealed class DispatchTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task A_lease_whose_response_is_lost_is_released_without_an_attempt(bool isDurable)
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -33,6 +33,7 @@ public sealed class DurableLeaseTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_receipt_is_not_reported_as_unknown_while_its_acknowledgement_can_be_lost()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

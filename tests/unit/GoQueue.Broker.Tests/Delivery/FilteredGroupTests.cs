@@ -55,6 +55,7 @@ public sealed class FilteredGroupTests
     [Theory]
     [InlineData(PriorityLane.Normal)]
     [InlineData(PriorityLane.Low)]
+    [Trait("Speed", "Slow")]
     public async Task One_poll_scans_a_bounded_range_and_a_long_poll_finds_a_distant_match(PriorityLane lane)
     {
         await using TestBroker broker = TestBroker.Open();

@@ -117,6 +117,7 @@ public sealed class LeasedRetentionTests
     [Theory]
     [InlineData(null)]
     [InlineData(GroupOrder.Key)]
+    [Trait("Speed", "Slow")]
     public async Task Expired_messages_in_the_object_store_are_dead_lettered_before_retention_deletes_them(GroupOrder? order)
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync(

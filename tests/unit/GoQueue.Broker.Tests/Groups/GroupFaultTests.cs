@@ -8,6 +8,7 @@ namespace GoQueue.Broker.Tests.Groups;
 public sealed class GroupFaultTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Ten_thousand_members_that_join_at_once_settle_with_few_proposals()
     {
         using GroupNodes nodes = new(3);

@@ -115,6 +115,7 @@ public sealed class JobActionTests
     [InlineData(Settlement.Snooze)]
     [InlineData(Settlement.Extend)]
     [InlineData(Settlement.Withdraw)]
+    [Trait("Speed", "Slow")]
     public async Task A_cancelled_running_job_keeps_its_key_until_its_consumer_stops(Settlement? end)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -218,6 +219,7 @@ public sealed class JobActionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_dead_lettered_job_has_its_last_error_and_is_dead_lettered_once()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -51,6 +51,7 @@ public sealed class JobLookupTests
     [Theory]
     [InlineData(true, "a c")]
     [InlineData(false, "c")]
+    [Trait("Speed", "Slow")]
     public async Task A_job_after_an_open_transaction_is_counted_listed_and_cancelled(bool commits, string expected)
     {
         await using TestBroker broker = TestBroker.Open();

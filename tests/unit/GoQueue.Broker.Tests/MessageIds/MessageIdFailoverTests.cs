@@ -46,6 +46,7 @@ public sealed class MessageIdFailoverTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task U3_a_follower_that_has_lost_a_file_of_ids_with_its_list_and_the_inventory_is_rebuilt()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -102,6 +102,7 @@ public sealed class ClusterMonitorTests
     [Theory]
     [InlineData(5, true)]
     [InlineData(20, false)]
+    [Trait("Speed", "Slow")]
     public async Task A_group_falls_behind_only_if_its_backlog_grows(int acknowledged, bool isFallingBehind)
     {
         await using TestBroker broker = TestBroker.Open();

@@ -28,6 +28,7 @@ public sealed class ClusterQuotasTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Connections_are_counted_over_all_nodes()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -32,6 +32,7 @@ public sealed class SharedLimitTests
     [Theory]
     [InlineData("acme/", 0.5)]
     [InlineData("", 0.9)]
+    [Trait("Speed", "Slow")]
     public async Task A_tenant_at_its_share_of_offsets_keeps_committing_and_so_do_the_others(string prefix, double share)
     {
         TopicId topic = new(Guid.NewGuid());
@@ -167,6 +168,7 @@ public sealed class SharedLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_tenant_at_its_share_of_group_bytes_adds_no_member_but_its_members_rejoin()
     {
         using GroupNodes nodes = new(1);

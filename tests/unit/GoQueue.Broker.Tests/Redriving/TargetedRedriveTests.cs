@@ -71,6 +71,7 @@ public sealed class TargetedRedriveTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_value_in_an_open_transaction_is_not_overwritten()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -115,6 +115,7 @@ public sealed class ValidationTests
     [InlineData("record-name", "shop.Order", SchemaType.Protobuf, ProtobufOrder, "\0")]
     [InlineData("record-name", "shop.Refund", SchemaType.Protobuf, ProtobufOrder, "\u0002\u0002")]
     [InlineData("topic-record-name", "orders-shop.Order.Line", SchemaType.Protobuf, ProtobufOrder, "\u0004\0\0")]
+    [Trait("Speed", "Slow")]
     public async Task A_schema_is_accepted_only_while_the_required_subject_has_it(
         string setting,
         string subject,

@@ -60,6 +60,7 @@ public sealed class TieredReplicaTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task A_follower_that_restarts_its_log_repairs_a_lost_range_or_keeps_the_log(bool isStoreDown)
     {
         await using TestCluster cluster = await StartAsync(localRetentionMillis: 0);

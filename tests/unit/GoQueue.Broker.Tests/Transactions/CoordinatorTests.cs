@@ -77,6 +77,7 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_write_is_refused_when_the_markers_of_the_transaction_before_take_too_long()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -22,6 +22,7 @@ public sealed class RestartTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_damaged_newest_snapshot_is_passed_over_for_the_one_before()
     {
         SteppedLog log = await FilledAsync(commands: 60);
@@ -34,6 +35,7 @@ public sealed class RestartTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Without_any_snapshot_a_log_that_lost_its_beginning_is_refused()
     {
         SteppedLog log = await FilledAsync(commands: 60);

@@ -78,6 +78,7 @@ public class HardshipTests
 
     /// <summary>Whoever leads without room refuses, or leaves the lead to another; with room again everything goes on.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_full_disk_under_the_leader_loses_nothing()
     {
         const int large = 4000;

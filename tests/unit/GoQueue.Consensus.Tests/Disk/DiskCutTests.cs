@@ -35,6 +35,7 @@ public sealed class DiskCutTests
     [InlineData(CrashMode.Tear, 1)]
     [InlineData(CrashMode.Tear, 2)]
     [InlineData(CrashMode.Tear, 3)]
+    [Trait("Speed", "Slow")]
     public void Cut_at_every_operation_a_follower_keeps_what_it_promised(CrashMode mode, int seed)
     {
         bool isCut = true;

@@ -59,6 +59,7 @@ public sealed class EarlyElectionTests
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
+    [Trait("Speed", "Slow")]
     public async Task A_successor_that_a_late_candidate_deposes_campaigns_again(int voters)
     {
         await using TestCluster cluster = await StartAsync(voters);

@@ -13,6 +13,7 @@ namespace GoQueue.Consensus.Tests.DotNextEngine;
 public sealed class StalledLeaderTests
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_other_voters_commit_while_the_loop_of_the_former_leader_is_blocked()
     {
         ConcurrentDictionary<NodeId, ITurnScheduler> loops = [];

@@ -110,6 +110,7 @@ public sealed class HistoryFileTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_file_cut_off_anywhere_is_read_as_far_as_it_goes_and_says_so()
     {
         byte[] whole = Whole(20);

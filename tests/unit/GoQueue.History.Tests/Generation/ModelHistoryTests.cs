@@ -68,6 +68,7 @@ public sealed class ModelHistoryTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_generated_file_is_judged_as_the_same_history_in_memory()
     {
         ModelOptions options = new() { Seed = 5, Operations = 3_000 };

@@ -101,6 +101,7 @@ public sealed class PlacementTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Z1_adding_partitions_halves_the_widest_ranges_and_every_hash_stays_in_one() =>
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(100), Prop.ForAll(ArbMap.Default.ArbFor<int>(), number =>
             {

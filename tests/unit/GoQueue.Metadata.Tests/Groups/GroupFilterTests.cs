@@ -79,6 +79,7 @@ public sealed class GroupFilterTests
 
     /// <summary>The naive evaluator works on strings, and uses C#'s three-valued logic with null as CEL's error.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public void The_evaluator_agrees_with_a_naive_evaluator()
     {
         Random random = new(1);

@@ -17,6 +17,7 @@ public sealed class JournalCrashTests
     [InlineData(CrashMode.DropUnflushed, 2)]
     [InlineData(CrashMode.Tear, 3)]
     [InlineData(CrashMode.Tear, 4)]
+    [Trait("Speed", "Slow")]
     public void A_crash_at_any_operation_loses_nothing(CrashMode mode, int seed) => CrashEverywhere(mode, seed, JournalBugs.None);
 
     [Theory]

@@ -20,6 +20,7 @@ public sealed class RepeatedEntryTests(TenantCluster cluster) : IClassFixture<Te
     private static readonly string[] OneResultPerEntry = ["Fetch", "ListOffsets"];
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_repeated_entry_does_not_repeat_the_resource_in_the_response()
     {
         ConcurrentQueue<string> faults = [];

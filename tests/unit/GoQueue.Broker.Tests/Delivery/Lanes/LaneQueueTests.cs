@@ -120,6 +120,7 @@ public sealed class LaneQueueTests
     [InlineData(100, 1 << 20)]
     [InlineData(1000, 1 << 20)]
     [InlineData(1000, 100_000)] // less than was chosen fits: batches are sent whole
+    [Trait("Speed", "Slow")]
     public async Task P3_the_shares_hold_over_many_polls_of_a_long_backlog(int max, int maxBytes)
     {
         await using TestBroker broker = TestBroker.Open();

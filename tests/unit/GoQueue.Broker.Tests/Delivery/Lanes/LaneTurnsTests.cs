@@ -21,6 +21,7 @@ public sealed class LaneTurnsTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
+    [Trait("Speed", "Slow")]
     public void P3_the_share_of_a_lane_is_that_of_its_weight(int seed)
     {
         Random random = new(seed);
