@@ -123,7 +123,7 @@ internal sealed class NodeMetadata : IMetadataLog, IMetadataQuorum
         if (FailsNext)
         {
             FailsNext = false;
-            throw new InvalidOperationException("a failure of the test");
+            throw new PlantedException();
         }
 
         if (IsCutOff || shared.Leader is null)
