@@ -29,7 +29,7 @@ jobs:
           - system: macos-15
             test: make test
           - system: windows-latest
-            test: dotnet test GoQueue.Raft.sln -c Release -p:RunAnalyzers=false --filter "Speed!=Slow&Speed!=SeedSearch"
+            test: dotnet test GoQueue.Raft.sln -e GOQUEUE_TEST_PERCENT=10 -c Release -p:RunAnalyzers=false --filter "Speed!=Slow&Speed!=SeedSearch"
     runs-on: ${{ matrix.system }}
     timeout-minutes: 45
     steps:

@@ -256,7 +256,7 @@ public sealed class LimitTests
         );
 
         await disposal;
-        await Xunit.Record.ExceptionAsync(() => Task.WhenAll(sent)).WaitAsync(TimeSpan.FromMinutes(1)); // every sender is told
+        await Xunit.Record.ExceptionAsync(() => Task.WhenAll(sent)).WaitAsync(TimeSpan.FromMinutes(1)); // every sender receives a result
         Assert.Contains(sent, task => task.IsCompletedSuccessfully);
         Assert.Contains(sent, task => task.IsFaulted);
         Assert.Equal((0, 0, 0L), (producer.Context.Counters.HeldBuffers, producer.Context.Builders.Rented, producer.Context.Memory.Used));
