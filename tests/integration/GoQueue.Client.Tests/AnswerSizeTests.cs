@@ -40,6 +40,7 @@ public sealed class AnswerSizeTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task What_no_message_needs_is_refused_before_there_is_memory_for_it()
     {
         FetchResponse answer = new();

@@ -187,6 +187,7 @@ public sealed class ClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_consumer_keeps_its_position_when_the_leader_changes_even_if_the_old_one_says_nothing()
     {
         const int Count = 300;

@@ -23,6 +23,7 @@ public sealed class ClientInterfaceTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void The_interfaces_reach_every_public_member_of_the_client()
     {
         static IEnumerable<string> MembersOf(Type type) =>
@@ -42,6 +43,7 @@ public sealed class ClientInterfaceTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_message_from_the_model_factory_reports_its_first_settlement()
     {
         List<MessageOutcome> outcomes = [];

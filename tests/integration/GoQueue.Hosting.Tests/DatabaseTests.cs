@@ -68,6 +68,7 @@ public sealed class DatabaseTests : HostTest
     [Theory]
     [InlineData(false, "new")]
     [InlineData(true, "a%2Fb/new")]
+    [Trait("Speed", "Slow")]
     public async Task Only_new_rows_of_a_tenant_get_a_prefixed_id(bool hasTenants, string expected)
     {
         IHost host = await StartWithDatabaseAsync(goqueue =>
@@ -99,6 +100,7 @@ public sealed class DatabaseTests : HostTest
     [InlineData("Username=a", "Username=b", false, true)]
     [InlineData("Options=-c search_path=a", "Options=-c search_path=b", false, false)]
     [InlineData("Options=-c statement_timeout=1;Password=a", "Password=b", true, true)]
+    [Trait("Speed", "Slow")]
     public void Settings_that_select_a_schema_distinguish_outboxes(string one, string other, bool hasTenants, bool isSame) =>
         Assert.Equal(
             isSame,
@@ -106,6 +108,7 @@ public sealed class DatabaseTests : HostTest
         );
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Model_wide_conventions_do_not_apply_to_the_outbox()
     {
         IHost host = await StartWithDatabaseAsync(goqueue =>
@@ -125,6 +128,7 @@ public sealed class DatabaseTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_failing_relay_is_unhealthy_and_reports_its_backlog()
     {
         IHost host = await StartWithDatabaseAsync(goqueue =>
@@ -256,6 +260,7 @@ public sealed class DatabaseTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_hung_handler_neither_blocks_the_redelivery_nor_writes_afterwards()
     {
         IHost host = await StartWithDatabaseAsync(goqueue => goqueue.AddInbox<Db>());
@@ -339,6 +344,7 @@ public sealed class DatabaseTests : HostTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task Outer_middleware_does_not_save_the_changes_of_a_handler_that_threw(bool retries)
     {
         int calls = 0;
@@ -379,6 +385,7 @@ public sealed class DatabaseTests : HostTest
     [Theory]
     [InlineData(ServiceLifetime.Transient)]
     [InlineData(ServiceLifetime.Singleton)]
+    [Trait("Speed", "Slow")]
     public async Task An_inbox_whose_context_is_not_scoped_fails_at_startup(ServiceLifetime lifetime)
     {
         InvalidOperationException error = await Assert.ThrowsAsync<InvalidOperationException>(() =>

@@ -21,6 +21,7 @@ public sealed class DeclarationTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_client_logs_only_the_declarations_that_change_a_group()
     {
         IHost host = await StartAsync(_ => { });
@@ -47,6 +48,7 @@ public sealed class DeclarationTests : HostTest
     [Theory]
     [InlineData(false, HealthStatus.Degraded)]
     [InlineData(true, HealthStatus.Healthy)]
+    [Trait("Speed", "Slow")]
     public async Task An_operators_settings_stay_and_an_unexpected_filter_is_reported(bool isManagedElsewhere, HealthStatus health)
     {
         await Broker.Client.Admin.CreateTopicAsync("orders", 1);

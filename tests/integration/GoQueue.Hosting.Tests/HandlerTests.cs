@@ -28,6 +28,7 @@ public sealed class HandlerTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_configured_filter_selects_the_handled_messages()
     {
         IHost host = await StartAsync(
@@ -46,6 +47,7 @@ public sealed class HandlerTests : HostTest
     [Theory]
     [InlineData(null)]
     [InlineData("ordered")]
+    [Trait("Speed", "Slow")]
     public async Task An_exception_reaches_the_log_the_span_and_the_dead_letter_after_the_groups_attempts(string? key)
     {
         List<Activity> spans = [];
@@ -77,6 +79,7 @@ public sealed class HandlerTests : HostTest
     [InlineData("""{"id":"x"}""", "OrderPlaced", "$.id")]
     [InlineData("null", "OrderPlaced", "the payload is null")]
     [InlineData("{}", "Refund", "Unknown message type 'Refund'; the group handles OrderPlaced")]
+    [Trait("Speed", "Slow")]
     public async Task An_unusable_message_is_dead_lettered_and_the_next_is_handled(string payload, string type, string reason)
     {
         IHost host = await StartAsync(
@@ -100,6 +103,7 @@ public sealed class HandlerTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_group_can_ignore_unknown_types()
     {
         IHost host = await StartAsync(goqueue =>
@@ -136,6 +140,7 @@ public sealed class HandlerTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Delayed_and_scheduled_messages_work_with_source_generation_and_a_changed_schedule()
     {
         await StartAsync(goqueue => goqueue.AddTopic("orders", 1).AddSchedule("orders", "regular", "0 0 29 2 *", new OrderPlaced(0)));
@@ -169,6 +174,7 @@ public sealed class HandlerTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_serializer_can_be_replaced()
     {
         IHost host = await StartAsync(goqueue =>

@@ -75,6 +75,7 @@ public sealed class JobTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_cancelled_job_does_not_cancel_the_rest_of_its_batch()
     {
         IHost host = await StartAsync(
@@ -164,6 +165,7 @@ public sealed class JobTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Truncated_progress_does_not_end_with_half_a_character()
     {
         GroupMessage message = GoQueueModelFactory.GroupMessage("orders", new ProducerMessage(null, null));

@@ -65,6 +65,7 @@ public sealed class LifetimeTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_wrong_key_fails_at_startup_without_revealing_it()
     {
         await using TestBroker secured = await TestBroker.StartAsync(

@@ -93,6 +93,7 @@ public sealed class OutboxTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_message_that_violates_the_schema_does_not_block_the_other_keys_of_its_batch()
     {
         IHost host = await StartOutboxAsync();

@@ -31,6 +31,7 @@ public sealed class PipelineTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_failing_message_does_not_take_its_batch_to_the_dead_letters()
     {
         List<int> sizes = [];
@@ -59,6 +60,7 @@ public sealed class PipelineTests : HostTest
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_batch_holds_one_message_of_each_ordered_key()
     {
         IHost host = await StartAsync(goqueue =>
@@ -85,6 +87,7 @@ public sealed class PipelineTests : HostTest
     [Theory]
     [InlineData("""{"order_id":7,"line_items":[{"unit_price":1.5}],"tags":{"a_b":{"unit_price":2}}}""")]
     [InlineData("""{"order_id":1,"orderId":7,"lineItems":[{"UNIT_PRICE":1.5}],"tags":{"a_b":{"unitPrice":2}}}""")]
+    [Trait("Speed", "Slow")]
     public async Task Snake_case_names_fill_the_members_and_dictionary_keys_stay(string json)
     {
         IHost host = await StartAsync(goqueue => goqueue.AddTopic("orders", 1).AddHandler<Invoice>("orders", "billing", RecordAsync));

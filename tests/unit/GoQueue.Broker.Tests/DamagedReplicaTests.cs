@@ -123,6 +123,7 @@ public sealed class DamagedReplicaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_replica_leaves_the_inventory_before_its_files_are_deleted()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -243,6 +244,7 @@ public sealed class DamagedReplicaTests
     /// reads, and publishing goes on.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_follower_whose_file_is_cut_under_it_leaves_the_in_sync_set_with_its_next_write_and_comes_back_whole()
     {
         await using TestCluster cluster = await StartAsync();
@@ -300,6 +302,7 @@ public sealed class DamagedReplicaTests
     [Theory]
     [InlineData(63)] // in the first record
     [InlineData(13)] // in the leader epoch, which the checksum does not cover
+    [Trait("Speed", "Slow")]
     public async Task A_follower_knows_that_it_cannot_copy_past_the_corruption_of_its_leader(int position)
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>

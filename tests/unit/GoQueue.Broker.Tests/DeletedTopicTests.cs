@@ -126,6 +126,7 @@ public sealed class DeletedTopicTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_deleted_topic_goes_for_good_when_its_time_is_over_or_somebody_says_so()
     {
         await using TestBroker broker = TestBroker.Open(configure: options =>
@@ -206,6 +207,7 @@ public sealed class DeletedTopicTests
     /// Goal: a topic comes back from any replica that was in sync. Method: the leader crashes while it is deleted, and stays away.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Another_replica_leads_a_restored_topic_when_the_old_leader_is_gone()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

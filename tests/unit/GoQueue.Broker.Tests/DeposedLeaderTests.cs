@@ -49,6 +49,7 @@ public sealed class DeposedLeaderTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task L11_it_does_not_tell_an_end_from_before_and_still_knows_where_it_begins(bool learnsInTime)
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: learnsInTime ? null : WithShortProof);

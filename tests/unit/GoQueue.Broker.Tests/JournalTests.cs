@@ -39,6 +39,7 @@ public sealed class JournalTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task Only_a_clean_stop_deletes_the_journal(bool isHurried)
     {
         TestBroker broker = Open();

@@ -60,6 +60,7 @@ public sealed class LogStartTests
     /// one before it told. Method: n3 is silent, so n2 has promised what nobody told; it loses its power, comes back and leads.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task L12_a_promise_outlives_a_crash_and_a_new_leader_that_has_not_heard_of_all_tells_no_start()
     {
         await using TestCluster cluster = await FilledAsync();
@@ -88,6 +89,7 @@ public sealed class LogStartTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Messages_that_are_deleted_on_request_are_gone_whoever_leads_next()
     {
         await using TestCluster cluster = await FilledAsync();
@@ -118,6 +120,7 @@ public sealed class LogStartTests
     /// record of epoch 0.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task E3_a_leader_that_began_anew_judges_a_follower_at_its_first_offset_behind_an_older_epoch()
     {
         await using TestCluster cluster = await FilledAsync();

@@ -150,6 +150,7 @@ public sealed class MaintenanceTests
 
     /// <summary>Snapshots of more than a megabyte are written beside the turns, and retention comes to the records a round later.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Retention_removes_records_behind_a_large_state_too()
     {
         VirtualDisk disk = new();
@@ -248,6 +249,7 @@ public sealed class MaintenanceTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task X2_a_compacted_topic_keeps_the_last_value_of_every_key_at_its_offset()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -280,6 +282,7 @@ public sealed class MaintenanceTests
     /// that partition does any more.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_log_that_fails_while_it_is_compacted_does_not_hold_up_the_rounds()
     {
         // rests for a quarter of an hour before the swap

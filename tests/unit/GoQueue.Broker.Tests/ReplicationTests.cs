@@ -142,6 +142,7 @@ public sealed class ReplicationTests
 
     /// <summary>Seed cluster-101: the followers of the old leadership cut what was committed to fit an empty log.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_node_with_an_empty_disk_does_not_lead_what_its_old_disk_led()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -187,6 +188,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task R10_below_the_minimum_an_acknowledgement_fails_and_keeps_its_lease()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -209,6 +211,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task R10_below_the_minimum_acks_all_is_refused_before_the_append_and_what_waits_is_told_after_it()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -241,6 +244,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task All_three_lose_power_and_everything_acknowledged_is_there()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -271,6 +275,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Data_damaged_on_the_way_is_refused_and_fetched_again()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -288,6 +293,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Many_partitions_share_fetches()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -316,6 +322,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_follower_behind_the_leaders_log_start_begins_anew_there_and_knows_the_producers_of_retired_records()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>
@@ -384,6 +391,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task E7_a_reader_of_what_an_unclean_election_took_back_is_told_where_the_histories_part()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -437,6 +445,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_follower_serves_what_it_knows_to_be_committed_waits_for_the_rest_and_refuses_once_it_is_not_in_sync()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -469,6 +478,7 @@ public sealed class ReplicationTests
     [Theory]
     [InlineData(TopicFlushMode.Interval)]
     [InlineData(TopicFlushMode.None)]
+    [Trait("Speed", "Slow")]
     public async Task Without_fsync_a_message_survives_a_power_loss_on_the_leader(TopicFlushMode mode)
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -481,6 +491,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_forgotten_producer_state_doubles_a_repeat()
     {
         // The planted bug, so that the tests above are known to be able to fail.

@@ -40,6 +40,7 @@ public sealed class ShippingTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_link_that_breaks_costs_the_parts_under_way_and_not_the_segment()
     {
         await using TestCluster cluster = await StartAsync(maxUnderWay: 1);
@@ -69,6 +70,7 @@ public sealed class ShippingTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Parts_damaged_on_the_way_are_asked_for_again()
     {
         await using TestCluster cluster = await StartAsync();
@@ -88,6 +90,7 @@ public sealed class ShippingTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Segments_retired_while_they_are_shipped_make_the_follower_begin_anew_at_the_log_start()
     {
         await using TestCluster cluster = await StartAsync(retentionBytes: 3 << 20);

@@ -29,6 +29,7 @@ public sealed class StrayReplicaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task What_the_metadata_does_not_mention_is_kept()
     {
         await using TestCluster cluster = await StartAsync(partitions: 1);
@@ -71,6 +72,7 @@ public sealed class StrayReplicaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_replica_that_nobody_leads_elsewhere_is_kept_until_somebody_does()
     {
         await using TestCluster cluster = await StartAsync(partitions: 2);
@@ -102,6 +104,7 @@ public sealed class StrayReplicaTests
     /// everything, so the second opening proves that the round of the first came to its end.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Nothing_is_removed_on_metadata_that_may_be_older_than_this_process()
     {
         await using TestCluster cluster = await StartAsync(partitions: 3, delay: TimeSpan.Zero);

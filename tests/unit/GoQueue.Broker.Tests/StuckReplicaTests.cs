@@ -61,6 +61,7 @@ public sealed class StuckReplicaTests
     /// the others slow after the window, for they cannot fetch from it, and made itself the only one in sync.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task R9_a_leader_whose_flush_failed_proposes_nothing_and_says_so_until_it_is_heard()
     {
         await using TestCluster cluster = await StartAsync(journal: JournalMode.Off); // the window is an hour: nobody leaves the set by being slow in earnest
@@ -86,6 +87,7 @@ public sealed class StuckReplicaTests
 
     /// <summary>Seed large-1795281098029: the partition stopped for good, "restart the node".</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task E8_a_follower_that_has_to_cut_its_log_on_a_full_disk_does_it_when_there_is_room()
     {
         await using TestCluster cluster = await StartAsync();

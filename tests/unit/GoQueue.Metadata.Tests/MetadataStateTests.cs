@@ -65,6 +65,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void The_last_ten_thousand_deletions_are_remembered()
     {
         MetadataState state = new();
@@ -265,6 +266,7 @@ public sealed class MetadataStateTests
     /// Each command shares all but a path of the trees with the image before: copying 10,000 topics each time would take some 1.6 GB.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_command_among_ten_thousand_topics_does_not_copy_them()
     {
         MetadataState state = StateAfter([.. Enumerable.Range(1, 10_000).Select(i => Create(i, partitions: 1))]);

@@ -213,6 +213,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_snapshot_knows_who_made_what()
     {
         Creator creator = new("ada", "importer");

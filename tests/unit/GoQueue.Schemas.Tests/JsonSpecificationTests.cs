@@ -73,6 +73,7 @@ public sealed class JsonSpecificationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void The_fallback_is_bounded_in_steps_stack_and_pattern_time()
     {
         JsonSchemaDocument exponential = WithDeepDynamicScope("'type':'null'", "'anyOf':[{'$ref':'NEXT'},{'$ref':'NEXT'}]");

@@ -41,6 +41,7 @@ public sealed class ParsingTests
         );
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_long_chain_of_references_is_refused_or_understood()
     {
         string chain = string.Join(

@@ -272,6 +272,7 @@ public sealed class LogCleanerTests
     /// that it was decided on. Method: every flush of a compaction fails once; the rounds go on with the log that failed; the process ends.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public void L13_a_log_that_failed_in_a_swap_is_not_compacted_again_before_it_is_opened()
     {
         int failed = 0;

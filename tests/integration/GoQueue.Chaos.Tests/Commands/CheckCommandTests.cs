@@ -54,6 +54,7 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Events_that_changed_places_are_named_by_line()
     {
         string[] lines = Lines(Whole());
@@ -113,6 +114,7 @@ public sealed class CheckCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_line_of_more_than_sixteen_mebibytes_is_passed_over_in_bounded_memory()
     {
         string[] lines = Lines(Whole());

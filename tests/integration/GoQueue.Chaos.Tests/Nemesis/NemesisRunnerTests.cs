@@ -46,6 +46,7 @@ public sealed class NemesisRunnerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task One_that_takes_longer_than_planned_is_waited_for()
     {
         (NemesisValue begin, _, Deed deed) = await HappenAsync(

@@ -36,6 +36,7 @@ public sealed class AddedPartitionTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_schedule_key_replaces_a_message_in_the_parent_only_if_that_message_has_moved()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

@@ -113,6 +113,7 @@ public sealed class BenchTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task What_an_ordinary_topic_holds_can_be_read_as_a_measurement()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2");

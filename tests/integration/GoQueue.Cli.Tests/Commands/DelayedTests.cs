@@ -112,6 +112,7 @@ public sealed class DelayedTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Delayed_input_with_ids_may_be_sent_again()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "3");

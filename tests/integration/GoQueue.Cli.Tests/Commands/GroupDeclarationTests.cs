@@ -40,6 +40,7 @@ public sealed class GroupDeclarationTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Explain_names_the_filter_or_the_limit()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -98,6 +99,7 @@ public sealed class GroupDeclarationTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_saved_purge_plan_applies_only_to_its_target_and_keeps_later_messages()
     {
         string topic = await broker.CreateTopicAsync();

@@ -238,6 +238,7 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Explain_does_not_report_an_expired_message_as_waiting()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

@@ -31,6 +31,7 @@ public sealed class JobCommandTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_paused_schedule_runs_on_request()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

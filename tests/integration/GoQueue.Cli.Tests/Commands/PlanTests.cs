@@ -23,6 +23,7 @@ public sealed class PlanTests(RunningBroker broker) : IClassFixture<RunningBroke
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Messages_are_found_and_printed_byte_for_byte()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2");

@@ -46,6 +46,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task No_server_is_exit_code_3_with_the_way_to_one()
     {
         CommandOutcome outcome = await GoQueueProcess.RunAsync("topic", "list", "--server", "127.0.0.1:1");
@@ -61,6 +62,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_port_for_http_is_told_from_no_server()
     {
         CommandOutcome outcome = await GoQueueProcess.RunAsync("topic", "list", "--server", $"http://{broker.Http}/");
@@ -71,6 +73,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_name_that_is_nearly_right_gets_the_right_one()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -120,6 +123,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task One_server_of_several_that_answers_is_enough()
     {
         CommandOutcome outcome = await GoQueueProcess.RunAsync("topic", "list", "--server", $"127.0.0.1:1,{broker.Grpc}");
@@ -189,6 +193,7 @@ public sealed class RefusalTests(RunningBroker broker) : IClassFixture<RunningBr
     }
 
     [LinuxFact("/dev/full")]
+    [Trait("Speed", "Slow")]
     public async Task A_full_disk_under_standard_output_is_said()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

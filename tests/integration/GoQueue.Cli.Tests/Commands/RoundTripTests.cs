@@ -173,6 +173,7 @@ public sealed class RoundTripTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Many_messages_are_all_there_once_and_in_order_per_partition()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "4");
@@ -217,6 +218,7 @@ public sealed class RoundTripTests(RunningBroker broker)
     }
 
     [UnixFact("SIGINT")]
+    [Trait("Speed", "Slow")]
     public async Task Following_prints_messages_as_they_come_and_ctrl_c_ends_it_with_130()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

@@ -45,6 +45,7 @@ public sealed class ScheduleTests(RunningBroker broker)
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_rule_is_tried_without_a_schedule()
     {
         string output = (

@@ -60,6 +60,7 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
     [Theory]
     [InlineData("native")]
     [InlineData("json")]
+    [Trait("Speed", "Slow")]
     public async Task A_damaged_snapshot_is_refused_before_anything_is_made(string format)
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");
@@ -132,6 +133,7 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Restored_schedules_keep_their_meaning_in_old_and_new_backups()
     {
         using TempFolder folder = new();
@@ -194,6 +196,7 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
     [Theory]
     [InlineData("native")]
     [InlineData("json")]
+    [Trait("Speed", "Slow")]
     public async Task The_same_command_resumes_an_interrupted_restore(string format)
     {
         string tenant = "zeta-" + format;
@@ -217,6 +220,7 @@ public sealed class SnapshotTests(RunningBroker broker) : IClassFixture<RunningB
 
     /// <summary>The restore stops after the messages, because a different group differs from the restored one only in case.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_failed_JSON_restore_enables_validation_and_is_replaced_by_the_next_run()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "1");

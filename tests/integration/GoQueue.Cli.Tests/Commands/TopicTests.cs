@@ -63,6 +63,7 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Deleting_a_topic_offers_to_delete_its_dead_letter_topic()
     {
         string name = broker.NewTopicName();
@@ -193,6 +194,7 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     [Theory]
     [InlineData("maxAttempts of", "topic", "alter", "TOPIC", "--max-attempts", "9")]
     [InlineData("key share of", "topic", "add-partitions", "TOPIC", "--total", "3")]
+    [Trait("Speed", "Slow")]
     public async Task A_change_of_a_topic_is_shown_before_it_is_made_and_made_as_shown(string what, params string[] command)
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2");
@@ -210,6 +212,7 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Old_messages_are_deleted_up_to_an_offset_or_a_time()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2");
@@ -244,6 +247,7 @@ public sealed class TopicTests(RunningBroker broker) : IClassFixture<RunningBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Offsets_are_shown_in_every_format()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "2");

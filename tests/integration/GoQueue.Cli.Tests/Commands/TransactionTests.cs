@@ -35,6 +35,7 @@ public sealed class TransactionTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Many_transactions_of_one_id_follow_each_other_and_a_disposed_one_leaves_nothing()
     {
         string topic = await broker.CreateTopicAsync("--partitions", "3");
@@ -141,6 +142,7 @@ public sealed class TransactionTests(RunningBroker broker) : IClassFixture<Runni
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_pipeline_takes_more_messages_into_a_transaction_while_more_wait()
     {
         string source = await broker.CreateTopicAsync("--partitions", "1");

@@ -40,6 +40,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [LinuxFact("the server launcher")]
+    [Trait("Speed", "Slow")]
     public async Task With_authentication_every_node_gets_the_same_cluster_secret()
     {
         using GoQueueProcess dev = Start(
@@ -60,6 +61,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [LinuxFact("the server launcher")]
+    [Trait("Speed", "Slow")]
     public async Task With_json_one_line_names_every_node()
     {
         using GoQueueProcess dev = Start($"trap 'exit 0' TERM; {Ready} {Forever}", "-o", "json");
@@ -73,6 +75,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [LinuxFact("the server launcher")]
+    [Trait("Speed", "Slow")]
     public async Task One_signal_stops_them_one_after_the_other_the_last_first()
     {
         string order = Path.Combine(folder.Path, "order");
@@ -142,6 +145,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [LinuxFact("the server launcher")]
+    [Trait("Speed", "Slow")]
     public async Task One_that_does_not_start_stops_the_others()
     {
         using GoQueueProcess dev = Start(
@@ -153,6 +157,7 @@ public sealed class DevClusterTests : IDisposable
     }
 
     [LinuxFact("the server launcher")]
+    [Trait("Speed", "Slow")]
     public async Task A_third_signal_ends_servers_that_will_not_stop()
     {
         using GoQueueProcess dev = Start($"trap 'echo stubborn >&2' TERM; {Ready} {Forever}", "--logs");

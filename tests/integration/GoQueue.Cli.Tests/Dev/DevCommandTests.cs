@@ -41,6 +41,7 @@ public sealed class DevCommandTests : IDisposable
     }
 
     [UnixFact("bash")]
+    [Trait("Speed", "Slow")]
     public async Task Secure_makes_certificates_and_leaves_a_context_that_works()
     {
         GoQueueProcess.Launcher own = new([
@@ -78,6 +79,7 @@ public sealed class DevCommandTests : IDisposable
     }
 
     [UnixFact("bash")]
+    [Trait("Speed", "Slow")]
     public async Task Verbose_raises_the_level_of_the_servers_log()
     {
         string server = $"echo \"level ${{GOQUEUE_LOG_LEVEL:-usual}}\" >&2; {Ready}; exit 0";
@@ -87,6 +89,7 @@ public sealed class DevCommandTests : IDisposable
     }
 
     [UnixFact("bash")]
+    [Trait("Speed", "Slow")]
     public async Task With_json_only_the_ready_line_is_printed()
     {
         CommandOutcome outcome = await RunAsync($"{Ready}; exit 0", "-o", "json");
@@ -96,6 +99,7 @@ public sealed class DevCommandTests : IDisposable
     }
 
     [UnixFact("bash")]
+    [Trait("Speed", "Slow")]
     public async Task A_server_that_does_not_start_is_explained_by_its_own_last_lines_and_exit_code()
     {
         CommandOutcome outcome = await RunAsync("echo 'the data directory is in use' >&2; exit 4");
@@ -122,6 +126,7 @@ public sealed class DevCommandTests : IDisposable
     }
 
     [LinuxFact("the server launcher")]
+    [Trait("Speed", "Slow")]
     public async Task A_server_that_will_not_stop_is_killed_by_the_third_signal()
     {
         using GoQueueProcess dev = Start($"trap 'echo stubborn >&2' TERM; {Ready}; {Forever}", "--logs");
@@ -138,6 +143,7 @@ public sealed class DevCommandTests : IDisposable
     }
 
     [UnixFact("bash")]
+    [Trait("Speed", "Slow")]
     public async Task The_data_of_an_ephemeral_server_is_gone_at_the_end()
     {
         CommandOutcome outcome = await GoQueueProcess
@@ -151,6 +157,7 @@ public sealed class DevCommandTests : IDisposable
     }
 
     [LinuxFact("the server launcher")]
+    [Trait("Speed", "Slow")]
     public async Task A_killed_dev_leaves_no_server_behind()
     {
         string pidFile = Path.Combine(folder.Path, "pid");

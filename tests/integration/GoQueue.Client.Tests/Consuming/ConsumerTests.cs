@@ -239,6 +239,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Reading_ahead_is_bounded_and_goes_on_when_the_reader_does()
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);

@@ -91,6 +91,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_handler_that_does_not_end_in_time_is_cut_off_and_its_message_given_back()
     {
         await using ClientFixture fixture = await GroupConsumerTests.StartAsync(1);
@@ -152,6 +153,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Many_workers_keep_the_order_of_each_key()
     {
         const int Messages = 4000;

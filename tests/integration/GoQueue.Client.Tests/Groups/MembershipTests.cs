@@ -268,6 +268,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Automatic_commits_leave_out_the_message_in_hands()
     {
         await using ClientFixture fixture = await StartAsync(5, owned: 0);

@@ -91,6 +91,7 @@ public sealed class ReleaseTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_consumer_leaves_a_released_message_at_the_broker_until_the_release_window_ends()
     {
         await using ClientFixture fixture = await GroupConsumerTests.StartAsync(1, systemTime: false);

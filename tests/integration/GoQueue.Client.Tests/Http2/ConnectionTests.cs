@@ -69,6 +69,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_certificate_that_is_not_trusted_is_named_as_the_reason()
     {
         using X509Certificate2 certificate = Certificate("localhost");

@@ -36,6 +36,7 @@ public sealed class AmplificationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_compressed_batch_is_bounded_and_its_control_characters_are_read_as_base64()
     {
         await using SecureNode node = await StartAsync();
@@ -65,6 +66,7 @@ public sealed class AmplificationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_denials_of_one_user_add_a_bounded_number_of_audit_lines()
     {
         await using SecureNode node = await StartAsync();
@@ -174,6 +176,7 @@ public sealed class AmplificationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_error_does_not_repeat_an_API_key()
     {
         await using SecureNode node = await SecureNode.StartAsync();

@@ -68,6 +68,7 @@ public sealed class ConnectionShareTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_tenant_cannot_take_the_body_memory_of_the_other_tenants()
     {
         const int Half = 1 << 19;

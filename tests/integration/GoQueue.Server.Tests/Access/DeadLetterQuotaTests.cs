@@ -28,6 +28,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Clients_cannot_add_partitions_beyond_the_quota()
     {
         await using SecureNode node = await SecureNode.StartAsync();

@@ -416,6 +416,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_redrive_or_restore_to_another_topic_needs_the_same_deny_ACLs_there()
     {
         await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "deletedTopic", "newTopic");

@@ -87,6 +87,7 @@ public sealed class KafkaSessionTests : IDisposable
     [InlineData("OAUTHBEARER", """{"sub":"bob","tenant":"default"}""")]
     [InlineData("OAUTHBEARER", """{"sub":"ada","tenant":"acme"}""")]
     [InlineData("PLAIN", null)]
+    [Trait("Speed", "Slow")]
     public async Task Re_authentication_cannot_change_the_principal_or_the_mechanism(string mechanism, string? claims)
     {
         await using SecureNode node = await SecureNode.StartAsync([.. issuer.Settings, "auth.jwt-tenant-claim=tenant"]);
@@ -99,6 +100,7 @@ public sealed class KafkaSessionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Re_authentication_needs_a_handshake_and_applies_the_new_roles()
     {
         await using SecureNode node = await SecureNode.StartAsync("kafka-port=0");
@@ -130,6 +132,7 @@ public sealed class KafkaSessionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_certificate_session_ends_when_its_key_is_created_or_revoked()
     {
         using TestAuthority authority = new(folder.Path);

@@ -101,6 +101,7 @@ public sealed class MemberOwnerTests(TenantCluster cluster) : IClassFixture<Tena
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task Another_user_cannot_send_the_heartbeats_of_a_consumer_or_share_member(bool isShared)
     {
         await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");

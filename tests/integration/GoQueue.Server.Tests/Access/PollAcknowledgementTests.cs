@@ -34,6 +34,7 @@ public sealed class PollAcknowledgementTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_receipt_of_a_forbidden_topic_fails_the_poll_and_stays_leased()
     {
         await using SecureNode node = await StartAsync();
@@ -55,6 +56,7 @@ public sealed class PollAcknowledgementTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Slow")]
     public async Task A_poll_with_many_acknowledgements_does_not_wait(bool isRest)
     {
         await using SecureNode node = await StartAsync();
@@ -98,6 +100,7 @@ public sealed class PollAcknowledgementTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_waiting_gRPC_poll_confirms_its_acknowledgements_in_the_headers()
     {
         await using SecureNode node = await StartAsync();

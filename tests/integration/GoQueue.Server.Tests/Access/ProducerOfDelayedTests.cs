@@ -57,6 +57,7 @@ public sealed class ProducerOfDelayedTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_producer_stays_when_another_user_moves_the_message_and_readers_get_only_the_headers_that_were_published()
     {
         await node.SendAsync(
@@ -82,6 +83,7 @@ public sealed class ProducerOfDelayedTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_largest_message_that_a_topic_takes_can_be_delayed()
     {
         int size = 2000;
@@ -103,6 +105,7 @@ public sealed class ProducerOfDelayedTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_schedule_names_who_made_it_first()
     {
         const string Daily = """{"topic":"orders","name":"daily","every":"1d","message":{"value":"v"}}""";

@@ -107,6 +107,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Who_reads_or_asks_too_much_waits_or_is_told_when_to_come_again()
     {
         await using TestNode node = await TestNode.StartAsync();

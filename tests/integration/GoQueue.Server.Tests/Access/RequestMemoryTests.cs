@@ -90,6 +90,7 @@ public sealed class RequestMemoryTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_waiting_kafka_request_counts_with_its_entries()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);

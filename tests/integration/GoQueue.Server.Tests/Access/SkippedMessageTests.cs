@@ -35,6 +35,7 @@ public sealed class SkippedMessageTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task What_is_read_after_a_reset_back_is_not_skipped_any_more()
     {
         await AckAsync(0);
@@ -48,6 +49,7 @@ public sealed class SkippedMessageTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_later_group_of_the_same_name_has_skipped_nothing()
     {
         await AckAsync(0);

@@ -96,6 +96,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_tenant_gets_the_figures_of_its_own_topics_by_the_names_it_gave_them()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -113,6 +114,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Dead_letters_go_back_to_the_topic_of_their_tenant_and_others_see_nothing_of_it()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -152,6 +154,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_client_needs_to_know_nothing_of_tenants()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -207,6 +210,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_tenant_goes_when_nothing_is_left_of_it()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -234,6 +238,7 @@ public sealed class TenantTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Dead_letters_say_where_they_were_in_the_words_of_their_tenant()
     {
         await using SecureNode node = await SecureNode.StartAsync();

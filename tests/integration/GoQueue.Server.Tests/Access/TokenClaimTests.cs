@@ -52,6 +52,7 @@ public sealed class TokenClaimTests : IDisposable
         );
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public Task Every_claim_can_be_nested_and_names_can_contain_dots() =>
         AssertIdentitiesAsync(
             [
@@ -71,6 +72,7 @@ public sealed class TokenClaimTests : IDisposable
         );
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public Task Claim_values_are_mapped_to_exactly_one_tenant() =>
         AssertIdentitiesAsync(
             ["auth.jwt-tenant-claim=tid", "auth.jwt-tenants=6F9619FF-8B86-D011-B42D-00C04FC964FF=acme, Acme Inc = acme, staff=default"],

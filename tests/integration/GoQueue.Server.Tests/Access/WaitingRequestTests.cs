@@ -121,6 +121,7 @@ public sealed class WaitingRequestTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_client_continues_its_streams_with_a_replaced_credential()
     {
         await using SecureNode node = await StartAsync();

@@ -90,6 +90,7 @@ public sealed class AdminTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Brokers_with_their_state_and_addresses()
     {
         JsonElement brokers = (await GetAsync("/v1/admin/brokers")).GetProperty("brokers");
@@ -111,6 +112,7 @@ public sealed class AdminTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Partitions_come_in_pages_that_neither_hide_nor_repeat()
     {
         List<int> seen = [];
@@ -136,10 +138,12 @@ public sealed class AdminTests : IAsyncLifetime
     [InlineData("reassigning=true", 0)]
     [InlineData("node=n9", 0)]
     [InlineData("offline=false", 25)]
+    [Trait("Speed", "Slow")]
     public async Task Partitions_are_filtered(string query, int expected) =>
         Assert.Equal(expected, Number(await GetAsync("/v1/admin/partitions?" + query), "total"));
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_offline_partition_says_who_led_it_last()
     {
         JsonElement offline = (await GetAsync("/v1/admin/partitions?offline=true")).GetProperty("partitions")[0];
@@ -149,6 +153,7 @@ public sealed class AdminTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Events_name_what_may_be_lost()
     {
         JsonElement happened = (await GetAsync("/v1/admin/events")).GetProperty("events")[0];
@@ -166,6 +171,7 @@ public sealed class AdminTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_plan_can_be_started_as_it_was_answered()
     {
         RestAnswer plan = await Node.SendAsync("POST", "/v1/admin/reassignments/plan", """{"topics":["orders"]}""");
@@ -181,6 +187,7 @@ public sealed class AdminTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Reassignments_begin_are_bounded_and_turned_back()
     {
         await ExpectAsync(
@@ -210,6 +217,7 @@ public sealed class AdminTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Leaders_are_transferred_and_balanced()
     {
         RestAnswer moved = await Node.SendAsync(
@@ -225,6 +233,7 @@ public sealed class AdminTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Nodes_are_drained_and_removed()
     {
         await ExpectAsync(HttpStatusCode.Accepted, "POST", "/v1/admin/brokers/n3/drain", "{}");
@@ -271,10 +280,12 @@ public sealed class AdminTests : IAsyncLifetime
     [InlineData("POST", "/v1/admin/transfer-leader", """{"topic":"orders","partition":0,"to":"n9"}""", 400, "INVALID_ARGUMENT")]
     [InlineData("POST", "/v1/admin/brokers/n9/drain", "{}", 404, "UNKNOWN_NODE")]
     [InlineData("DELETE", "/v1/admin/brokers/n1", null, 412, "PRECONDITION_FAILED")]
+    [Trait("Speed", "Slow")]
     public async Task Mistakes_are_refused(string method, string path, string? body, int status, string code) =>
         (await Node.SendAsync(method, path, body)).IsRefused((HttpStatusCode)status, code);
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_change_without_the_media_type_is_refused_because_a_page_of_another_site_could_send_it()
     {
         RestAnswer answer = await Node.SendAsync("POST", "/v1/admin/brokers/n3/drain", "{}", contentType: "text/plain");
@@ -283,6 +294,7 @@ public sealed class AdminTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_api_description_has_every_route_and_shape()
     {
         JsonElement document = await GetAsync("/openapi/v1.json");
@@ -330,6 +342,7 @@ public sealed class AdminTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Over_grpc_it_is_the_same()
     {
         using GrpcWireClient client = new(new Uri($"http://{Node.Host.Addresses.Grpc}"));

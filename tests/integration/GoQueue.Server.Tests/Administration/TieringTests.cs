@@ -72,6 +72,7 @@ public sealed class TieringTests : IAsyncLifetime
     [InlineData("""{"unset":["tiered"]}""", "cannot be turned off")]
     [InlineData("""{"cleanupPolicy":"compact"}""", "both tiered and compacted")]
     [InlineData("""{"kafkaHints":"remote.log.copy.disable=true"}""", "cannot be disabled")]
+    [Trait("Speed", "Slow")]
     public async Task A_change_that_conflicts_with_tiering_is_rejected(string patch, string reason)
     {
         using HttpResponseMessage response = await node.Http.PatchAsJsonAsync("/v1/topics/orders", JsonNode.Parse(patch));
@@ -81,6 +82,7 @@ public sealed class TieringTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_directory_store_passes_the_check_without_loading_the_AWS_SDK()
     {
         Assert.True((bool)(await PostAsync("/v1/admin/tiering/check", new { }))["healthy"]!);

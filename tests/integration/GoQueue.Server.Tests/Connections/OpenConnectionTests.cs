@@ -65,6 +65,7 @@ public sealed class OpenConnectionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task One_client_has_only_so_many_subscriptions_until_one_ends()
     {
         await using TestNode node = await TestNode.StartAsync(["grpc.max-subscriptions-per-client=1"]);

@@ -136,6 +136,7 @@ public sealed class ClusterOperationsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_interrupted_recovery_is_repeated_and_ends_transactions_whose_marker_was_lost()
     {
         await StartAsync(0);

@@ -38,6 +38,7 @@ public sealed class MetadataEngineTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_node_that_formed_its_cluster_alone_does_not_start_without_its_metadata_log()
     {
         using TempFolder folder = new();

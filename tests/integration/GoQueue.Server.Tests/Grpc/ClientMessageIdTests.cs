@@ -38,6 +38,7 @@ public sealed class ClientMessageIdTests(NodeFixture fixture) : IClassFixture<No
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_repeat_of_a_delayed_message_is_reported_with_the_first_offset()
     {
         await using GoQueueClient client = Connect();
@@ -52,6 +53,7 @@ public sealed class ClientMessageIdTests(NodeFixture fixture) : IClassFixture<No
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task T4_a_repeat_within_a_transaction_is_reported_with_the_first_offset()
     {
         await using GoQueueClient client = Connect();

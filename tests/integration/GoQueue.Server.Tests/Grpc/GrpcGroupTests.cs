@@ -39,6 +39,7 @@ public sealed class GrpcGroupTests : IClassFixture<NodeFixture>, IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Messages_are_leased_and_settled_by_receipts()
     {
         await node.CreateTopicAsync("plain");

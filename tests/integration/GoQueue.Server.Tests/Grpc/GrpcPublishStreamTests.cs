@@ -330,6 +330,7 @@ public sealed class GrpcPublishStreamTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_client_that_never_reads_its_answers_is_cut_off_in_time()
     {
         GrpcLimits limits = new() { WriteTimeout = TimeSpan.FromMilliseconds(300), StreamInFlightBatches = 100 };

@@ -149,6 +149,7 @@ public sealed class GrpcServicesTests
     [Theory]
     [InlineData("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo")]
     [InlineData("/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo")]
+    [Trait("Speed", "Slow")]
     public async Task Reflection_gives_files_that_build_the_services_again(string path)
     {
         await using GrpcHost host = await GrpcHost.StartAsync();

@@ -29,6 +29,7 @@ public sealed class GrpcWireTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void Damaged_stream_requests_are_refused_exactly_when_the_generated_parser_refuses_them()
     {
         Random random = new(2);

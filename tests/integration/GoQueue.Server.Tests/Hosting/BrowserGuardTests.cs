@@ -81,6 +81,7 @@ public sealed class BrowserGuardTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_asterisk_allows_every_host_but_no_foreign_origin()
     {
         await using TestNode node = await TestNode.StartAsync(["http.allowed-hosts=*"]);
@@ -128,6 +129,7 @@ public sealed class BrowserGuardTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Clients_without_browser_headers_same_origin_pages_and_links_from_other_sites_work()
     {
         await using TestNode node = await TestNode.StartAsync(["http.allowed-hosts=proxy.example"]);
@@ -147,6 +149,7 @@ public sealed class BrowserGuardTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task With_authentication_any_host_is_served_but_open_metrics_and_credentials_that_browsers_add_stay_protected()
     {
         await using SecureNode secure = await SecureNode.StartAsync("auth.open-metrics=true");

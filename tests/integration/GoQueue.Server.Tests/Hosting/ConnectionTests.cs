@@ -179,6 +179,7 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Bodies_beyond_the_memory_for_them_are_refused_as_overload()
     {
         await using TestNode node = await TestNode.StartAsync(["http.max-body-bytes=1MiB", "http.body-memory=1MiB"]);

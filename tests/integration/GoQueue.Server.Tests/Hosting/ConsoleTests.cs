@@ -30,6 +30,7 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Changes_need_their_media_type_and_a_host_that_is_known()
     {
         await using TestNode node = await TestNode.StartAsync([
@@ -74,6 +75,7 @@ public sealed class ConsoleTests
 
     /// <summary>No header allows it, so browsers keep the answers from the page, and send nothing that they ask about first.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_page_of_another_site_may_read_nothing()
     {
         await using TestNode node = await TestNode.StartAsync(["console.port=0"]);
@@ -105,6 +107,7 @@ public sealed class ConsoleTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Switched_off_there_is_none()
     {
         await using TestNode node = await TestNode.StartAsync(["console.mode=off"]);

@@ -92,6 +92,7 @@ public sealed class HealthTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_node_that_is_fenced_is_not_ready_and_says_why()
     {
         MetadataState state = new();
@@ -115,6 +116,7 @@ public sealed class HealthTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Stopping_answers_those_who_wait_and_keeps_what_was_acknowledged()
     {
         using TempFolder folder = new();
@@ -162,6 +164,7 @@ public sealed class HealthTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_description_has_every_route_and_the_page_runs_only_its_own_script()
     {
         await using TestNode node = await TestNode.StartAsync();

@@ -19,6 +19,7 @@ public sealed class StopDeadlineTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_shutdown_that_is_stuck_after_the_logs_are_closed_exits_normally()
     {
         using CancellationTokenSource signal = new();

@@ -59,6 +59,7 @@ public sealed class JavaToolTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_quorum_and_the_config_resources_are_listed()
     {
         DescribeQuorumResponse quorum = await client.AskAsync<DescribeQuorumRequest, DescribeQuorumResponse>(
@@ -84,6 +85,7 @@ public sealed class JavaToolTests : IAsyncLifetime
     [InlineData(2, "orders", "retention.ms", "604800000", 1)]
     [InlineData(2, "orders", "compression.type", "producer", 1)]
     [InlineData(32, "billing", "consumer.session.timeout.ms", "45000", 8)]
+    [Trait("Speed", "Slow")]
     public async Task A_config_that_is_set_to_its_default_is_described_as_set(
         byte kind,
         string resource,
@@ -130,6 +132,7 @@ public sealed class JavaToolTests : IAsyncLifetime
     [InlineData("Sink: Köln → 100% ")]
     [InlineData(" leading")]
     [InlineData("goqueue.dead-letters/x")]
+    [Trait("Speed", "Slow")]
     public async Task Any_transactional_id_is_accepted_and_listed(string id)
     {
         Assert.Equal(KafkaError.InvalidTransactionTimeout, (await InitAsync(id, OneHour + 1)).Error);
@@ -143,6 +146,7 @@ public sealed class JavaToolTests : IAsyncLifetime
     [Theory]
     [InlineData("team/app")]
     [InlineData("team%2Fapp")]
+    [Trait("Speed", "Slow")]
     public async Task A_transactional_id_with_a_slash_is_described_over_REST(string id)
     {
         await InitAsync(id, OneHour);
@@ -152,6 +156,7 @@ public sealed class JavaToolTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Long_transactional_ids_with_the_same_beginning_do_not_fence_each_other()
     {
         string prefix = new('x', 30_000);
@@ -164,6 +169,7 @@ public sealed class JavaToolTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_administrator_aborts_a_hanging_transaction_but_cannot_commit_it()
     {
         JsonElement begun = (await node.SendAsync("POST", "/v1/transactions/begin", """{"transactionalId":"hanging"}""")).Json;
@@ -200,6 +206,7 @@ public sealed class JavaToolTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_reassignment_keeps_the_replication_factor_on_request()
     {
         AlterPartitionReassignmentsResponse response = await client.AskAsync<

@@ -127,6 +127,7 @@ public sealed class KafkaListenerTests
 
     /// <summary>Their tools take the end of a partition minus the position of the group for its lag.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task RC5_a_group_that_has_read_everything_has_no_lag_behind_an_aborted_transaction()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
@@ -187,6 +188,7 @@ public sealed class KafkaListenerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_group_forgets_where_it_stood()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
@@ -216,6 +218,7 @@ public sealed class KafkaListenerTests
     [InlineData(4, 0)] // LeaderAndIsr, which is for brokers
     [InlineData(0, 2)] // a producer of before Kafka 1
     [InlineData(-1, 0)]
+    [Trait("Speed", "Slow")]
     public async Task A_request_that_is_not_served_ends_the_connection_and_no_other(short key, short version)
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
@@ -230,6 +233,7 @@ public sealed class KafkaListenerTests
     [InlineData("GET / HTTP/1.1\r\n\r\n")]
     [InlineData("\u0016\u0003\u0001\u0002\u0000\u0001\u0000")]
     [InlineData("\u00ff\u00ff\u00ff\u00ff")]
+    [Trait("Speed", "Slow")]
     public async Task What_is_no_Kafka_client_is_hung_up_on(string bytes)
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
@@ -241,6 +245,7 @@ public sealed class KafkaListenerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Without_a_login_there_are_versions_and_nothing_else()
     {
         await using SecureNode secure = await SecureNode.StartAsync("kafka-port=0");
@@ -283,6 +288,7 @@ public sealed class KafkaListenerTests
     [InlineData("PLAIN")]
     [InlineData("SCRAM-SHA-256")]
     [InlineData("OAUTHBEARER")]
+    [Trait("Speed", "Slow")]
     public async Task A_failed_login_is_told_and_ends_the_connection(string mechanism)
     {
         await using SecureNode secure = await SecureNode.StartAsync("kafka-port=0");
@@ -295,6 +301,7 @@ public sealed class KafkaListenerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Two_tenants_have_topics_of_the_same_name()
     {
         await using SecureNode secure = await SecureNode.StartAsync("kafka-port=0");

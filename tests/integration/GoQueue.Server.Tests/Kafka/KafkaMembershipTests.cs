@@ -98,6 +98,7 @@ public sealed class KafkaMembershipTests
     [Theory]
     [InlineData("range")]
     [InlineData("custom")]
+    [Trait("Speed", "Slow")]
     public async Task A_new_static_member_fences_the_running_one(string protocol)
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0", "groups.initial-rebalance-delay=0s"]);

@@ -81,6 +81,7 @@ public sealed class KafkaRecordTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Every_special_timestamp_has_an_offset()
     {
         Assert.True(await ListAsync(-3) is { Error: KafkaError.None, Offset: -1 });
@@ -120,6 +121,7 @@ public sealed class KafkaRecordTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_rejection_identifies_the_invalid_records()
     {
         Assert.Equal(KafkaError.InvalidRecord, (await ProduceAsync([])).Error);

@@ -59,6 +59,7 @@ public sealed class KafkaSecurityTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_ACL_on_the_cluster_does_not_reach_other_tenants_or_admins()
     {
         await node.SendAsync(node.AdminKey, "POST", "/v1/tenants", """{"name":"acme"}""");
@@ -102,6 +103,7 @@ public sealed class KafkaSecurityTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Without_authentication_only_deny_ACLs_of_Kafka_apply()
     {
         await using TestNode open = await TestNode.StartAsync(["kafka-port=0"]);
@@ -151,6 +153,7 @@ public sealed class KafkaSecurityTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_delegated_manager_gains_nothing_from_a_later_role_grant_or_tenant()
     {
         const string Grant = """{"rules":[{"user":"ada","grantedRole":"admin"}]}""";
@@ -169,6 +172,7 @@ public sealed class KafkaSecurityTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_password_cannot_lock_out_the_API_keys_of_another_tenant()
     {
         await node.SendAsync(node.AdminKey, "POST", "/v1/tenants", """{"name":"acme"}""");
@@ -178,6 +182,7 @@ public sealed class KafkaSecurityTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_password_and_the_users_of_a_tenant_do_not_share_a_name()
     {
         await node.SendAsync(node.AdminKey, "POST", "/v1/tenants", """{"name":"acme"}""");
@@ -193,6 +198,7 @@ public sealed class KafkaSecurityTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_default_quota_throttles_each_user_without_a_quota_separately()
     {
         Assert.Equal(KafkaError.InvalidRequest, await SetQuotaAsync(null, 0.5));

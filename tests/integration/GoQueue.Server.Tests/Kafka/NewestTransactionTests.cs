@@ -72,6 +72,7 @@ public sealed class NewestTransactionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_client_that_did_not_hear_of_the_end_goes_on_and_one_that_was_replaced_does_not()
     {
         ProducerIdentity first = await BeginAsync(null);
@@ -112,6 +113,7 @@ public sealed class NewestTransactionTests : IAsyncLifetime
 
     /// <summary>Who takes a partition over must not begin before what the last owner may still commit.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_position_is_not_told_as_stable_while_a_transaction_may_move_it()
     {
         await node.SendAsync("POST", "/v1/topics/orders/publish", """{"value":"a"}""");

@@ -31,6 +31,7 @@ public sealed class OffsetCommitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Commits_resets_and_deletions_are_visible_natively_and_take_no_offsets()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
@@ -53,6 +54,7 @@ public sealed class OffsetCommitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Native_and_Kafka_commits_continue_from_each_other()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
@@ -168,6 +170,7 @@ public sealed class OffsetCommitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Acls_match_group_ids_and_an_id_does_not_reach_another_tenant()
     {
         await using SecureNode secure = await SecureNode.StartAsync("kafka-port=0");

@@ -32,6 +32,7 @@ public sealed class RegexSubscriptionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_invalid_or_unsupported_expression_is_rejected()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
@@ -45,6 +46,7 @@ public sealed class RegexSubscriptionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_subscription_selects_only_permitted_topics()
     {
         await using SecureNode node = await SecureNode.StartAsync("kafka-port=0");

@@ -51,6 +51,7 @@ public sealed class ReplicaAssignmentTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task CreatePartitions_validates_and_applies_an_assignment(bool isDryRun)
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);

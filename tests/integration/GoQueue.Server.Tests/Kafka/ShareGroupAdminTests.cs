@@ -42,6 +42,7 @@ public sealed class ShareGroupAdminTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_group_cannot_have_both_a_filter_and_consumers_that_would_bypass_it()
     {
         const string Filtered = """{"type":"exclusive","settings":{"topics":["orders"],"filter":"key != null"}}""";
@@ -73,6 +74,7 @@ public sealed class ShareGroupAdminTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_group_starts_where_its_config_says_at_the_first_fetch()
     {
         await using TestNode node = await StartAsync();
@@ -87,6 +89,7 @@ public sealed class ShareGroupAdminTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Configs_are_validated_described_and_applied()
     {
         await using TestNode node = await StartAsync();
@@ -123,6 +126,7 @@ public sealed class ShareGroupAdminTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Offsets_are_altered_described_and_deleted_while_the_group_is_empty()
     {
         await using TestNode node = await StartAsync();
@@ -171,6 +175,7 @@ public sealed class ShareGroupAdminTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_fetch_respects_its_size_limit_and_closing_omits_a_deleted_topic()
     {
         await using TestNode node = await StartAsync();

@@ -72,6 +72,7 @@ public sealed class ShareSessionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Members_that_share_a_connection_keep_their_sessions_and_leases()
     {
         await PublishAsync(0);
@@ -83,6 +84,7 @@ public sealed class ShareSessionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Closing_a_session_does_not_raise_the_delivery_count()
     {
         await PublishAsync(0);
@@ -92,6 +94,7 @@ public sealed class ShareSessionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_consumer_that_disconnects_without_closing_its_session_uses_an_attempt()
     {
         await PublishAsync(0);
@@ -104,6 +107,7 @@ public sealed class ShareSessionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Only_the_first_batch_exceeds_the_size_limit_and_the_partitions_take_turns()
     {
         foreach (int partition in new[] { 0, 0, 1, 1 })

@@ -36,6 +36,7 @@ public sealed class StaticMemberTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_administrator_removes_a_member_by_its_instance_id()
     {
         await HeartbeatAsync(0);
@@ -52,6 +53,7 @@ public sealed class StaticMemberTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_lower_commit_takes_effect()
     {
         await node.PublishAsync("orders", """{"value":"a"}""");

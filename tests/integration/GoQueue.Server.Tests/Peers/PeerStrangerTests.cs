@@ -126,6 +126,7 @@ public sealed class PeerStrangerTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_node_of_another_cluster_is_refused_and_both_say_so_once()
     {
         await using PeerNodes nodes = new();

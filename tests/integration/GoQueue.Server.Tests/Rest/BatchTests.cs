@@ -44,6 +44,7 @@ public sealed class BatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Alternating_priorities_are_stored_in_request_order_and_once_after_a_retry()
     {
         await using TestNode own = await TestNode.StartAsync(); // the shared node accepts only 1,000 messages per request

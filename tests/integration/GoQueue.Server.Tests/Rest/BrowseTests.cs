@@ -251,6 +251,7 @@ public sealed class BrowseTests(NodeFixture fixture) : IClassFixture<NodeFixture
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_state_of_a_message_says_where_it_is_for_each_group()
     {
         await node.CreateTopicAsync("states", settings: """{"retryBackoffMs":60000}""");

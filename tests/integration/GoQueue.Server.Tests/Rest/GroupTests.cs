@@ -89,6 +89,7 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Members_that_join_a_new_group_all_at_once_are_all_in_it()
     {
         await node.CreateTopicAsync("crowd", partitions: 10);
@@ -111,6 +112,7 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_join_that_is_repeated_with_its_id_is_answered_with_the_same_member()
     {
         await node.CreateTopicAsync("repeated", partitions: 2);

@@ -34,6 +34,7 @@ public sealed class MemberClientTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_Kafka_consumer_is_shown_with_the_library_that_it_named_first()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);

@@ -287,6 +287,7 @@ public sealed class QueueTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Who_breaks_off_the_answer_gives_its_messages_back()
     {
         await node.CreateTopicAsync("torn");

@@ -118,6 +118,7 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
     [Theory]
     [InlineData(2 << 20, "the limit is 1048576")]
     [InlineData(5 << 20, "http.max-body-bytes")]
+    [Trait("Speed", "Slow")]
     public async Task A_huge_schema_is_refused_with_what_is_allowed(int length, string allowed)
     {
         JsonElement refused = await SendAsync(

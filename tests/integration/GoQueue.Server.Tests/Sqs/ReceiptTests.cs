@@ -22,6 +22,7 @@ public sealed class ReceiptTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_late_deletion_removes_a_message_that_has_become_visible()
     {
         (string queue, SqsMessage expired) = await ExpireAsync("late-delete");
@@ -81,6 +82,7 @@ public sealed class ReceiptTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_foreign_or_damaged_receipt_deletes_nothing()
     {
         string other = await Sqs.CreateAsync("foreign-other");
@@ -104,6 +106,7 @@ public sealed class ReceiptTests(SqsNode node) : IClassFixture<SqsNode>
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Racing_consumers_with_late_receipts_delete_every_message()
     {
         const int Count = 60;

@@ -59,6 +59,7 @@ public sealed class SignatureTests(TenantCluster cluster) : IClassFixture<Tenant
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Tenants_have_their_own_queues_and_dead_letter_queues()
     {
         SqsClient acme = SqsClient.Of(cluster.Node, cluster.AcmeAdmin);
@@ -81,6 +82,7 @@ public sealed class SignatureTests(TenantCluster cluster) : IClassFixture<Tenant
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_later_deny_ACL_on_a_queue_protects_its_dead_letter_queue()
     {
         string dead = await Admin.CreateAsync("open");

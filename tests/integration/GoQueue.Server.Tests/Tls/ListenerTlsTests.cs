@@ -66,6 +66,7 @@ public sealed class ListenerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Callers_without_tls_are_told_to_use_it()
     {
         await using TestNode node = await TestNode.StartAsync(Secured);
@@ -82,6 +83,7 @@ public sealed class ListenerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Each_listener_can_have_a_certificate_of_its_own_or_none()
     {
         (string other, string otherKey) = authority.Write("other");
@@ -102,6 +104,7 @@ public sealed class ListenerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_new_certificate_is_taken_up_and_a_broken_one_changes_nothing_and_is_told()
     {
         await using TestNode node = await TestNode.StartAsync(Secured);
@@ -183,6 +186,7 @@ public sealed class ListenerTlsTests : IDisposable
 
     [UnixFact("Unix file modes")]
     [SupportedOSPlatform("linux")]
+    [Trait("Speed", "Slow")]
     public async Task A_key_that_everybody_can_read_is_told()
     {
         await using TestNode node = await TestNode.StartAsync(Secured);
@@ -195,6 +199,7 @@ public sealed class ListenerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Connections_beyond_the_limit_are_told_why_over_tls_too()
     {
         await using TestNode node = await TestNode.StartAsync([.. Secured, "http.max-connections=1"]);

@@ -96,6 +96,7 @@ public sealed class ClientTelemetryTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Every_delayed_publish_has_a_span_and_carries_its_context()
     {
         List<Activity> spans = [];
@@ -135,6 +136,7 @@ public sealed class ClientTelemetryTests
 
     /// <summary>Method: a request with more baggage than fits sends messages. Their handler gets on with what fits.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task W2_baggage_goes_with_a_message_in_whole_members_up_to_the_limits()
     {
         using TracerProvider tracing = Sdk.CreateTracerProviderBuilder().AddSource(GoQueueTelemetry.SourceName).Build();

@@ -111,6 +111,7 @@ public sealed class BackupSafetyTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_node_with_a_mistyped_url_writes_nothing_and_reports_the_cause()
     {
         VirtualDisk disk = new();

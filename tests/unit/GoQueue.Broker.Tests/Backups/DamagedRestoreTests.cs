@@ -77,6 +77,7 @@ public sealed class DamagedRestoreTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
+    [Trait("Speed", "Slow")]
     public async Task A_topic_without_its_state_snapshot_keeps_its_messages(int lostRanges)
     {
         await using TestBroker broker = site.Open();
@@ -109,6 +110,7 @@ public sealed class DamagedRestoreTests
     [Theory]
     [InlineData("tier/")]
     [InlineData("tier/data/")]
+    [Trait("Speed", "Slow")]
     public async Task The_next_backup_uploads_the_ranges_that_an_outdated_copy_of_the_store_lacks(string outdated)
     {
         VirtualDisk disk = new();
@@ -166,6 +168,7 @@ public sealed class DamagedRestoreTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Slow")]
     public async Task The_dry_run_of_a_topic_restore_fails_if_the_retained_messages_do_not_fit(bool isTiered)
     {
         await using TestBroker broker = site.Open();

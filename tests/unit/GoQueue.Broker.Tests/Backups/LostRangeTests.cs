@@ -67,6 +67,7 @@ public sealed class LostRangeTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Speed", "Slow")]
     public async Task The_store_check_finds_a_missing_range(int lost)
     {
         await using TestBroker broker = site.Open();
@@ -81,6 +82,7 @@ public sealed class LostRangeTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_failed_read_is_a_problem_until_the_object_is_back()
     {
         await using TestBroker broker = site.Open();
@@ -97,6 +99,7 @@ public sealed class LostRangeTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_store_that_does_not_respond_is_a_problem_before_its_requests_fail()
     {
         await using TestBroker broker = site.Open();
@@ -135,6 +138,7 @@ public sealed class LostRangeTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_heartbeat_shows_the_other_nodes_that_the_controller_takes_no_backups()
     {
         await using TestBroker broker = site.Open();

@@ -54,6 +54,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Delayed_messages_and_message_ids_that_outlived_the_log_are_restored_from_their_files()
     {
         await using TestBroker source = TestBroker.Open();
@@ -178,6 +179,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Replicas_have_the_restored_state_after_a_power_loss_or_when_they_missed_the_restore()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

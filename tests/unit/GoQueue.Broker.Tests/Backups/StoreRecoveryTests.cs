@@ -96,6 +96,7 @@ public sealed class StoreRecoveryTests
     [InlineData(0, 0, 2)]
     [InlineData(3, 0, 2)]
     [InlineData(0, 1, 0)]
+    [Trait("Speed", "Slow")]
     public async Task A_purge_that_the_survivor_missed_stays_in_effect_unless_a_later_leader_reused_its_offsets(
         int longer,
         int laterEpochs,
@@ -142,6 +143,7 @@ public sealed class StoreRecoveryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Slow")]
     public async Task A_transaction_that_is_open_in_the_backup_ends_as_in_the_survivors_other_partitions(bool commits)
     {
         TestBroker lost = site.Open();
@@ -179,6 +181,7 @@ public sealed class StoreRecoveryTests
     [InlineData(false, 2, true, false)]
     [InlineData(true, 2, true, true)]
     [InlineData(true, 1, false, true)]
+    [Trait("Speed", "Slow")]
     public async Task The_survivors_messages_stay_on_disk_if_their_range_is_damaged(bool isDamaged, int local, bool isAdopted, bool isKept)
     {
         VirtualDisk survivor = new();

@@ -62,6 +62,7 @@ public sealed class StoredBackupTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Only_one_cluster_writes_to_a_prefix()
     {
         await using TestBroker owner = site.Open();
@@ -85,6 +86,7 @@ public sealed class StoredBackupTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Transactions_after_the_mark_are_whole_and_plain_acknowledgements_are_omitted()
     {
         await using TestBroker source = site.Open();
@@ -123,6 +125,7 @@ public sealed class StoredBackupTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Delayed_messages_in_pending_files_are_restored_and_uploaded_once()
     {
         await using TestBroker source = site.Open();

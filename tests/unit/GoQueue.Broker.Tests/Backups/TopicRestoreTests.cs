@@ -217,6 +217,7 @@ public sealed class TopicRestoreTests
     [Theory]
     [InlineData("")]
     [InlineData("old-")]
+    [Trait("Speed", "Slow")]
     public async Task A_dead_letter_topic_from_a_snapshot_is_denied_like_its_former_sources(string prefix)
     {
         await using TestBroker broker = site.Open();
@@ -255,6 +256,7 @@ public sealed class TopicRestoreTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Retention_also_restarts_in_the_backup_of_a_restored_cluster()
     {
         await using TestBroker source = site.Open();

@@ -53,6 +53,7 @@ public sealed class TopicPlacementTests
     [InlineData(1, null, 5, null, 1, 2)]
     [InlineData(3, null, 2, null, 1, 1)]
     [InlineData(3, 3, 2, null, 2, 2)]
+    [Trait("Speed", "Slow")]
     public async Task A_new_replication_factor_reassigns_the_topic_and_its_dead_letters(
         int oldFactor,
         int? oldMinimum,

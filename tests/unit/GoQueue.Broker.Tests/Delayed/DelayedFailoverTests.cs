@@ -41,6 +41,7 @@ public sealed class DelayedFailoverTests
     /// never gets it.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task DL5_a_cancellation_that_is_not_committed_is_no_answer_for_the_next()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -167,6 +167,7 @@ public sealed class DelayedTests
     /// fits into the memory between the first and the last.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task DL5_a_schedule_key_names_one_message()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -326,6 +327,7 @@ public sealed class DelayedTests
     /// at its time.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task DL6_a_clock_that_was_far_ahead_holds_up_nothing_when_it_is_right_again()
     {
         await using TestBroker broker = TestBroker.Open();

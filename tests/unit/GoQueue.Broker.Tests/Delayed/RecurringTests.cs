@@ -79,6 +79,7 @@ public sealed class RecurringTests
     [Theory]
     [InlineData(180, 3)]
     [InlineData(3 * 3600, 1)]
+    [Trait("Speed", "Slow")]
     public async Task DL9_runs_that_were_missed_come_all_or_the_newest(int seconds, int expected)
     {
         VirtualDisk disk = new();

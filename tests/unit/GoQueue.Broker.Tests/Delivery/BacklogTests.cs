@@ -101,6 +101,7 @@ public sealed class BacklogTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task A_message_that_expires_while_it_waits_does_not_hold_retention(bool isThrottled)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -153,6 +154,7 @@ public sealed class BacklogTests
     [Theory]
     [InlineData(null)]
     [InlineData(GroupOrder.Key)]
+    [Trait("Speed", "Slow")]
     public async Task Expired_messages_are_dead_lettered_before_retention_deletes_them(GroupOrder? order)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -194,6 +196,7 @@ public sealed class BacklogTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Lag_omits_the_messages_that_compaction_removed()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -37,6 +37,7 @@ public sealed class ConsumerLagTests
     [Theory]
     [InlineData(GroupStart.Earliest, 4)]
     [InlineData(GroupStart.Latest, 2)]
+    [Trait("Speed", "Slow")]
     public async Task Lag_covers_a_partition_added_after_the_last_poll(GroupStart start, long lag)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -64,6 +65,7 @@ public sealed class ConsumerLagTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Every_node_reports_the_whole_lag_and_one_node_exports_the_unread_partitions()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -102,6 +104,7 @@ public sealed class ConsumerLagTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_unavailable_topic_is_reported_with_an_error_instead_of_being_left_out()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>

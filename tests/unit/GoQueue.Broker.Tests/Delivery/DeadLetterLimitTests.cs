@@ -38,6 +38,7 @@ public sealed class DeadLetterLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_longest_topic_name_has_a_dead_letter_topic_that_survives_a_restart()
     {
         string name = new('n', TopicName.MaxLength);
@@ -58,6 +59,7 @@ public sealed class DeadLetterLimitTests
     [Theory]
     [InlineData(CompressionCodec.None, 100_000)]
     [InlineData(CompressionCodec.Zstd, 2_000_000)]
+    [Trait("Speed", "Slow")]
     public async Task A_message_above_the_current_size_limits_is_dead_lettered_and_redriven(CompressionCodec codec, int bytes)
     {
         await using TestBroker broker = TestBroker.Open(configure: static options =>
@@ -82,6 +84,7 @@ public sealed class DeadLetterLimitTests
     [Theory]
     [InlineData(CleanupPolicy.Delete)]
     [InlineData(CleanupPolicy.Compact)]
+    [Trait("Speed", "Slow")]
     public async Task A_message_that_is_removed_during_its_lease_is_dead_lettered(CleanupPolicy policy)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -121,6 +124,7 @@ public sealed class DeadLetterLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_dead_letter_topic_follows_the_size_limit_and_until_it_is_set_the_retention()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -140,6 +144,7 @@ public sealed class DeadLetterLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_dead_letter_topic_follows_the_minimum_of_in_sync_replicas()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -82,6 +82,7 @@ public sealed class DeclaredGroupTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_visibility_timeout_applies_only_to_its_group()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -98,6 +99,7 @@ public sealed class DeclaredGroupTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task All_settings_survive_a_restart_and_a_snapshot()
     {
         GroupSettings settings = DeclaredGroups.OfOrders with

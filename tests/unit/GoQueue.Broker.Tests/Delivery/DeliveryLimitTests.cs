@@ -115,6 +115,7 @@ public sealed class DeliveryLimitTests
     [InlineData(DeliveryLimit.Concurrency, GroupOrder.None)]
     [InlineData(DeliveryLimit.KeyConcurrency, GroupOrder.None)]
     [InlineData(DeliveryLimit.KeyConcurrency, GroupOrder.Key)]
+    [Trait("Speed", "Slow")]
     public async Task An_extension_keeps_a_slot_and_an_acknowledgement_wakes_a_waiting_poll(DeliveryLimit limit, GroupOrder order)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -147,6 +148,7 @@ public sealed class DeliveryLimitTests
     [InlineData(GroupOrder.None, PriorityLane.Normal, 150)]
     [InlineData(GroupOrder.None, PriorityLane.Low, 150)]
     [InlineData(GroupOrder.Key, PriorityLane.Normal, 50)]
+    [Trait("Speed", "Slow")]
     public async Task A_throttled_key_does_not_block_other_keys(GroupOrder order, PriorityLane lane, int thousands)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -190,6 +192,7 @@ public sealed class DeliveryLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_priorities_of_a_throttled_key_share_its_capacity_by_weight()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -214,6 +217,7 @@ public sealed class DeliveryLimitTests
     [Theory]
     [InlineData(GroupOrder.None, 1)]
     [InlineData(GroupOrder.Key, null)]
+    [Trait("Speed", "Slow")]
     public async Task A_filtered_retry_in_the_parent_does_not_block_an_added_partition(GroupOrder order, int? keyConcurrency)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -254,6 +258,7 @@ public sealed class DeliveryLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task In_an_added_partition_only_the_keys_with_an_earlier_backlog_wait()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -312,6 +317,7 @@ public sealed class DeliveryLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_surviving_coordinator_does_not_wait_for_an_offline_partition()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -359,6 +365,7 @@ public sealed class DeliveryLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public void A_hundred_thousand_throttled_keys_fit_in_64_MiB()
     {
         long before = GC.GetAllocatedBytesForCurrentThread();

@@ -146,6 +146,7 @@ public sealed class DispatchTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_release_is_retried_while_a_previous_leader_can_restore_the_lease()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

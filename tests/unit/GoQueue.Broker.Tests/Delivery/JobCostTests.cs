@@ -72,6 +72,7 @@ public sealed class JobCostTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_default_in_flight_limit_grows_only_while_a_consumer_settles_quickly()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -128,6 +128,7 @@ public sealed class KeyOrderTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("Speed", "Slow")]
     public async Task The_order_holds_whatever_consumers_do(int seed)
     {
         await using TestBroker broker = TestBroker.Open();

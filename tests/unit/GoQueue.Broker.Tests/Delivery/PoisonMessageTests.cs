@@ -166,6 +166,7 @@ public sealed class PoisonMessageTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Speed", "Slow")]
     public async Task Leases_that_expire_together_on_different_leaders_are_isolated(int maxAttempts)
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -202,6 +203,7 @@ public sealed class PoisonMessageTests
     [InlineData(1, null)]
     [InlineData(2, null)]
     [InlineData(2, GroupOrder.Key)]
+    [Trait("Speed", "Slow")]
     public async Task A_new_leader_isolates_the_suspects_of_its_predecessor(int maxAttempts, GroupOrder? order)
     {
         VirtualDisk disk = new();

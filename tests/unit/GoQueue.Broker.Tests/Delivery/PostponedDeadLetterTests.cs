@@ -62,6 +62,7 @@ public sealed class PostponedDeadLetterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_message_that_was_deleted_during_its_lease_is_dead_lettered_after_a_rejection()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -63,6 +63,7 @@ public sealed class PurgeTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_purge_fails_without_effect_while_a_transaction_stays_open()
     {
         await using TestBroker broker = TestBroker.Open();

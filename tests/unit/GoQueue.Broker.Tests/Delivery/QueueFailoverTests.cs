@@ -32,6 +32,7 @@ public sealed class QueueFailoverTests
     /// Method: the leader is cut off from the others, not from its workers; the next one leads and a worker acknowledges everything there.
     /// </summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Q2_a_leader_that_has_not_heard_of_the_next_one_hands_out_nothing()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: options =>

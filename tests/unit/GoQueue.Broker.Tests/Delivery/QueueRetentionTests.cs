@@ -76,6 +76,7 @@ public sealed class QueueRetentionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_dead_letter_that_another_group_has_settled_is_kept_for_the_redrive_group()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -171,6 +172,7 @@ public sealed class QueueRetentionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_late_group_releases_messages_that_are_interleaved_with_many_state_records()
     {
         await using TestBroker broker = TestBroker.Open();

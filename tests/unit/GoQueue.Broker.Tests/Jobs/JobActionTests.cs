@@ -48,6 +48,7 @@ public sealed class JobActionTests
     [InlineData(JobAction.Retry)]
     [InlineData(JobAction.DeadLetter)]
     [InlineData(JobAction.Cancel)]
+    [Trait("Speed", "Slow")]
     public async Task An_action_on_a_finished_or_missing_job_changes_nothing(JobAction action)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -76,6 +77,7 @@ public sealed class JobActionTests
     [InlineData(JobAction.DeadLetter, true, "x2#1")]
     [InlineData(JobAction.Cancel, false, "x2#1")]
     [InlineData(JobAction.Cancel, true, "x2#1")]
+    [Trait("Speed", "Slow")]
     public async Task A_backoff_that_blocks_a_key_ends_with_the_action(JobAction action, bool restarts, string expected)
     {
         VirtualDisk disk = new();
@@ -293,6 +295,7 @@ public sealed class JobActionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_delayed_message_is_cancelled_for_one_group_also_across_a_restart()
     {
         VirtualDisk disk = new();
@@ -349,6 +352,7 @@ public sealed class JobActionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_cancelled_job_uses_no_token_of_its_key()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -398,6 +402,7 @@ public sealed class JobActionTests
     [Theory]
     [InlineData(GroupOrder.None)]
     [InlineData(GroupOrder.Key)]
+    [Trait("Speed", "Slow")]
     public async Task Actions_that_race_with_consumers_end_each_job_exactly_once(GroupOrder order)
     {
         await using TestBroker broker = TestBroker.Open();

@@ -73,6 +73,7 @@ public sealed class JobLookupTests
     [Theory]
     [InlineData(false, JobState.Cancelled, true)]
     [InlineData(true, JobState.Failed, false)]
+    [Trait("Speed", "Slow")]
     public async Task An_id_follows_a_redrive_and_the_original_is_no_longer_dead(bool discards, JobState state, bool isChanged)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -95,6 +96,7 @@ public sealed class JobLookupTests
     [Theory]
     [InlineData(true, JobState.Dead)]
     [InlineData(false, JobState.Failed)]
+    [Trait("Speed", "Slow")]
     public async Task The_outcome_of_a_job_survives_a_restart(bool deadLetters, JobState rejected)
     {
         VirtualDisk disk = new();
@@ -146,6 +148,7 @@ public sealed class JobLookupTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_id_finds_a_delayed_job_after_it_has_ended()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -166,6 +169,7 @@ public sealed class JobLookupTests
     [Theory]
     [InlineData(1300, false)]
     [InlineData(5000, true)]
+    [Trait("Speed", "Slow")]
     public async Task The_jobs_of_an_exhausted_key_are_throttled_before_a_poll_reaches_them(int count, bool isEstimate)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -189,6 +193,7 @@ public sealed class JobLookupTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task A_transaction_of_an_earlier_leader_holds_only_its_own_jobs(bool isDurable)
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -52,6 +52,7 @@ public sealed class JobPolicyTests
     [Theory]
     [InlineData(GroupOrder.None)]
     [InlineData(GroupOrder.Key)]
+    [Trait("Speed", "Slow")]
     public async Task A_message_replaces_the_attempt_limit_of_its_group(GroupOrder order)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -94,6 +95,7 @@ public sealed class JobPolicyTests
     [InlineData("-1")]
     [InlineData("3x")]
     [InlineData("")]
+    [Trait("Speed", "Slow")]
     public async Task An_invalid_attempt_limit_is_rejected_with_and_without_a_delay(string limit)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -111,6 +113,7 @@ public sealed class JobPolicyTests
     [InlineData(0, false, 2)]
     [InlineData(10, false, 10)]
     [InlineData(10, true, 10)]
+    [Trait("Speed", "Slow")]
     public async Task A_worker_that_polls_once_a_second_gets_the_whole_rate_only_with_a_burst(int burst, bool isPerKey, int expected)
     {
         DeliveryRate rate = new(600, 60_000) { Burst = burst };
@@ -132,6 +135,7 @@ public sealed class JobPolicyTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_paused_schedule_runs_only_on_request_also_after_an_upsert_and_a_restart()
     {
         VirtualDisk disk = new();

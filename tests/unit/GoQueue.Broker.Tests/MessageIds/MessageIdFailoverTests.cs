@@ -69,6 +69,7 @@ public sealed class MessageIdFailoverTests
 
     /// <summary>Goal: an id counts only where its message is. Method: the leader appends one that no follower gets, and dies.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task U3_a_message_that_was_never_committed_is_taken_again()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

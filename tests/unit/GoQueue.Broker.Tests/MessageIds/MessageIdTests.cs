@@ -48,6 +48,7 @@ public sealed class MessageIdTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task U3_a_repeat_in_the_same_group_is_answered_when_the_first_is_there()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -103,6 +104,7 @@ public sealed class MessageIdTests
     [InlineData(null, 700, false)]
     [InlineData(86_400_000L, 86_399, true)]
     [InlineData(0L, 0, false)]
+    [Trait("Speed", "Slow")]
     public async Task U2_ids_are_remembered_as_long_as_the_topic_says(long? window, int secondsLater, bool isRepeat)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -113,6 +115,7 @@ public sealed class MessageIdTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task U3_ids_outlive_restarts_crashes_and_the_messages()
     {
         await using TestBroker before = TestBroker.Open();
@@ -136,6 +139,7 @@ public sealed class MessageIdTests
 
     /// <summary>Goal: a repeat of an id that is not in memory any more is found in the files, and a new one is not taken for it.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Ids_beyond_the_memory_are_recognised_also_after_a_restart()
     {
         await using TestBroker before = TestBroker.Open();
@@ -167,6 +171,7 @@ public sealed class MessageIdTests
     [Theory]
     [InlineData(2 << 20, 60_001)]
     [InlineData(1 << 20, 42_001)]
+    [Trait("Speed", "Slow")]
     public async Task The_snapshot_of_a_new_segment_waits_until_many_ids_are_sealed_or_the_next_segment_begins(
         int segmentBytes,
         long savedAt

@@ -169,6 +169,7 @@ public sealed class ClusterMonitorTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Consumer_names_are_bounded_and_expire()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -89,6 +89,7 @@ public sealed class SharedLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_tenant_opens_half_of_the_transactions_and_evicts_only_its_own_idle_ids()
     {
         await BeginAsync("beta/idle", 1, isOpened: false);
@@ -117,6 +118,7 @@ public sealed class SharedLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_transactions_of_a_tenant_register_half_of_the_partitions()
     {
         TopicId topic = new(Guid.NewGuid());
@@ -144,6 +146,7 @@ public sealed class SharedLimitTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_tenant_declares_half_of_the_group_bytes()
     {
         GroupSettings large = new() { Topics = LongSubscription(0) };

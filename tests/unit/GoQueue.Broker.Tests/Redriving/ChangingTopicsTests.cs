@@ -59,6 +59,7 @@ public sealed class ChangingTopicsTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Slow")]
     public async Task A_transaction_that_ended_while_its_topic_was_deleted_keeps_its_outcome_when_the_next_one_ends(bool isCommitted)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -129,6 +130,7 @@ public sealed class ChangingTopicsTests
     [InlineData("orders.dlq", "orders.dlq")]
     [InlineData("orders.dlq", "old.dlq")]
     [InlineData("billing.dlq", "billing.dlq")]
+    [Trait("Speed", "Slow")]
     public async Task A_restored_dead_letter_topic_has_the_protection_that_its_source_gained(string name, string restoredName)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -164,6 +166,7 @@ public sealed class ChangingTopicsTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_dead_letter_topic_that_is_restored_under_another_name_remembers_what_was_redriven()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -181,6 +184,7 @@ public sealed class ChangingTopicsTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Requests_to_the_redrive_group_cannot_hide_dead_letters_from_a_redrive()
     {
         await using TestBroker broker = TestBroker.Open();

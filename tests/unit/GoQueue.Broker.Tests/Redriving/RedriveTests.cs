@@ -41,6 +41,7 @@ public sealed class RedriveTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_letter_that_cannot_be_stored_is_named_and_stays_until_it_can()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -90,6 +91,7 @@ public sealed class RedriveTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Dead_lettering_and_redrive_keep_the_order_across_priorities()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -44,6 +44,7 @@ public sealed class ValidationTests
     [InlineData(null, "names no schema")]
     [InlineData("x", "not a number")]
     [InlineData("999", "no schema has the id 999")]
+    [Trait("Speed", "Slow")]
     public async Task A_message_has_to_name_a_schema_that_there_is(string? header, string reason)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -96,6 +97,7 @@ public sealed class ValidationTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Tombstones_and_topics_that_do_not_validate_need_no_schema()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -129,6 +129,7 @@ public sealed class TieredFeatureTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Aborted_transactions_leave_memory_and_stay_hidden_even_in_a_backup_that_is_restored_without_the_store()
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync(cacheBytes: 1 << 20);

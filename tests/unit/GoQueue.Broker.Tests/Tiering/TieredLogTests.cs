@@ -46,6 +46,7 @@ public sealed class TieredLogTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_interval_uploads_the_active_segment_and_upload_records_alone_cause_no_upload()
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync(TieredTopic.Settings with { LocalRetentionMillis = 86_400_000 });
@@ -108,6 +109,7 @@ public sealed class TieredLogTests
     [InlineData(nameof(StoreFault.Down))]
     [InlineData(nameof(StoreFault.WrongBytes))]
     [InlineData(nameof(StoreFault.LostPutResponse))]
+    [Trait("Speed", "Slow")]
     public async Task A_failing_store_stops_eviction_but_not_publishing(string fault)
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync();
@@ -129,6 +131,7 @@ public sealed class TieredLogTests
     [InlineData(nameof(StoreFault.WrongData))]
     [InlineData(nameof(StoreFault.Hanging))]
     [InlineData(nameof(StoreFault.None))]
+    [Trait("Speed", "Slow")]
     public async Task A_read_from_a_failing_or_unconfigured_store_is_retriable(string fault)
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync();
@@ -170,6 +173,7 @@ public sealed class TieredLogTests
     [InlineData("missing")]
     [InlineData("corrupt")]
     [InlineData("all missing")]
+    [Trait("Speed", "Slow")]
     public async Task A_damaged_object_is_uploaded_again_before_its_segment_is_evicted(string damage)
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync(TieredTopic.Settings with { LocalRetentionMillis = -1 });
@@ -247,6 +251,7 @@ public sealed class TieredLogTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Retention_by_age_counts_from_the_arrival_and_not_from_the_upload()
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync(new TopicSettingsPatch { RetentionMillis = 7_200_000 });

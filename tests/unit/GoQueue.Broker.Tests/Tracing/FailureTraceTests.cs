@@ -60,6 +60,7 @@ public sealed class FailureTraceTests
 
     /// <summary>The clock stands still, so the writer takes the whole backlog in one pass when the search asks for it.</summary>
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Many_failures_in_one_batch_do_not_read_the_batch_once_each()
     {
         await using TestBroker broker = TestBroker.Open(configure: Traced.On);
@@ -85,6 +86,7 @@ public sealed class FailureTraceTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Speed", "Slow")]
     public async Task A_shutdown_writes_the_backlog_only_if_it_has_time(bool isOutOfTime)
     {
         VirtualDisk disk = new();

@@ -47,6 +47,7 @@ public sealed class CoordinatorTests
     [InlineData("register")]
     [InlineData("publish")]
     [InlineData("end")]
+    [Trait("Speed", "Slow")]
     public async Task What_waits_for_the_markers_of_the_transaction_before_goes_on_as_soon_as_they_are_written(string step)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -174,6 +175,7 @@ public sealed class CoordinatorTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Speed", "Slow")]
     public async Task What_a_dead_client_leaves_is_aborted_after_its_time_out(int partitions)
     {
         await using TestBroker broker = TestBroker.Open();

@@ -116,6 +116,7 @@ public sealed class EnlistingTests
     [Theory]
     [InlineData(Settlement.Return)]
     [InlineData(Settlement.Reject)]
+    [Trait("Speed", "Slow")]
     public async Task A_message_has_failed_when_the_transaction_that_says_so_is_committed(Settlement settlement)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -154,6 +155,7 @@ public sealed class EnlistingTests
     [InlineData(GroupOrder.Key, PriorityLane.Normal)]
     [InlineData(GroupOrder.None, PriorityLane.Normal)]
     [InlineData(GroupOrder.None, PriorityLane.High)]
+    [Trait("Speed", "Slow")]
     public async Task What_was_rejected_under_another_leader_is_given_up_when_that_is_committed(GroupOrder order, PriorityLane lane)
     {
         VirtualDisk disk = new();
@@ -222,6 +224,7 @@ public sealed class EnlistingTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Slow")]
     public async Task DL4_delayed_messages_are_scheduled_and_cancelled_with_the_transaction(bool isCommit)
     {
         await using TestBroker broker = TestBroker.Open();

@@ -142,6 +142,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_older_copy_catches_up_with_a_leader_that_has_seen_its_newer_log()
     {
         await using TestCluster cluster = await StartAsync();
@@ -159,6 +160,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_member_that_missed_its_demotion_catches_up()
     {
         await using TestCluster cluster = await StartAsync();
@@ -175,6 +177,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_read_on_a_follower_sees_what_was_answered_elsewhere_before_it()
     {
         await using TestCluster cluster = await StartAsync();
@@ -243,6 +246,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Without_a_majority_nothing_is_decided_and_a_cut_off_leader_steps_down()
     {
         await using TestCluster cluster = await StartAsync(options: new RaftOptions { RequestTimeout = TimeSpan.FromSeconds(2) });
@@ -271,6 +275,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_lead_is_handed_over_without_an_outage()
     {
         await using TestCluster cluster = await StartAsync();
@@ -371,6 +376,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_member_far_behind_gets_a_snapshot_in_pieces()
     {
         await using TestCluster cluster = await StartAsync(
@@ -396,6 +402,7 @@ public class ClusterTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_status_tells_of_leaders_and_wakes_those_who_wait()
     {
         await using TestCluster cluster = await StartAsync();

@@ -57,6 +57,7 @@ public class HardshipTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_full_disk_under_one_voter_holds_nobody_up_and_it_catches_up_with_room()
     {
         const int large = 4000; // partitions: a few such topics are more than what a log has reserved

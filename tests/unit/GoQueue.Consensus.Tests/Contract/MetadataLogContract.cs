@@ -41,6 +41,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Concurrent_proposals_are_each_applied_once_in_one_order()
     {
         const int proposers = 8;
@@ -80,6 +81,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Of_concurrent_creators_of_one_name_exactly_one_wins()
     {
         MetadataOutcome[] outcomes = await Task.WhenAll(
@@ -92,6 +94,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Answered_proposals_survive_a_proper_close()
     {
         await FillAsync();
@@ -103,6 +106,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Answered_proposals_survive_crashes()
     {
         for (int round = 0; round < 5; round++)
@@ -117,6 +121,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_crash_under_load_loses_no_answered_proposal_and_gives_no_id_twice()
     {
         HashSet<long> given = [];
@@ -140,6 +145,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_refused_precondition_changes_nothing_now_or_after_a_restart()
     {
         await FillAsync();
@@ -159,6 +165,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_malformed_command_is_refused_without_an_outcome()
     {
         Assert.Equal(ErrorCode.InvalidTopicName, await Log.RefusedAsync(Create(1, "..")));
@@ -168,6 +175,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task An_image_taken_earlier_never_changes()
     {
         await Log.DecideAsync(Create(1));
@@ -183,6 +191,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Waiting_for_change_answers_at_once_when_there_is_a_newer_image()
     {
         await Log.DecideAsync(Create(1));
@@ -194,6 +203,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Waiting_for_change_wakes_every_waiter_with_a_newer_image()
     {
         await Log.DecideAsync(Create(1));
@@ -212,6 +222,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_follower_of_changes_ends_at_the_newest_image()
     {
         Task<long> follower = Task.Run(async () =>
@@ -235,6 +246,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Cancelling_ends_a_wait_for_change()
     {
         using CancellationTokenSource cancel = new();
@@ -246,6 +258,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Cancelling_a_proposal_stops_the_waiting_and_the_log_goes_on()
     {
         int cancelled = 0;
@@ -274,6 +287,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_proposal_with_a_cancelled_token_is_never_decided()
     {
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
@@ -285,6 +299,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_closed_log_refuses_proposals_ends_waits_and_still_shows_its_image()
     {
         await Log.DecideAsync(Create(1));
@@ -300,6 +315,7 @@ public abstract class MetadataLogContract : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Proposals_made_before_closing_are_decided()
     {
         Task<Result<MetadataOutcome>>[] proposals =

@@ -43,6 +43,7 @@ public sealed class EarlyElectionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task The_next_voter_wins_if_the_first_one_lacks_a_committed_entry()
     {
         await using TestCluster cluster = await StartAsync(3);
@@ -76,6 +77,7 @@ public sealed class EarlyElectionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_voter_campaigns_after_a_term_in_which_it_has_neither_voted_nor_seen_a_leader()
     {
         await using TestCluster cluster = TestCluster.Start(3, LongTimeouts, Open);
@@ -87,6 +89,7 @@ public sealed class EarlyElectionTests
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task One_voter_cannot_replace_a_leader_that_the_majority_still_reaches()
     {
         await using TestCluster cluster = await StartAsync(3);

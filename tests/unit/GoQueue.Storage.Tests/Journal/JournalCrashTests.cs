@@ -30,6 +30,7 @@ public sealed class JournalCrashTests
     [Theory]
     [InlineData(CrashMode.KeepAll)]
     [InlineData(CrashMode.Tear)]
+    [Trait("Speed", "Slow")]
     public void A_second_crash_at_any_operation_of_the_replay_loses_nothing(CrashMode mode)
     {
         bool hasCrashed = true;
@@ -47,6 +48,7 @@ public sealed class JournalCrashTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Speed", "Slow")]
     public void A_failure_of_any_flush_or_write_loses_nothing(bool isFlush)
     {
         bool wasReached = true;

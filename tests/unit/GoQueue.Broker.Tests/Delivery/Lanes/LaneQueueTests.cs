@@ -195,6 +195,7 @@ public sealed class LaneQueueTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("Speed", "Slow")]
     public async Task Every_message_is_done_exactly_once_whatever_its_lane(int seed)
     {
         Random random = new(seed);
