@@ -43,13 +43,13 @@ ENGINE_ARGS := $(if $(ENGINE),--set metadata.engine=$(ENGINE))
 
 ##@ Run
 
-run: bin/.built-broker ## start a broker on this machine and say what to try next (data in ./data)
+run: bin/.runnable ## start a broker on this machine and say what to try next (data in ./data)
 	@exec bin/goqueue dev --data data
 
-dev: bin/.built-broker ## the same with the broker's logs, in detail
+dev: bin/.runnable ## the same with the broker's logs, in detail
 	@exec bin/goqueue dev --data data --logs --verbose
 
-dev-cluster: bin/.built-broker ## three brokers as one cluster on this machine
+dev-cluster: bin/.runnable ## three brokers as one cluster on this machine
 	@exec bin/goqueue dev --nodes 3 --data data
 
 demo: build ## the Debian package index through the broker and back, with a kill in the middle
@@ -58,15 +58,15 @@ demo: build ## the Debian package index through the broker and back, with a kill
 
 ##@ Build
 
-build: bin/.built ## Release builds of bin/goqueue-server, bin/goqueue and bin/goqueue-chaos
+build: bin/.built ## precompiled builds of bin/goqueue-server, bin/goqueue and bin/goqueue-chaos
 
 bin/.built: $(SOURCES)
 	@.ci/quiet "build the programs in bin" $(PUBLISH)
-	@touch $@ bin/.built-broker
+	@touch $@ bin/.runnable
 
-# An existing goqueue-chaos shares the libraries in bin, so it must stay current.
-bin/.built-broker: $(SOURCES)
-	@.ci/quiet "build bin/goqueue-server and bin/goqueue" $(PUBLISH) $(if $(wildcard bin/goqueue-chaos),,-p:WithChaos=false)
+# Precompilation takes almost half of a first build, so `make run` omits it until `make build` has run.
+bin/.runnable: $(SOURCES)
+	@.ci/quiet "build the programs in bin" $(PUBLISH) $(if $(wildcard bin/.built),,-p:PublishReadyToRun=false)
 	@touch $@
 
 solution:
@@ -76,7 +76,7 @@ console-tools: ## install Node.js and npm, which the build needs for the web con
 	@if command -v node >/dev/null && command -v npm >/dev/null; then echo "Node.js $$(node --version) is here"; \
 	elif command -v apt-get >/dev/null && [ "$$(id -u)" = 0 ]; then apt-get update -q && apt-get install -y -q --no-install-recommends nodejs npm; \
 	else echo "install Node.js 18 or newer with npm from your distribution (on Debian or Ubuntu, as root: make console-tools)"; exit 1; fi
-	@rm -f bin/.built bin/.built-broker
+	@rm -f bin/.built bin/.runnable
 
 clean: ## remove build output and scratch data (never ./data)
 	@rm -rf bin dist console/dist console/dist-types .judges .bench .demo .chaos .upgrade TestResults BenchmarkDotNet.Artifacts
