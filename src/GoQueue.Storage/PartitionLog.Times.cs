@@ -78,13 +78,14 @@ public sealed partial class PartitionLog
             position = segment.FloorPosition(segment.BaseOffset + entry.Value);
         }
 
-        using BatchScanner scanner = new(segment.File, position, segment.Size, isVerifying: false, LookUpChunkBytes);
+        long size = segment.Size; // An append can increase it during the scan.
+        using BatchScanner scanner = new(segment.File, position, size, isVerifying: false, LookUpChunkBytes);
         while (true)
         {
             ScanStatus status = scanner.Peek(out ReadOnlySpan<byte> batch);
             if (status != ScanStatus.Batch)
             {
-                return status == ScanStatus.End && scanner.Position >= segment.Size
+                return status == ScanStatus.End && scanner.Position >= size
                     ? Offset.None
                     : new Error(
                         ErrorCode.CorruptLog,
