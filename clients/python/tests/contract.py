@@ -4,8 +4,10 @@ import asyncio
 import gc
 import json
 import os
+import signal
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
@@ -24,6 +26,7 @@ class Step:
     gate: str | None = None
     fails_once: bool = False
     hangs: bool = False
+    returns: bool = False
 
 
 @goqueue.message_type()
@@ -66,7 +69,9 @@ def handle(step, message):
         if message.cancelled:
             report(f"cancelled {step.name}")
             time.sleep(3600 if step.hangs else 0)
-            return
+            if step.returns:
+                return
+            raise RuntimeError("interrupted")
     finish(step)
 
 
@@ -81,6 +86,8 @@ async def handle_async(step, _):
     except asyncio.CancelledError:
         report(f"cancelled {step.name}")
         await asyncio.sleep(3600 if step.hangs else 0)
+        if step.returns:
+            return
         raise
     finish(step)
 
@@ -95,24 +102,36 @@ def value_of(name):
     return OrderPlaced(7, placed_at, Decimal("19.99")) if name == "order" else Step(name)
 
 
-def worker_of(client):
+def workers_of(client):
     router.handler(Step)(handle_async if flavor == "asyncio" else handle)
     if options["handlesOrders"]:
         router.handler(OrderPlaced)(handle_order)
-    return client.worker(
-        topic,
-        group=topic,
-        concurrency=options["concurrency"],
-        handler_timeout=options["handlerTimeout"],
-        stop_timeout=options["stopTimeout"],
-        unknown_type_timeout=options["unknownTypeTimeout"],
-    )
+    return [
+        client.worker(
+            name,
+            group=name,
+            concurrency=options["concurrency"],
+            handler_timeout=options["handlerTimeout"],
+            stop_timeout=options["stopTimeout"],
+            unknown_type_timeout=options["unknownTypeTimeout"],
+        )
+        for name in topic.split(",")
+    ]
+
+
+def run_blocking(workers):
+    if len(workers) == 1:
+        workers[0].run(router)
+        return
+    signal.signal(signal.SIGTERM, lambda *_: [worker.stop() for worker in workers])  # Only the main thread can handle signals.
+    with ThreadPoolExecutor(len(workers)) as threads:
+        list(threads.map(lambda worker: worker.run(router), workers))
 
 
 async def main():
     async with goqueue.AsyncClient(address) as client:
         if command == "work":
-            return await worker_of(client).run(router)
+            return await asyncio.gather(*(worker.run(router) for worker in workers_of(client)))
         for name in map(str.strip, sys.stdin):
             await client.publish(topic, value_of(name), key=name)
             report(f"published {name}")
@@ -121,7 +140,7 @@ async def main():
 if flavor == "asyncio":
     asyncio.run(main())
 elif command == "work":
-    worker_of(goqueue.Client(address)).run(router)
+    run_blocking(workers_of(goqueue.Client(address)))
 else:
     with goqueue.Client(address) as client:
         for name in map(str.strip, sys.stdin):

@@ -68,7 +68,7 @@ export interface RunOptions {
   onError?: (error: unknown, message: LeasedMessage) => void;
 }
 
-/** Processes a message. The message is acknowledged when the handler completes, and redelivered if the handler fails. */
+/** Processes a message. The message is acknowledged when the handler completes, and redelivered if the handler fails or is interrupted. */
 export type Handler = (message: LeasedMessage) => unknown;
 
 /** Shares the messages of topics with the other consumers of its group. Use either `run` or `for await`. */
@@ -227,6 +227,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
         interruption.onAbort = () => void within(cancellationGrace, handling).then(() => reject(interruption.reason));
         handling.then(resolve, (error: unknown) => reject(interruption.reason ?? error));
       });
+      if (interruption.reason) throw interruption.reason; // The handler may have returned before its work was complete.
     } finally {
       clearTimeout(timer);
     }

@@ -13,7 +13,7 @@ const OrderPlaced = jsonType({ name: 'OrderPlaced', dates: ['placedAt'] });
 const client = new GoQueue(address);
 const failed = new Set();
 
-async function handle({ name, ms, gate, failsOnce, hangs }, { signal }) {
+async function handle({ name, ms, gate, failsOnce, hangs, returns }, { signal }) {
   if (!name) return;
   if (name === 'memory') {
     globalThis.gc();
@@ -24,7 +24,12 @@ async function handle({ name, ms, gate, failsOnce, hangs }, { signal }) {
   signal.addEventListener('abort', () => console.log(`cancelled ${name}`));
   if (hangs) await new Promise(() => undefined);
   if (ms) await sleep(ms);
-  while (gate && !existsSync(gate)) await sleep(50, undefined, { signal });
+  while (gate && !existsSync(gate)) {
+    await sleep(50);
+    if (returns && signal.aborted) return;
+    signal.throwIfAborted();
+  }
+
   if (failsOnce && !failed.has(name)) {
     failed.add(name);
     throw new Error('first attempt');
@@ -36,7 +41,8 @@ async function handle({ name, ms, gate, failsOnce, hangs }, { signal }) {
 if (command === 'work') {
   const orders = OrderPlaced.handler(({ orderId, placedAt, total }) => console.log(`order ${orderId} ${placedAt.getTime()} ${total}`));
   const timeouts = { handlerTimeout: handlerTimeout * 1000, stopTimeout: stopTimeout * 1000, unknownTypeTimeout: unknownTypeTimeout * 1000 };
-  await client.consumer({ group: topic, topics: topic, concurrency, ...timeouts }).run(route(Step.handler(handle), ...(handlesOrders ? [orders] : [])));
+  const handler = route(Step.handler(handle), ...(handlesOrders ? [orders] : []));
+  await Promise.all(topic.split(',').map((name) => client.consumer({ group: name, topics: name, concurrency, ...timeouts }).run(handler)));
 } else {
   const producer = client.producer();
   const order = { orderId: 7, placedAt: new Date('2030-01-02T03:04:05.678+02:00'), total: 19.99 };

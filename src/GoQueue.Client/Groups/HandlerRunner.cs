@@ -196,7 +196,13 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             }
 
             Volatile.Write(ref attempts[worker], null);
-            if (message.IsCancelled && problem is not null && attempt.Interruption == Interruption.None)
+            if (attempt.Interruption != Interruption.None)
+            {
+                SettleInterrupted(attempt, problem); // A handler that returns may have left its work incomplete.
+                return true;
+            }
+
+            if (message.IsCancelled && problem is not null)
             {
                 if (problem is not OperationCanceledException)
                 {
@@ -206,16 +212,10 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
                 problem = null;
             }
 
-            if (problem is null && attempt.Interruption != Interruption.LeaseLost)
+            if (problem is null)
             {
                 // This has no effect if the handler has settled the message.
                 message.AckWithPoll(context.PollAcks, TimeSpan.FromTicks(context.Clock.Ticks - attempt.StartedAt));
-                return true;
-            }
-
-            if (problem is null || attempt.Interruption != Interruption.None)
-            {
-                SettleInterrupted(attempt, problem);
                 return true;
             }
 
@@ -262,16 +262,18 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             message.Lease.Returned?.Add(message);
             message.Lease.TryTakeAway(message.Offset); // The broker redelivers it.
         }
-        else if (attempt.Interruption == Interruption.Stopped && problem is null or OperationCanceledException)
+        else if (attempt.Interruption == Interruption.Stopped)
         {
+            if (problem is not (null or OperationCanceledException))
+            {
+                context.HandlerFailed(message, message.Attempt, problem);
+            }
+
             message.Extend(TimeSpan.Zero); // cancellation does not count as a failed attempt
         }
         else
         {
-            Exception reason =
-                attempt.Interruption == Interruption.Stopped
-                    ? problem!
-                    : new TimeoutException($"The handler exceeded HandlerTimeout ({context.Options.HandlerTimeout})", problem);
+            TimeoutException reason = new($"The handler exceeded HandlerTimeout ({context.Options.HandlerTimeout})", problem);
             context.HandlerFailed(message, message.Attempt, reason);
             message.Nack(reason: FailureReason.Of(reason, context.Options));
         }

@@ -68,7 +68,14 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
         }
 
         (Task<Exception?> handling, bool isCancelled) = await HandleAsync(members).ConfigureAwait(false);
-        if (members.Count > 1 && !isCancelled && await handling.ConfigureAwait(false) is not null)
+        if (isCancelled)
+        {
+            _ = EndCancelledAsync(members, handling);
+            return;
+        }
+
+        Exception? failure = await handling.ConfigureAwait(false);
+        if (members.Count > 1 && failure is not null)
         {
             members.ForEach(static member => member.Item.Context.SetTimeout(Timeout.InfiniteTimeSpan));
             int half = members.Count / 2;
@@ -77,7 +84,7 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
             return;
         }
 
-        _ = ReportAsync(members, handling);
+        members.ForEach(member => member.End(failure));
     }
 
     /// <summary>
@@ -103,13 +110,22 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
         return (handling, cancel.IsCancellationRequested);
     }
 
-    private static async Task ReportAsync(List<Member> members, Task<Exception?> handling)
+    /// <summary>The work on every member may be incomplete, also on a member whose own token is not cancelled.</summary>
+    private static async Task EndCancelledAsync(List<Member> members, Task<Exception?> handling)
     {
-        Exception? failure = await handling.ConfigureAwait(false);
-        foreach (Member member in members)
+        if (members.Exists(static member => member.Item.Context.Delivery.IsLeaseLost))
         {
-            _ = failure is null ? member.Outcome.TrySetResult() : member.Outcome.TrySetException(failure);
+            await ((Task)handling.WaitAsync(MessageDispatcher.CancellationGrace)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            foreach (Member member in members.Where(static member => !member.Token.IsCancellationRequested))
+            {
+                member.Item.Context.Delivery.Extend(TimeSpan.Zero);
+                member.End(null);
+            }
         }
+
+        // A timeout or a shutdown reaches each member's token, and the dispatcher then settles the message according to that cause.
+        Exception? failure = await handling.ConfigureAwait(false);
+        members.ForEach(member => member.Token.Register(() => member.End(failure)));
     }
 
     private async Task<Exception?> InvokeInScopeAsync(List<Member> members, CancellationToken cancellationToken)
@@ -142,6 +158,8 @@ internal sealed class BatchCollector(GroupOptions options, IServiceScopeFactory 
         public bool IsJobCancelled => Item.Context.Delivery.IsCancelled;
 
         public TaskCompletionSource Outcome { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void End(Exception? failure) => _ = failure is null ? Outcome.TrySetResult() : Outcome.TrySetException(failure);
 
         /// <summary>
         /// Returns true if the message needs no handler call, because it is already settled or its delivery was cancelled.

@@ -20,7 +20,7 @@ internal sealed class MessageDispatcher(
     private const int MaxReportedTypeLength = 200;
 
     /// <summary>How long a cancelled handler may take to return before its message is settled without it.</summary>
-    private static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(1);
+    internal static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, HandlerRegistration> handlers = new(StringComparer.Ordinal);
     private readonly UnknownTypes unknownTypes = new(options.UnknownTypeTimeout, TimeProvider.System);
@@ -85,7 +85,8 @@ internal sealed class MessageDispatcher(
         await handling.WaitAsync(CancellationGrace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interlocked.Decrement(ref inFlight);
 
-        if (handling.IsCompletedSuccessfully || !cancel.IsCancellationRequested)
+        // A cancelled handler that returns may have left its work incomplete, unless it has settled the message itself.
+        if (!cancel.IsCancellationRequested || (handling.IsCompletedSuccessfully && message.IsSettled))
         {
             await handling.ConfigureAwait(false);
         }

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace GoQueue.ScenarioClient;
 
-internal sealed record Step(string Name, int Ms, string? Gate, bool FailsOnce, bool Hangs);
+internal sealed record Step(string Name, int Ms, string? Gate, bool FailsOnce, bool Hangs, bool Returns = false);
 
 internal sealed record OrderPlaced(int OrderId, DateTimeOffset PlacedAt, decimal Total);
 
@@ -26,14 +26,16 @@ internal static class ContractClient
     private static readonly OrderPlaced Order = new(7, new DateTimeOffset(2030, 1, 2, 3, 4, 5, 678, TimeSpan.FromHours(2)), 19.99m);
     private static readonly ConcurrentDictionary<string, bool> Failed = [];
 
-    public static async Task RunAsync(bool isHosted, string command, string address, string json)
+    public static async Task RunAsync(string flavor, string command, string address, string json)
     {
         ContractOptions options = JsonSerializer.Deserialize<ContractOptions>(json, JsonSerializerOptions.Web)!;
+        List<ContractOptions> workers = [.. options.Topic.Split(',').Select(topic => options with { Topic = topic })];
+        bool isHosted = flavor != "client";
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();
         GoQueueBuilder queue = builder.Services.AddGoQueue(address);
         if (isHosted && command == "work")
         {
-            AddHandlers(queue, options);
+            workers.ForEach(worker => AddHandlers(queue, worker, flavor == "batch"));
         }
 
         using IHost host = builder.Build();
@@ -49,29 +51,39 @@ internal static class ContractClient
         else
         {
             CancellationToken stop = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-            await WorkAsync(host.Services.GetRequiredService<GoQueueClient>(), options, stop);
+            await Task.WhenAll(workers.Select(worker => WorkAsync(host.Services.GetRequiredService<GoQueueClient>(), worker, stop)));
         }
     }
 
-    private static void AddHandlers(GoQueueBuilder queue, ContractOptions options)
+    private static void AddHandlers(GoQueueBuilder queue, ContractOptions options, bool isBatched)
     {
-        queue.AddHandler<Step>(
-            options.Topic,
-            options.Topic,
-            static (step, _, cancel) => HandleAsync(step, cancel),
-            group =>
-            {
-                group.Concurrency = options.Concurrency;
-                group.HandlerTimeout = TimeSpan.FromSeconds(options.HandlerTimeout);
-                group.StopTimeout = TimeSpan.FromSeconds(options.StopTimeout);
-                group.UnknownTypeTimeout = TimeSpan.FromSeconds(options.UnknownTypeTimeout);
-            }
-        );
+        if (isBatched)
+        {
+            queue.AddBatchHandler<Step>(
+                options.Topic,
+                options.Topic,
+                static (batch, _, cancel) => Task.WhenAll(batch.Select(item => HandleAsync(item.Message, cancel))),
+                Configure
+            );
+            return;
+        }
+
+        queue.AddHandler<Step>(options.Topic, options.Topic, static (step, _, cancel) => HandleAsync(step, cancel), Configure);
         if (options.HandlesOrders)
         {
             queue.AddHandler<OrderPlaced>(options.Topic, options.Topic, static (order, _, _) =>
                 Console.Out.WriteLineAsync($"order {order.OrderId} {order.PlacedAt.ToUnixTimeMilliseconds()} {order.Total}")
             );
+        }
+
+        void Configure(GroupOptions group)
+        {
+            group.Concurrency = options.Concurrency;
+            group.BatchSize = 2;
+            group.BatchWait = TimeSpan.FromMinutes(1);
+            group.HandlerTimeout = TimeSpan.FromSeconds(options.HandlerTimeout);
+            group.StopTimeout = TimeSpan.FromSeconds(options.StopTimeout);
+            group.UnknownTypeTimeout = TimeSpan.FromSeconds(options.UnknownTypeTimeout);
         }
     }
 
@@ -115,7 +127,12 @@ internal static class ContractClient
         while (step.Gate is not null && !File.Exists(step.Gate))
         {
             await Task.Delay(50, CancellationToken.None);
-            cancellationToken.ThrowIfCancellationRequested();
+            if (cancellationToken.IsCancellationRequested)
+            {
+                // Database drivers report a cancellation with their own exception types.
+                await (step.Returns ? Task.CompletedTask : Task.FromException(new IOException("interrupted")));
+                return;
+            }
         }
 
         bool fails = step.FailsOnce && Failed.TryAdd(step.Name, true);

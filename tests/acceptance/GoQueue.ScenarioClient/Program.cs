@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 
 if (args is [string flavor, string command, string address, string options])
 {
-    await ContractClient.RunAsync(flavor == "hosting", command, address, options);
+    await ContractClient.RunAsync(flavor, command, address, options);
     return;
 }
 

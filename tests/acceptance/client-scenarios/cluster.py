@@ -20,6 +20,7 @@ PROGRAMS = {
     "asyncio": [*PYTHON, "asyncio"],
     "typescript": ["node", "--expose-gc", f"{TMP}/clients/typescript/test/contract.mjs"],
 }
+WORKERS = PROGRAMS | {"batch": [*DOTNET, "batch"]}  # Hosting with batches of two
 DEFAULTS = {"concurrency": 1, "handlerTimeout": 600, "stopTimeout": 25, "unknownTypeTimeout": 600, "handlesOrders": False}
 
 
@@ -61,11 +62,16 @@ class Cluster:
 
     def publish(self, topic, steps):
         messages = [{"key": step.get("key"), "value": json.dumps(step), "headers": {"message-type": "Step"}} for step in steps]
-        assert self.rest.post(f"/topics/{topic}/batch", json={"messages": messages}).status_code in (200, 201)
+        response = self.rest.post(f"/topics/{topic}/batch", json={"messages": messages})
+        assert response.status_code in (200, 201)
+        return [{"partition": one["partition"], "offset": one["offset"]} for one in response.json()["results"]]
 
     def lag(self, group):
         partitions = self.rest.get(f"/groups/{group}").json()["partitions"]
         return None if any(one.get("error") for one in partitions) else sum(one["lag"] for one in partitions)
+
+    def job_state(self, topic, position):
+        return self.rest.get(f"/groups/{topic}/topics/{topic}/job", params=position).raise_for_status().json()["state"]
 
     def dead_letters(self, topic):
         return self.rest.get(f"/topics/{topic}.dlq/partitions/0/messages").json().get("messages", [])
@@ -77,7 +83,7 @@ def connection_string(nodes):
 
 
 def command(client, action, address, topic, **options):
-    return [*PROGRAMS[client], action, address, json.dumps(DEFAULTS | options | {"topic": topic})]
+    return [*WORKERS[client], action, address, json.dumps(DEFAULTS | options | {"topic": topic})]
 
 
 class LoadBalancer:

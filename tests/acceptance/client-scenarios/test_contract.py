@@ -5,6 +5,7 @@ Each program takes a command, a connection string and JSON options.
 publish: publishes a Step for each input line, or an OrderPlaced for the line `order`, and prints `published LINE`.
 work:    prints `started NAME`, `done NAME` and `cancelled NAME` for a Step, and `order ID MILLISECONDS TOTAL` for an OrderPlaced.
          A Step takes `ms` milliseconds, waits for the file `gate`, throws once with `failsOnce`, or never returns with `hangs`.
+         A cancelled Step throws, or returns with `returns`. A comma-separated list of topics starts one worker for each.
          A Step without a name is silent, and the Step `memory` prints the size of the heap.
 """
 
@@ -15,7 +16,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from cluster import PROGRAMS, Cluster, LoadBalancer, command, connection_string
+from cluster import PROGRAMS, WORKERS, Cluster, LoadBalancer, command, connection_string
 from processes import BIN, until
 
 TYPED = [client for client in PROGRAMS if client != "dotnet"]  # GoQueue.Client has no typed messages.
@@ -105,6 +106,51 @@ def test_only_the_handler_that_loses_its_lease_is_cancelled(cluster, run, tmp_pa
         assert worker.printed("cancelled ") == ["lost"]
 
     for_each(scenario)
+
+
+@pytest.mark.parametrize(
+    ("cause", "expected"),
+    [
+        ("handler timeout", ["retrying", "retrying"]),
+        ("stop timeout", ["waiting", "waiting"]),
+        ("lost lease", ["retrying", "waiting"]),  # The test fails the first job, and the final stop releases the second.
+        ("cancelled job", ["cancelled", "cancelled"]),
+    ],
+)
+def test_the_cause_of_a_cancellation_decides_the_outcome_whatever_the_handler_does(cluster, run, tmp_path, cause, expected):
+    """One process runs a worker for each reaction. Each worker has two jobs, which are one batch for a batch handler."""
+
+    def start_job(topic, reaction, number):
+        [position] = cluster.publish(topic, [{"name": f"{reaction}{number}", "gate": str(tmp_path / "never"), reaction: True}])
+        until(lambda: cluster.job_state(topic, position) != "waiting")  # Each job gets its own lease.
+        return position
+
+    def scenario(client):
+        topics = {reaction: cluster.queue(visibilityMs=9000, retryScheduleMs=[600_000]) for reaction in ("returns", "throws", "hangs")}
+        timeout = 1 if cause == "handler timeout" else 600
+        worker = run(client, "work", ",".join(topics.values()), concurrency=2, stopTimeout=1, handlerTimeout=timeout)
+        jobs = {topic: [start_job(topic, reaction, number) for number in range(2)] for reaction, topic in topics.items()}
+
+        def states():
+            return {reaction: [cluster.job_state(topic, position) for position in jobs[topic]] for reaction, topic in topics.items()}
+
+        until(lambda: len(worker.printed("started ")) == 6)
+        for topic, positions in jobs.items():
+            if cause == "lost lease":
+                receipt = cluster.rest.get(f"/groups/{topic}/leases").json()["leases"][0]["receipt"]
+                cluster.rest.post(f"/groups/{topic}/nack", json={"receipts": [receipt]}).raise_for_status()
+            elif cause == "cancelled job":
+                cluster.rest.post(f"/groups/{topic}/jobs/cancel", json={"topic": topic, "positions": positions}).raise_for_status()
+        if cause != "stop timeout":
+            until(lambda: {f"{reaction}0" for reaction in topics} <= set(worker.printed("cancelled ")))
+        if cause == "handler timeout":
+            until(lambda: not any("running" in pair for pair in states().values()))
+
+        worker.terminate()
+        until(lambda: not any("running" in pair for pair in states().values()))
+        return states()
+
+    assert for_each(scenario, WORKERS) == {client: dict.fromkeys(("returns", "throws", "hangs"), expected) for client in WORKERS}
 
 
 def test_typed_messages_cross_languages_and_wait_for_a_newer_worker(cluster, run):
