@@ -39,4 +39,7 @@ public sealed record BrokerImage
 
     /// <summary>True if new replicas may be placed on the broker.</summary>
     public bool MayHostNew => !IsFenced && !IsStopping && !IsDraining;
+
+    /// <summary>Whether the broker has failed or was stopped, and accepts new replicas when it returns.</summary>
+    public bool IsAway => !MayHostNew && !IsDraining;
 }

@@ -11,8 +11,8 @@ namespace GoQueue.Metadata.Policy;
 public static class Placement
 {
     /// <summary>
-    /// Places one partition for each key range. Fenced brokers are used only if there are too few others; they never lead and start outside
-    /// the ISR. Errors: <c>InvalidReplicationFactor</c>, <c>MetadataUnavailable</c> (no broker can lead).
+    /// Places one partition for each key range. Fenced and stopping brokers are used only if there are too few others; they never lead and
+    /// start outside the ISR. Errors: <c>InvalidReplicationFactor</c>, <c>MetadataUnavailable</c> (no broker can lead).
     /// </summary>
     /// <param name="seed">Any number that differs from topic to topic, such as bits of the topic's id.</param>
     public static Result<IReadOnlyList<PartitionImage>> Place(
@@ -27,7 +27,7 @@ public static class Placement
         int usable = brokers.Count;
         if (usable < replicationFactor)
         {
-            brokers.AddRange(image.Brokers.Where(broker => broker.IsFenced && !broker.IsDraining && !broker.IsStopping));
+            brokers.AddRange(image.Brokers.Where(broker => broker.IsAway));
             brokers.Sort(static (left, right) => left.Node.CompareTo(right.Node));
         }
 
@@ -51,7 +51,7 @@ public static class Placement
         {
             NodeList replicas = placer.Next(replicationFactor);
             PartitionImage partition = PartitionImage.New(new PartitionIndex(firstIndex + i), ranges[i], replicas);
-            NodeList inSync = replicas.Where(node => image.TryGetBroker(node, out BrokerImage? broker) && !broker.IsFenced);
+            NodeList inSync = replicas.Where(node => image.TryGetBroker(node, out BrokerImage? broker) && broker.MayJoinInSync);
             partitions[i] = partition with { InSync = inSync.Count == replicas.Count ? replicas : inSync };
         }
 
@@ -169,7 +169,7 @@ public static class Placement
         }
 
         /// <summary>
-        /// Ranks a broker; lower is better. Prefers unfenced brokers. It then prefers few leaderships for a leader, or an unused rack for a
+        /// Ranks a broker; lower is better. Prefers running brokers. It then prefers few leaderships for a leader, or an unused rack for a
         /// follower, and then few replicas. Counts within the topic outrank cluster-wide counts.
         /// </summary>
         private (int, int, int, int, int, int) Cost(int place)
@@ -181,7 +181,7 @@ public static class Placement
                 : broker.Rack is { } rack ? racks.Count(taken => taken == rack)
                 : 0;
             return (
-                broker.IsFenced ? 1 : 0,
+                broker.IsAway ? 1 : 0,
                 first,
                 topic.ReplicasOf(place),
                 leads ? cluster.LeadersOf(place) : 0,

@@ -124,7 +124,7 @@ public sealed class ReassignmentPlan
             {
                 if (LeastLoaded(kept, without) is not { } node)
                 {
-                    return TooFewBrokers(topic, partition, count, loads.Brokers.Count(broker => broker.Node != without));
+                    return TooFewBrokers(topic, partition, count, without);
                 }
 
                 kept = kept.With(node);
@@ -138,13 +138,19 @@ public sealed class ReassignmentPlan
         return null;
     }
 
-    private static Error TooFewBrokers(TopicImage topic, PartitionImage partition, int required, int available) =>
-        new(
-            ErrorCode.InvalidReplicationFactor,
+    /// <summary>The error is retriable if the return of failed or stopped brokers would resolve it.</summary>
+    private Error TooFewBrokers(TopicImage topic, PartitionImage partition, int required, NodeId? without)
+    {
+        int available = loads.Brokers.Count(broker => broker.Node != without);
+        NodeId[] away = [.. image.Brokers.Where(broker => broker.IsAway && broker.Node != without).Select(static broker => broker.Node)];
+        bool isTemporary = available + away.Length >= required;
+        return new(
+            isTemporary ? ErrorCode.MetadataUnavailable : ErrorCode.InvalidReplicationFactor,
             $"partition {partition.Index} of topic {topic.Name} requires {required} brokers that accept new replicas; the "
-                + $"cluster has {available}. Add a node"
+                + $"cluster has {available}. {(isTemporary ? $"Start {string.Join(" and ", away)} or add a node" : "Add a node")}"
                 + (available == 0 ? string.Empty : $", or run `goqueue topic alter {topic.Name} --replication-factor {available}`")
         );
+    }
 
     /// <summary>
     /// Returns the most loaded node of the rack with the most replicas. Ties choose the last one, so that the preferred leader is removed

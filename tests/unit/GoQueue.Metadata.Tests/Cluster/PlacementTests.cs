@@ -86,15 +86,36 @@ public sealed class PlacementTests
         });
     }
 
+    [Theory]
+    [InlineData(BrokerChange.Fence)]
+    [InlineData(BrokerChange.Stop)]
+    [InlineData(BrokerChange.Stop, BrokerChange.Fence)]
+    public void One_absent_broker_of_three_causes_no_final_error(params BrokerChange[] changes)
+    {
+        TestCluster cluster = Of(3);
+        cluster.Create(1, Nodes(0, 1, 2), minInSync: 2);
+        foreach (BrokerChange change in changes)
+        {
+            cluster.Apply(new AlterBrokerCommand(Node(2), cluster.Epoch(2), change));
+        }
+
+        Assert.All(Place(cluster, 6, 3), partition =>
+        {
+            Assert.Equal(Nodes(2), partition.Replicas.Without(partition.InSync));
+            Assert.Contains(partition.Leader!.Value, partition.InSync);
+        });
+        Assert.Equal(ErrorCode.MetadataUnavailable, ReassignmentPlan.Balance(cluster.Image).Error.Code);
+    }
+
     [Fact]
-    public void Drained_and_stopping_brokers_get_nothing_and_too_few_are_an_error()
+    public void Drained_and_stopping_brokers_are_avoided_and_too_few_are_an_error()
     {
         TestCluster cluster = Of(4);
         cluster.Apply(new AlterBrokerCommand(Node(0), BrokerEpoch.None, BrokerChange.Drain));
         cluster.Apply(new AlterBrokerCommand(Node(1), cluster.Epoch(1), BrokerChange.Stop));
 
         Assert.All(Place(cluster, 6, 2), partition => Assert.All(partition.Replicas, node => Assert.Contains(node, Nodes(2, 3))));
-        Assert.Equal(ErrorCode.InvalidReplicationFactor, Placement.Place(cluster.Image, 0, Placement.EqualRanges(1), 3, 0).Error.Code);
+        Assert.Equal(ErrorCode.InvalidReplicationFactor, Placement.Place(cluster.Image, 0, Placement.EqualRanges(1), 4, 0).Error.Code);
         cluster.Die(2);
         cluster.Die(3);
         Assert.Equal(ErrorCode.MetadataUnavailable, Placement.Place(cluster.Image, 0, Placement.EqualRanges(1), 2, 0).Error.Code);
