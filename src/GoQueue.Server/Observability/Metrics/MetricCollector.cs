@@ -49,6 +49,9 @@ internal sealed class MetricCollector : IDisposable
     /// <summary>Creates metrics that have no instrument.</summary>
     public MetricFactory Values { get; }
 
+    /// <summary>Decides whether a label names a deleted resource. Each scrape removes the series that have such a label.</summary>
+    public Predicate<KeyValuePair<string, object?>> IsDeleted { get; set; } = static _ => false;
+
     /// <summary>Registers a callback that runs before every scrape.</summary>
     public void BeforeEach(Action read) => registry.AddBeforeCollectCallback(read);
 
@@ -74,7 +77,7 @@ internal sealed class MetricCollector : IDisposable
             {
                 foreach (MetricFamily family in families.Values)
                 {
-                    family.HideUnseen(round);
+                    family.EndScrape(round, IsDeleted);
                 }
             }
         }

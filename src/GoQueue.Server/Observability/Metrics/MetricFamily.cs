@@ -17,12 +17,14 @@ internal sealed class MetricFamily
 
     private readonly ConcurrentDictionary<int, MetricSeries> byHash = new();
     private readonly Lock making = new();
-    private readonly List<MetricSeries> all = [];
+    private readonly List<MetricSeries> all = []; // without the overflow series
+    private readonly List<(KeyValuePair<string, object?>[] Tags, double Value)> unassigned = []; // used only by the current scrape
     private readonly MetricName name;
     private readonly bool isObserved;
     private readonly Func<string[], string[], ChildBase> make;
     private MetricSeries? plain;
     private MetricSeries? overflow;
+    private double removedCount;
 
     /// <param name="factory">Creates a series on the first measurement with its labels.</param>
     public MetricFamily(Instrument instrument, MetricFactory factory)
@@ -52,14 +54,14 @@ internal sealed class MetricFamily
     /// <summary>Name without the suffix that counters get.</summary>
     public string Name => name.Text;
 
-    /// <summary>The sum of a counter over all labels.</summary>
+    /// <summary>The sum of a counter over all labels, including removed series.</summary>
     public double Sum
     {
         get
         {
             lock (making)
             {
-                return all.Sum(static series => series.Count);
+                return removedCount + (overflow?.Count ?? 0) + all.Sum(static series => series.Count);
             }
         }
     }
@@ -67,27 +69,68 @@ internal sealed class MetricFamily
     /// <summary>Whether measurements are absolute values instead of increments.</summary>
     private bool IsSet { get; }
 
-    public void Measure(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags, int round) =>
-        SeriesOf(tags).Measure(value * name.Scale, IsSet, round);
-
-    /// <summary>Hides the observable series that were not reported in this scrape.</summary>
-    public void HideUnseen(int round)
+    public void Measure(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags, int round)
     {
-        if (!isObserved)
+        MetricSeries? series = Find(tags);
+        if (series is null && isObserved)
         {
+            unassigned.Add((tags.ToArray(), value * name.Scale));
             return;
         }
 
+        (series ?? Make(tags)).Measure(value * name.Scale, IsSet, round);
+    }
+
+    /// <summary>
+    /// Removes the observable series that this scrape did not report, and the other series that name a deleted resource. New observable
+    /// series then take the free slots.
+    /// </summary>
+    public void EndScrape(int round, Predicate<KeyValuePair<string, object?>> isDeleted)
+    {
         lock (making)
         {
-            foreach (MetricSeries series in all)
+            all.FindAll(series => isObserved ? series.Round != round : Array.Exists(series.Tags, isDeleted)).ForEach(Remove);
+
+            double excess = 0;
+            foreach ((KeyValuePair<string, object?>[] tags, double value) in unassigned)
             {
-                series.HideUnless(round);
+                MetricSeries series = Make(tags);
+                excess += series == overflow ? value : 0;
+                series.Measure(series == overflow ? excess : value, isSet: true, round);
+            }
+
+            unassigned.Clear();
+            if (isObserved && overflow is not null && overflow.Round != round)
+            {
+                overflow.Remove();
+                overflow = null;
             }
         }
     }
 
-    private MetricSeries SeriesOf(ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    private void Remove(MetricSeries series)
+    {
+        int hash = MetricSeries.HashOf(series.Tags);
+        if (all.Find(other => other.NextOfHash == series) is { } previous)
+        {
+            previous.NextOfHash = series.NextOfHash;
+        }
+        else if (series.NextOfHash is { } next)
+        {
+            byHash[hash] = next;
+        }
+        else
+        {
+            byHash.TryRemove(hash, out _);
+        }
+
+        plain = plain == series ? null : plain;
+        removedCount += series.Count;
+        all.Remove(series);
+        series.Remove();
+    }
+
+    private MetricSeries? Find(ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
         if (tags.IsEmpty && plain is not null)
         {
@@ -106,28 +149,26 @@ internal sealed class MetricFamily
             }
         }
 
-        return Make(hash, tags);
+        return null;
     }
 
-    private MetricSeries Make(int hash, ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    private MetricSeries Make(ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
         lock (making)
         {
-            MetricSeries? first = byHash.GetValueOrDefault(hash);
-            for (MetricSeries? candidate = first; candidate is not null; candidate = candidate.NextOfHash)
+            if (Find(tags) is { } existing)
             {
-                if (candidate.Has(tags))
-                {
-                    return candidate; // another thread created it first
-                }
+                return existing; // another thread created it first
             }
 
             if (all.Count >= MaxSeries)
             {
-                return overflow ??= Add([new("otel_metric_overflow", "true")], null);
+                return overflow ??= Create([new("otel_metric_overflow", "true")], null);
             }
 
-            MetricSeries series = Add(tags.ToArray(), first);
+            int hash = MetricSeries.HashOf(tags);
+            MetricSeries series = Create(tags.ToArray(), byHash.GetValueOrDefault(hash));
+            all.Add(series);
             byHash[hash] = series;
             if (tags.IsEmpty)
             {
@@ -138,15 +179,13 @@ internal sealed class MetricFamily
         }
     }
 
-    private MetricSeries Add(KeyValuePair<string, object?>[] tags, MetricSeries? nextOfHash)
+    private MetricSeries Create(KeyValuePair<string, object?>[] tags, MetricSeries? nextOfHash)
     {
         ChildBase values = make(
             [.. tags.Select(static tag => MetricName.Sanitize(tag.Key))],
             [.. tags.Select(static tag => tag.Value?.ToString() ?? string.Empty)]
         );
-        MetricSeries series = new(tags, values, nextOfHash);
-        all.Add(series);
-        return series;
+        return new(tags, values, nextOfHash);
     }
 
     private double[] BucketsOf(Instrument instrument)

@@ -8,7 +8,12 @@ internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, ChildBa
 {
     private int round;
 
-    public MetricSeries? NextOfHash { get; } = nextOfHash;
+    public MetricSeries? NextOfHash { get; set; } = nextOfHash;
+
+    public KeyValuePair<string, object?>[] Tags => tags;
+
+    /// <summary>The number of the scrape in which the series was last measured.</summary>
+    public int Round => Volatile.Read(ref round);
 
     /// <summary>The value of a counter; 0 for other types.</summary>
     public double Count => values is Counter.Child counter ? counter.Value : 0;
@@ -68,12 +73,6 @@ internal sealed class MetricSeries(KeyValuePair<string, object?>[] tags, ChildBa
         }
     }
 
-    /// <summary>Hides the series unless it was measured in the given scrape. A new measurement makes it visible again.</summary>
-    public void HideUnless(int seen)
-    {
-        if (Volatile.Read(ref round) != seen)
-        {
-            values.Unpublish();
-        }
-    }
+    /// <summary>Removes the series from the export permanently.</summary>
+    public void Remove() => values.Remove();
 }

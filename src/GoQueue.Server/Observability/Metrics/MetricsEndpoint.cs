@@ -1,4 +1,6 @@
+using GoQueue.Metadata;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Observability.Metrics;
 
@@ -10,9 +12,10 @@ internal sealed class MetricsEndpoint
 
     private readonly MetricCollector collector;
 
-    public MetricsEndpoint(MetricCollector collector, ServerOptions options)
+    public MetricsEndpoint(MetricCollector collector, ServerOptions options, BrokerPorts broker)
     {
         this.collector = collector;
+        collector.IsDeleted = label => broker.IfOpen is { } running && IsDeleted(running.Metadata.Image, label);
         ProcessMetrics.AddTo(collector, options.NodeId.Value);
     }
 
@@ -42,4 +45,13 @@ internal sealed class MetricsEndpoint
             await collector.WriteAsync(response.Body, isOpenMetrics, context.RequestAborted);
         }
     }
+
+    private static bool IsDeleted(MetadataImage image, KeyValuePair<string, object?> label) =>
+        label switch
+        {
+            ("group", string group) => !image.TryGetGroup(group, out _),
+            ("topic", string topic) => !image.TryGetTopic(topic, out _),
+            ("tenant", string { Length: > 0 } tenant) => !image.Tenants.Contains(tenant),
+            _ => false,
+        };
 }

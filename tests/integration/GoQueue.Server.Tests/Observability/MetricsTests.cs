@@ -113,6 +113,48 @@ public sealed class MetricsTests : IDisposable
     }
 
     [Fact]
+    public async Task The_limit_counts_only_the_observed_series_that_exist_and_the_overflow_is_the_sum_of_the_rest()
+    {
+        IEnumerable<int> ids = Enumerable.Range(0, MetricFamily.MaxSeries + 50);
+        meter.CreateObservableGauge("goqueue.test.lag", () => ids.Select(id => new Measurement<long>(10, Label("id", id))));
+        Assert.Contains("goqueue_test_lag{otel_metric_overflow=\"true\"} 500\n", await RenderAsync(), StringComparison.Ordinal);
+        Assert.Contains("goqueue_test_lag{otel_metric_overflow=\"true\"} 500\n", await RenderAsync(), StringComparison.Ordinal);
+
+        foreach (int id in (int[])[5000, 0])
+        {
+            ids = [id];
+            Assert.Equal(
+                $"goqueue_test_lag{{id=\"{id}\"}} 10",
+                Assert.Single(SampleOf("goqueue_test_lag").Matches(await RenderAsync())).Value
+            );
+        }
+    }
+
+    [Fact]
+    public async Task Counters_of_deleted_groups_topics_and_tenants_free_their_series()
+    {
+        await using TestNode node = await TestNode.StartAsync();
+        using HttpClient client = new() { BaseAddress = new Uri($"http://{node.Host.Addresses.Metrics}") };
+        Uri path = new("/metrics", UriKind.Relative);
+        Counter<long> counter = node
+            .Host.Services.GetRequiredService<IMeterFactory>()
+            .Create("GoQueue.Test")
+            .CreateCounter<long>("goqueue.test.lost");
+        string[] kinds = ["group", "topic", "tenant"];
+        for (int i = 0; i < MetricFamily.MaxSeries; i++)
+        {
+            counter.Add(1, Label(kinds[i % 3], $"deleted-{i}"));
+        }
+
+        Assert.Empty(SampleOf("goqueue_test_lost_total").Matches(await client.GetStringAsync(path)));
+
+        await node.CreateTopicAsync("orders");
+        counter.Add(2, Label("topic", "orders"));
+        Assert.Contains("goqueue_test_lost_total{topic=\"orders\"} 2\n", await client.GetStringAsync(path), StringComparison.Ordinal);
+        Assert.Equal(MetricFamily.MaxSeries + 2, node.Host.Services.GetRequiredService<MetricCollector>().SumOf("goqueue_test_lost"));
+    }
+
+    [Fact]
     public async Task Measuring_from_many_threads_counts_everything()
     {
         Counter<long> counter = meter.CreateCounter<long>("goqueue.test.busy");
@@ -178,6 +220,8 @@ public sealed class MetricsTests : IDisposable
             counter.Add(1, new KeyValuePair<string, object?>("route", route));
         }
     }
+
+    private static KeyValuePair<string, object?> Label(string name, object value) => new(name, value);
 
     private static Regex SampleOf(string name) => new($@"^{name}(?:{{.*}})? (\d+)$", RegexOptions.Multiline | RegexOptions.NonBacktracking);
 
