@@ -1,5 +1,6 @@
 using GoQueue.Simulation.Running;
 using GoQueue.Simulation.Scenarios;
+using GoQueue.Testing.Framework;
 
 namespace GoQueue.Simulation.Tests;
 
@@ -9,6 +10,8 @@ namespace GoQueue.Simulation.Tests;
 [Trait("Speed", "SeedSearch")]
 public sealed class DeliberateBugTests
 {
+    public DeliberateBugTests() => TaskFailures.ExpectFromPlantedBug();
+
     /// <summary>Scenario, the switch, and the seeds within which it must show.</summary>
     public static TheoryData<string, string, int> Bugs =>
         new()

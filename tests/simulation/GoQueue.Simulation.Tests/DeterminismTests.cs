@@ -2,6 +2,7 @@ using System.Diagnostics;
 using GoQueue.Simulation.Running;
 using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.World;
+using GoQueue.Testing.Framework;
 
 namespace GoQueue.Simulation.Tests;
 
@@ -61,6 +62,7 @@ public sealed class DeterminismTests
     [Trait("Speed", "Slow")]
     public async Task A_failing_seed_names_the_command_that_repeats_it()
     {
+        TaskFailures.ExpectFromPlantedBug();
         RunOptions options = new() { Bug = "AckBeforeReplication" };
         SeedOutcome failed = Enumerable
             .Range(1, 50)

@@ -1,5 +1,6 @@
 using GoQueue.Simulation.Running;
 using GoQueue.Simulation.Scenarios;
+using GoQueue.Testing.Framework;
 
 namespace GoQueue.Simulation.Tests;
 
@@ -10,6 +11,8 @@ namespace GoQueue.Simulation.Tests;
 [Trait("Speed", "SeedSearch")]
 public sealed class MetadataBugTests
 {
+    public MetadataBugTests() => TaskFailures.ExpectFromPlantedBug();
+
     /// <summary>Scenario, the bug, the rule that it breaks, and the seeds within which it must show.</summary>
     public static TheoryData<string, string, string, int> Bugs =>
         new()

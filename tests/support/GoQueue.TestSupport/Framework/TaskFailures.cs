@@ -23,6 +23,9 @@ public sealed class TaskFailures
     /// <summary>Attributes the exceptions of the calling flow, and of all work that it starts, to the returned scope.</summary>
     public static TaskFailures BeginScope(string name) => Scope.Value = new TaskFailures(name);
 
+    /// <summary>Declares that the running test plants a bug in the broker, which can fail any task.</summary>
+    public static void ExpectFromPlantedBug() => Scope.Value!.current.PlantsBug = true;
+
     public void BeginTest(string name) => current = new Test(name);
 
     /// <summary>Returns the failures since <see cref="BeginTest"/>, or null.</summary>
@@ -72,10 +75,13 @@ public sealed class TaskFailures
 
     private static void Record(Exception failure)
     {
-        // PlantedException is internal to the broker.
-        if (failure.GetType().Name != "PlantedException" && !DotNextSignals.IsSignal(failure))
+        Test? test = Origins.TryGetValue(failure, out Test? origin) ? origin : Scope.Value?.current;
+
+        // A simulated crash ends its process, including the code that awaits the task.
+        bool isPlanted = failure.GetType().Name is "PlantedException" or "VirtualCrashException" || test is { PlantsBug: true };
+        if (!isPlanted && !DotNextSignals.IsSignal(failure))
         {
-            Unreported.TryAdd(failure, Origins.TryGetValue(failure, out Test? origin) ? origin : Scope.Value?.current);
+            Unreported.TryAdd(failure, test);
         }
     }
 
@@ -92,6 +98,8 @@ public sealed class TaskFailures
         public int CollectionsAtStart { get; } = GC.CollectionCount(0);
 
         public bool HasThrown { get; set; }
+
+        public bool PlantsBug { get; set; }
     }
 
     private sealed class BrokerObserver : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>
