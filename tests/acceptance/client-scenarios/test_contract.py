@@ -127,7 +127,7 @@ def test_the_cause_of_a_cancellation_decides_the_outcome_whatever_the_handler_do
 
     def scenario(client):
         topics = {reaction: cluster.queue(visibilityMs=9000, retryScheduleMs=[600_000]) for reaction in ("returns", "throws", "hangs")}
-        timeout = 1 if cause == "handler timeout" else 600
+        timeout = 5 if cause == "handler timeout" else 600  # It includes the compilation of a .NET handler.
         worker = run(client, "work", ",".join(topics.values()), concurrency=2, stopTimeout=1, handlerTimeout=timeout)
         jobs = {topic: [start_job(topic, reaction, number) for number in range(2)] for reaction, topic in topics.items()}
 
