@@ -8,6 +8,7 @@ namespace GoQueue.Architecture.Tests;
 /// Rings 0-2 take time, disk, randomness and peers through ports: checked in the built assemblies, where no alias or generated code can
 /// hide.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class BannedSymbolTests
 {
     private static readonly IReadOnlyList<string> Listed = BannedSymbols.Parse(Repository.Read(BannedSymbols.File));

@@ -4,6 +4,7 @@ using GoQueue.Architecture.Tests.Rules;
 namespace GoQueue.Architecture.Tests;
 
 /// <summary>Nothing in <c>src</c> blocks on a task, drops one, or awaits against the rule of its ring.</summary>
+[Trait("Speed", "Slow")]
 public sealed class TaskTests
 {
     /// <summary>Places that wait for a task on a thread that may be blocked, each with its reason.</summary>

@@ -3,6 +3,7 @@ using GoQueue.Architecture.Tests.Rules;
 
 namespace GoQueue.Architecture.Tests;
 
+[Trait("Speed", "Slow")]
 public sealed class TypeSizeTests
 {
     [Fact]

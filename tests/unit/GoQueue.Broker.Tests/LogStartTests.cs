@@ -14,6 +14,7 @@ namespace GoQueue.Broker.Tests;
 /// L12 of the start, with real retention over three nodes (ADR 0017). Nothing is published while it runs: fetches that wait for data must
 /// not keep promises waiting.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class LogStartTests
 {
     [Fact]
@@ -60,7 +61,6 @@ public sealed class LogStartTests
     /// one before it told. Method: n3 is silent, so n2 has promised what nobody told; it loses its power, comes back and leads.
     /// </summary>
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task L12_a_promise_outlives_a_crash_and_a_new_leader_that_has_not_heard_of_all_tells_no_start()
     {
         await using TestCluster cluster = await FilledAsync();
@@ -89,7 +89,6 @@ public sealed class LogStartTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Messages_that_are_deleted_on_request_are_gone_whoever_leads_next()
     {
         await using TestCluster cluster = await FilledAsync();
@@ -120,7 +119,6 @@ public sealed class LogStartTests
     /// record of epoch 0.
     /// </summary>
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task E3_a_leader_that_began_anew_judges_a_follower_at_its_first_offset_behind_an_older_epoch()
     {
         await using TestCluster cluster = await FilledAsync();

@@ -16,10 +16,10 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests;
 
 /// <summary>Replicas that cannot take more or cannot be opened; and what moving ones may cost.</summary>
+[Trait("Speed", "Slow")]
 public sealed class StuckReplicaTests
 {
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task R9_a_follower_with_a_full_disk_says_so_and_acknowledgements_do_not_wait_for_the_window()
     {
         await using TestCluster cluster = await StartAsync();
@@ -61,7 +61,6 @@ public sealed class StuckReplicaTests
     /// the others slow after the window, for they cannot fetch from it, and made itself the only one in sync.
     /// </summary>
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task R9_a_leader_whose_flush_failed_proposes_nothing_and_says_so_until_it_is_heard()
     {
         await using TestCluster cluster = await StartAsync(journal: JournalMode.Off); // the window is an hour: nobody leaves the set by being slow in earnest
@@ -87,7 +86,6 @@ public sealed class StuckReplicaTests
 
     /// <summary>Seed large-1795281098029: the partition stopped for good, "restart the node".</summary>
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task E8_a_follower_that_has_to_cut_its_log_on_a_full_disk_does_it_when_there_is_room()
     {
         await using TestCluster cluster = await StartAsync();
@@ -120,7 +118,6 @@ public sealed class StuckReplicaTests
     /// else changed, alone in its ISR, and took nothing.
     /// </summary>
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task R5_a_leader_that_waited_for_room_takes_in_who_came_back_meanwhile()
     {
         await using TestCluster cluster = await StartAsync();
@@ -220,7 +217,6 @@ public sealed class StuckReplicaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_replica_that_is_being_added_gets_no_more_than_the_rate_and_the_others_are_not_held_up()
     {
         await using TestCluster cluster = await StartAsync(count: 4, ship: null);
@@ -229,7 +225,6 @@ public sealed class StuckReplicaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Shipping_to_a_replica_that_is_being_added_obeys_the_rate_too()
     {
         await using TestCluster cluster = await StartAsync(count: 4, ship: 0);

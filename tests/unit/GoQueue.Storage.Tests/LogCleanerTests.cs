@@ -78,6 +78,7 @@ public sealed class LogCleanerTests
 
     [Fact]
     [Trait("Speed", "Scaled")]
+    [Trait("Speed", "Slow")]
     public void A_crash_at_any_operation_of_a_compaction_loses_nothing_that_must_stay()
     {
         for (int seed = 0; seed < Iterations.Of(3); seed++)

@@ -5,10 +5,10 @@ using GoQueue.Core;
 namespace GoQueue.Cli.Tests.Commands;
 
 [Collection(nameof(SharedBroker))]
+[Trait("Speed", "Slow")]
 public sealed class RedriveTests(RunningBroker broker)
 {
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_groups_own_dead_letter_topic_is_read_and_redriven_by_source()
     {
         await using GoQueueClient client = GoQueueClient.Connect(broker.Grpc);

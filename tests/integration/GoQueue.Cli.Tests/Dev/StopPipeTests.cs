@@ -5,6 +5,7 @@ using GoQueue.Testing;
 namespace GoQueue.Cli.Tests.Dev;
 
 /// <summary>Starts and stops the real server as <c>goqueue dev</c> does on macOS and Windows.</summary>
+[Trait("Speed", "Slow")]
 public sealed class StopPipeTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.Server.Tests.Access;
 
+[Trait("Speed", "Slow")]
 public sealed class ConnectionShareTests
 {
     [Fact]
@@ -37,7 +38,6 @@ public sealed class ConnectionShareTests
     [InlineData("/health")]
     [InlineData("/v1/topics")]
     [InlineData(null)]
-    [Trait("Speed", "Slow")]
     public async Task Connections_that_never_authenticate_cannot_take_the_connections_of_a_tenant(string? path)
     {
         const int Limit = 8;
@@ -68,7 +68,6 @@ public sealed class ConnectionShareTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_tenant_cannot_take_the_body_memory_of_the_other_tenants()
     {
         const int Half = 1 << 19;

@@ -6,6 +6,7 @@ using GoQueue.Testing;
 namespace GoQueue.Server.Tests.Access;
 
 /// <summary>Quotas exempt the broker's dead-lettering, but not client requests for topics that end in ".dlq".</summary>
+[Trait("Speed", "Slow")]
 public sealed class DeadLetterQuotaTests
 {
     private const string Message = """{"value":"a"}""";
@@ -28,7 +29,6 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Clients_cannot_add_partitions_beyond_the_quota()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -40,7 +40,6 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Clients_cannot_delay_messages_beyond_the_quota()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -51,7 +50,6 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Only_the_broker_stores_messages_beyond_the_quota()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -94,7 +92,6 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Dead_letters_beyond_a_second_quota_wait_in_their_source()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -143,7 +140,6 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_schedule_cannot_be_replaced_beyond_the_quota()
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -162,7 +158,6 @@ public sealed class DeadLetterQuotaTests
     [Theory]
     [InlineData("maxStoredBytes")]
     [InlineData("publishBytesPerSecond")]
-    [Trait("Speed", "Slow")]
     public async Task A_schedule_does_not_run_beyond_the_quota(string quota)
     {
         await using SecureNode node = await SecureNode.StartAsync();
@@ -196,7 +191,6 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Deleted_topics_beyond_the_size_of_the_quota_count_until_they_are_removed()
     {
         await using SecureNode node = await SecureNode.StartAsync();

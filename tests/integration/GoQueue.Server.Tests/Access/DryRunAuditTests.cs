@@ -3,6 +3,7 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Access;
 
+[Trait("Speed", "Slow")]
 public sealed class DryRunAuditTests
 {
     [Fact]
@@ -43,7 +44,6 @@ public sealed class DryRunAuditTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task An_action_on_jobs_is_recorded_and_a_list_is_not()
     {
         await using SecureNode node = await SecureNode.StartAsync();

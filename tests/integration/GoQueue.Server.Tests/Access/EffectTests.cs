@@ -12,6 +12,7 @@ using GoQueue.Testing;
 namespace GoQueue.Server.Tests.Access;
 
 /// <summary>Requests whose effect reaches a resource that they do not name, and marks that only the broker may write.</summary>
+[Trait("Speed", "Slow")]
 public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantCluster>
 {
     private SecureNode Node => cluster.Node;
@@ -416,7 +417,6 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_redrive_or_restore_to_another_topic_needs_the_same_deny_ACLs_there()
     {
         await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "deletedTopic", "newTopic");

@@ -5,6 +5,7 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Access;
 
+[Trait("Speed", "Slow")]
 public sealed class OffsetResetAuditTests
 {
     [Fact]

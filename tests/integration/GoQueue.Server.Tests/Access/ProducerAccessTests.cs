@@ -10,6 +10,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Tests.Access;
 
 /// <summary>A producer id belongs to the user that requested it.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ProducerAccessTests
 {
     [Fact]

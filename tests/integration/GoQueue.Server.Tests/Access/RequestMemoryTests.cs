@@ -12,6 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.Server.Tests.Access;
 
+[Trait("Speed", "Slow")]
 public sealed class RequestMemoryTests
 {
     /// <summary>The first part of a 1 MiB request. The first byte belongs to the gRPC frame only.</summary>
@@ -90,7 +91,6 @@ public sealed class RequestMemoryTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_waiting_kafka_request_counts_with_its_entries()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace GoQueue.Server.Tests.Access;
 
+[Trait("Speed", "Slow")]
 public sealed class ResponseMemoryTests
 {
     private const int MiB = 1 << 20;

@@ -4,6 +4,7 @@ using GoQueue.Server.Tests.Access.Matrix;
 namespace GoQueue.Server.Tests.Access;
 
 /// <summary>Tenants share the schema registry and its ids.</summary>
+[Trait("Speed", "Slow")]
 public sealed class SchemaIsolationTests(TenantCluster cluster) : IClassFixture<TenantCluster>
 {
     private SecureNode Node => cluster.Node;

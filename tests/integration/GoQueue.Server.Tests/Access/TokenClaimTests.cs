@@ -4,6 +4,7 @@ using GoQueue.Server.Tests.Fixtures;
 namespace GoQueue.Server.Tests.Access;
 
 /// <summary>The identity that the claims of a token yield, written as <c>user@tenant:role,role</c>.</summary>
+[Trait("Speed", "Slow")]
 public sealed class TokenClaimTests : IDisposable
 {
     private const string Rejected = "rejected";
@@ -33,7 +34,6 @@ public sealed class TokenClaimTests : IDisposable
         );
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public Task A_missing_or_unreadable_claim_rejects_the_token() =>
         AssertIdentitiesAsync(
             ["auth.jwt-roles-claim=groups", "auth.jwt-tenant-claim=org"],
@@ -52,7 +52,6 @@ public sealed class TokenClaimTests : IDisposable
         );
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public Task Every_claim_can_be_nested_and_names_can_contain_dots() =>
         AssertIdentitiesAsync(
             [
@@ -72,7 +71,6 @@ public sealed class TokenClaimTests : IDisposable
         );
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public Task Claim_values_are_mapped_to_exactly_one_tenant() =>
         AssertIdentitiesAsync(
             ["auth.jwt-tenant-claim=tid", "auth.jwt-tenants=6F9619FF-8B86-D011-B42D-00C04FC964FF=acme, Acme Inc = acme, staff=default"],

@@ -12,6 +12,7 @@ namespace GoQueue.Server.Tests.Access;
 /// <summary>
 /// Batches name the producer of their transaction and not its transactional id. Whoever guesses that number still writes nothing.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class TransactionAccessTests
 {
     [Fact]

@@ -11,6 +11,7 @@ using Eventually = GoQueue.Testing.Eventually;
 namespace GoQueue.Server.Tests.Connections;
 
 /// <summary>Who is connected, and how much one client may have.</summary>
+[Trait("Speed", "Slow")]
 public sealed class OpenConnectionTests
 {
     [LinuxFact("TCP_INFO")]
@@ -65,7 +66,6 @@ public sealed class OpenConnectionTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task One_client_has_only_so_many_subscriptions_until_one_ends()
     {
         await using TestNode node = await TestNode.StartAsync(["grpc.max-subscriptions-per-client=1"]);

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace GoQueue.Server.Tests.Formation;
 
 /// <summary>The engine of the metadata quorum belongs to the data, whatever the next start is told.</summary>
+[Trait("Speed", "Slow")]
 public sealed class MetadataEngineTests
 {
     [Fact]
@@ -38,7 +39,6 @@ public sealed class MetadataEngineTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_node_that_formed_its_cluster_alone_does_not_start_without_its_metadata_log()
     {
         using TempFolder folder = new();

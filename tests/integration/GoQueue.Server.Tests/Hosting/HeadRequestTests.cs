@@ -4,6 +4,7 @@ using GoQueue.Server.Tests.Fixtures;
 
 namespace GoQueue.Server.Tests.Hosting;
 
+[Trait("Speed", "Slow")]
 public sealed class HeadRequestTests
 {
     [Fact]

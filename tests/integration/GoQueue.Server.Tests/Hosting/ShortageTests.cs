@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace GoQueue.Server.Tests.Hosting;
 
 /// <summary>A node that runs out of something refuses as retriable, says so in its health, and goes on when there is some.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ShortageTests
 {
     [Fact]

@@ -8,6 +8,7 @@ using KafkaApi = GoQueue.Kafka.Protocol.Api;
 namespace GoQueue.Server.Tests.Kafka;
 
 /// <summary>What is made from the schema of Kafka's protocol: every request and every response, in each version that is spoken.</summary>
+[Trait("Speed", "Slow")]
 public sealed class KafkaSchemaTests
 {
     private static readonly MethodInfo TripMethod = typeof(KafkaSchemaTests).GetMethod(

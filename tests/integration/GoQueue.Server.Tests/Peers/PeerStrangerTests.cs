@@ -11,6 +11,7 @@ using GoQueue.Testing;
 namespace GoQueue.Server.Tests.Peers;
 
 /// <summary>Who is not a peer of this cluster is told so, logged in words, and harms nobody.</summary>
+[Trait("Speed", "Slow")]
 public sealed class PeerStrangerTests
 {
     private static readonly PeerIdentity Stranger = new(new NodeId("x"), Guid.NewGuid(), null, 0, string.Empty, 1);
@@ -40,7 +41,6 @@ public sealed class PeerStrangerTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_caller_who_says_nothing_is_closed()
     {
         await using PeerNodes nodes = new();
@@ -126,7 +126,6 @@ public sealed class PeerStrangerTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_node_of_another_cluster_is_refused_and_both_say_so_once()
     {
         await using PeerNodes nodes = new();
@@ -265,7 +264,6 @@ public sealed class PeerStrangerTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_peer_that_talks_to_a_public_port_gets_no_link_and_the_port_goes_on()
     {
         await using TestNode node = await TestNode.StartAsync();

@@ -9,6 +9,7 @@ using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Processes;
 
+[Trait("Speed", "Slow")]
 public sealed class ServerProcessTests : IDisposable
 {
     private readonly TempFolder folder = new();
@@ -42,7 +43,6 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_closed_stop_pipe_stops_it_cleanly()
     {
         using ServerProcessHandle server = ServerProcessHandle.StartOn([(StopPipe.Variable, "1")], Data);
@@ -55,7 +55,6 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [UnixFact("SIGINT and SIGHUP")]
-    [Trait("Speed", "Slow")]
     public async Task With_a_stop_pipe_it_ignores_the_signals_of_the_terminal()
     {
         using ServerProcessHandle server = ServerProcessHandle.StartOn([(StopPipe.Variable, "1")], Data);
@@ -71,7 +70,6 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Killed_in_the_middle_of_a_load_it_keeps_every_acknowledged_message_once_and_in_order()
     {
         ConcurrentQueue<int> acknowledged = new();
@@ -96,7 +94,6 @@ public sealed class ServerProcessTests : IDisposable
     [Theory]
     [InlineData("NOTHING")]
     [InlineData("DOTNET_SYSTEM_IO_DISABLEFILELOCKING")]
-    [Trait("Speed", "Slow")]
     public async Task A_second_start_on_the_same_data_is_refused_and_the_first_goes_on(string variable)
     {
         using ServerProcessHandle first = ServerProcessHandle.StartOn([(variable, "1")], Data);
@@ -108,7 +105,6 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task The_data_of_another_node_is_refused()
     {
         using (ServerProcessHandle first = ServerProcessHandle.StartOn(Data, "--node-id", "alpha"))
@@ -138,7 +134,6 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_taken_port_is_said_plainly()
     {
         using TcpListener taken = new(IPAddress.Loopback, 0);
@@ -165,7 +160,6 @@ public sealed class ServerProcessTests : IDisposable
     [InlineData("--version", "goqueue-server ")]
     [InlineData("--help", "Usage: goqueue-server")]
     [InlineData("--print-config", "http-port: 8080 # default")]
-    [Trait("Speed", "Slow")]
     public async Task Questions_are_answered_on_standard_output(string flag, string expected)
     {
         using ServerProcessHandle server = ServerProcessHandle.Start(flag);
@@ -175,7 +169,6 @@ public sealed class ServerProcessTests : IDisposable
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_second_signal_ends_it_at_once()
     {
         using ServerProcessHandle server = ServerProcessHandle.StartOn(Data, "--shutdown-timeout", "10m");

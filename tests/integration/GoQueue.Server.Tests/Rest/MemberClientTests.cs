@@ -8,6 +8,7 @@ using GoQueue.Server.Tests.Kafka;
 namespace GoQueue.Server.Tests.Rest;
 
 /// <summary>A group shows where each member runs, and with which client.</summary>
+[Trait("Speed", "Slow")]
 public sealed class MemberClientTests
 {
     [Fact]
@@ -34,7 +35,6 @@ public sealed class MemberClientTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_Kafka_consumer_is_shown_with_the_library_that_it_named_first()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);

@@ -11,6 +11,7 @@ using V1 = GoQueue.Contracts.V1;
 namespace GoQueue.Server.Tests.Settings;
 
 /// <summary>Requests that run before the background task has applied the metadata. The settings under test have no such task.</summary>
+[Trait("Speed", "Slow")]
 public sealed class SettingsRaceTests
 {
     [Fact]

@@ -11,6 +11,7 @@ using static GoQueue.Broker.Tests.Backups.BackupSite;
 namespace GoQueue.Broker.Tests.Backups;
 
 /// <summary>Drills, wrong URLs, damaged objects and deletions.</summary>
+[Trait("Speed", "Slow")]
 public sealed class BackupSafetyTests
 {
     private static readonly TopicSettingsPatch Tiered = new() { Tiered = true };
@@ -20,7 +21,6 @@ public sealed class BackupSafetyTests
     private readonly BackupSite site = new();
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_restore_takes_over_only_from_an_owner_that_has_stopped_and_the_owner_can_take_the_store_back()
     {
         VirtualDisk disk = new();
@@ -111,7 +111,6 @@ public sealed class BackupSafetyTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_node_with_a_mistyped_url_writes_nothing_and_reports_the_cause()
     {
         VirtualDisk disk = new();
@@ -271,7 +270,6 @@ public sealed class BackupSafetyTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task The_background_check_repairs_a_range_and_records_the_last_verified_backup()
     {
         await using TestBroker source = site.Open(options: new BackupOptions { VerifyInterval = TimeSpan.FromMinutes(15) });

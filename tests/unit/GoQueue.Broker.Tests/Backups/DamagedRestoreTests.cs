@@ -12,6 +12,7 @@ using static GoQueue.Broker.Tests.Backups.BackupSite;
 namespace GoQueue.Broker.Tests.Backups;
 
 /// <summary>Restores of backups that have damaged objects.</summary>
+[Trait("Speed", "Slow")]
 public sealed class DamagedRestoreTests
 {
     private static readonly BackupJobRequest Copy = new(BackupJobKind.Restore, string.Empty) { Topic = "orders", NewName = "copy" };
@@ -48,7 +49,6 @@ public sealed class DamagedRestoreTests
     [InlineData(false, 0)]
     [InlineData(false, 1)]
     [InlineData(false, 2)]
-    [Trait("Speed", "Slow")]
     public async Task The_intact_messages_of_a_damaged_topic_are_restored_on_request(bool isTiered, int damaged)
     {
         await using TestBroker broker = site.Open();
@@ -77,7 +77,6 @@ public sealed class DamagedRestoreTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    [Trait("Speed", "Slow")]
     public async Task A_topic_without_its_state_snapshot_keeps_its_messages(int lostRanges)
     {
         await using TestBroker broker = site.Open();
@@ -110,7 +109,6 @@ public sealed class DamagedRestoreTests
     [Theory]
     [InlineData("tier/")]
     [InlineData("tier/data/")]
-    [Trait("Speed", "Slow")]
     public async Task The_next_backup_uploads_the_ranges_that_an_outdated_copy_of_the_store_lacks(string outdated)
     {
         VirtualDisk disk = new();
@@ -154,7 +152,6 @@ public sealed class DamagedRestoreTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_restore_that_does_not_fit_leaves_space_for_publishes()
     {
         await using TestBroker broker = site.Open();
@@ -168,7 +165,6 @@ public sealed class DamagedRestoreTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Speed", "Slow")]
     public async Task The_dry_run_of_a_topic_restore_fails_if_the_retained_messages_do_not_fit(bool isTiered)
     {
         await using TestBroker broker = site.Open();

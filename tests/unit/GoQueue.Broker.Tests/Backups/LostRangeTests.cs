@@ -9,6 +9,7 @@ using static GoQueue.Broker.Tests.Backups.BackupSite;
 namespace GoQueue.Broker.Tests.Backups;
 
 /// <summary>Copies, checks and health of a store that has lost a range or does not respond.</summary>
+[Trait("Speed", "Slow")]
 public sealed class LostRangeTests
 {
     private static readonly string[] Values = ["first-value", "second-value", "third-value"];
@@ -20,7 +21,6 @@ public sealed class LostRangeTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    [Trait("Speed", "Slow")]
     public async Task A_partial_copy_lacks_only_the_lost_range_and_the_next_copy_is_complete_again(int lost)
     {
         await using TestBroker source = site.Open();
@@ -67,7 +67,6 @@ public sealed class LostRangeTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    [Trait("Speed", "Slow")]
     public async Task The_store_check_finds_a_missing_range(int lost)
     {
         await using TestBroker broker = site.Open();
@@ -82,7 +81,6 @@ public sealed class LostRangeTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_failed_read_is_a_problem_until_the_object_is_back()
     {
         await using TestBroker broker = site.Open();
@@ -99,7 +97,6 @@ public sealed class LostRangeTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_store_that_does_not_respond_is_a_problem_before_its_requests_fail()
     {
         await using TestBroker broker = site.Open();
@@ -138,7 +135,6 @@ public sealed class LostRangeTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task The_heartbeat_shows_the_other_nodes_that_the_controller_takes_no_backups()
     {
         await using TestBroker broker = site.Open();

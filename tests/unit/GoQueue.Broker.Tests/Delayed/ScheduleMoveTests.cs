@@ -12,6 +12,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.Delayed;
 
 /// <summary>Schedules that move to another partition, after an upsert or because partitions were added.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ScheduleMoveTests
 {
     private static readonly ScheduleRule Daily = new() { EveryMillis = 86_400_000 };
@@ -56,7 +57,6 @@ public sealed class ScheduleMoveTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Speed", "Slow")]
     public async Task An_interrupted_move_is_completed_and_publishes_its_run_once(bool wasHandedOver)
     {
         VirtualDisk disk = new();

@@ -9,10 +9,10 @@ using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Delivery;
 
+[Trait("Speed", "Slow")]
 public sealed class BoundedGrowthTests
 {
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Idle_groups_are_evicted_from_memory_and_continue_where_they_stopped()
     {
         await using TestBroker broker = TestBroker.Open();

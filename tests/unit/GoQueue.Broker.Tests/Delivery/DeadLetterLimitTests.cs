@@ -12,6 +12,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.Delivery;
 
 /// <summary>Every message that a topic accepted can be dead-lettered and redriven.</summary>
+[Trait("Speed", "Slow")]
 public sealed class DeadLetterLimitTests
 {
     [Fact]
@@ -38,7 +39,6 @@ public sealed class DeadLetterLimitTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task The_longest_topic_name_has_a_dead_letter_topic_that_survives_a_restart()
     {
         string name = new('n', TopicName.MaxLength);
@@ -59,7 +59,6 @@ public sealed class DeadLetterLimitTests
     [Theory]
     [InlineData(CompressionCodec.None, 100_000)]
     [InlineData(CompressionCodec.Zstd, 2_000_000)]
-    [Trait("Speed", "Slow")]
     public async Task A_message_above_the_current_size_limits_is_dead_lettered_and_redriven(CompressionCodec codec, int bytes)
     {
         await using TestBroker broker = TestBroker.Open(configure: static options =>
@@ -84,7 +83,6 @@ public sealed class DeadLetterLimitTests
     [Theory]
     [InlineData(CleanupPolicy.Delete)]
     [InlineData(CleanupPolicy.Compact)]
-    [Trait("Speed", "Slow")]
     public async Task A_message_that_is_removed_during_its_lease_is_dead_lettered(CleanupPolicy policy)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -124,7 +122,6 @@ public sealed class DeadLetterLimitTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_dead_letter_topic_follows_the_size_limit_and_until_it_is_set_the_retention()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -144,7 +141,6 @@ public sealed class DeadLetterLimitTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_dead_letter_topic_follows_the_minimum_of_in_sync_replicas()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

@@ -12,6 +12,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.Delivery;
 
 /// <summary>Retention never deletes a message that may still need a dead letter, and no consumer can hold it back indefinitely.</summary>
+[Trait("Speed", "Slow")]
 public sealed class LeasedRetentionTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromHours(12);
@@ -80,7 +81,6 @@ public sealed class LeasedRetentionTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_lease_that_is_extended_indefinitely_ends_in_a_dead_letter()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -117,7 +117,6 @@ public sealed class LeasedRetentionTests
     [Theory]
     [InlineData(null)]
     [InlineData(GroupOrder.Key)]
-    [Trait("Speed", "Slow")]
     public async Task Expired_messages_in_the_object_store_are_dead_lettered_before_retention_deletes_them(GroupOrder? order)
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync(

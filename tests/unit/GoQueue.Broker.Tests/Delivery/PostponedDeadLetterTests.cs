@@ -12,6 +12,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.Delivery;
 
 /// <summary>Retention keeps a failed message until the dead-letter topic has accepted it.</summary>
+[Trait("Speed", "Slow")]
 public sealed class PostponedDeadLetterTests
 {
     private static readonly TopicSettingsPatch Source = new()
@@ -62,7 +63,6 @@ public sealed class PostponedDeadLetterTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_message_that_was_deleted_during_its_lease_is_dead_lettered_after_a_rejection()
     {
         await using TestBroker broker = TestBroker.Open();

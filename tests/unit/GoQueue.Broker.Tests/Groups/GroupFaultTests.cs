@@ -5,10 +5,10 @@ using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Tests.Groups;
 
+[Trait("Speed", "Slow")]
 public sealed class GroupFaultTests
 {
     [Fact]
-    [Trait("Speed", "Slow")]
     public void Ten_thousand_members_that_join_at_once_settle_with_few_proposals()
     {
         using GroupNodes nodes = new(3);
@@ -150,7 +150,6 @@ public sealed class GroupFaultTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    [Trait("Speed", "Slow")]
     public void Whatever_happens_a_partition_has_one_reader_and_not_none_for_long(int seed)
     {
         Random random = new(seed);

@@ -9,6 +9,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.MessageIds;
 
 /// <summary>Message ids of a replicated partition.</summary>
+[Trait("Speed", "Slow")]
 public sealed class MessageIdFailoverTests
 {
     [Fact]
@@ -46,7 +47,6 @@ public sealed class MessageIdFailoverTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task U3_a_follower_that_has_lost_a_file_of_ids_with_its_list_and_the_inventory_is_rebuilt()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -69,7 +69,6 @@ public sealed class MessageIdFailoverTests
 
     /// <summary>Goal: an id counts only where its message is. Method: the leader appends one that no follower gets, and dies.</summary>
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task U3_a_message_that_was_never_committed_is_taken_again()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
@@ -101,7 +100,6 @@ public sealed class MessageIdFailoverTests
     [Theory]
     [InlineData(CleanupPolicy.Delete)]
     [InlineData(CleanupPolicy.Compact)]
-    [Trait("Speed", "Slow")]
     public async Task U3_a_replica_that_begins_anew_knows_all_ids(CleanupPolicy policy)
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: static options =>

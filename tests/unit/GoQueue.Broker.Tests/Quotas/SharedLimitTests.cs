@@ -14,6 +14,7 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Tests.Quotas;
 
 /// <summary>Fills the real cluster-wide limits from one tenant, and checks that another tenant can still work.</summary>
+[Trait("Speed", "Slow")]
 public sealed class SharedLimitTests
 {
     private static readonly UnixMillis Now = new(1);
@@ -32,7 +33,6 @@ public sealed class SharedLimitTests
     [Theory]
     [InlineData("acme/", 0.5)]
     [InlineData("", 0.9)]
-    [Trait("Speed", "Slow")]
     public async Task A_tenant_at_its_share_of_offsets_keeps_committing_and_so_do_the_others(string prefix, double share)
     {
         TopicId topic = new(Guid.NewGuid());
@@ -89,7 +89,6 @@ public sealed class SharedLimitTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_tenant_opens_half_of_the_transactions_and_evicts_only_its_own_idle_ids()
     {
         await BeginAsync("beta/idle", 1, isOpened: false);
@@ -118,7 +117,6 @@ public sealed class SharedLimitTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task The_transactions_of_a_tenant_register_half_of_the_partitions()
     {
         TopicId topic = new(Guid.NewGuid());
@@ -146,7 +144,6 @@ public sealed class SharedLimitTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_tenant_declares_half_of_the_group_bytes()
     {
         GroupSettings large = new() { Topics = LongSubscription(0) };
@@ -171,7 +168,6 @@ public sealed class SharedLimitTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public void A_tenant_at_its_share_of_group_bytes_adds_no_member_but_its_members_rejoin()
     {
         using GroupNodes nodes = new(1);

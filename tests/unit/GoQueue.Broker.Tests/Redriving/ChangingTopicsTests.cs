@@ -13,10 +13,10 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Tests.Redriving;
 
 /// <summary>Dead letters and redrives while their topics and groups are changed, deleted or restored.</summary>
+[Trait("Speed", "Slow")]
 public sealed class ChangingTopicsTests
 {
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_redrive_reports_nothing_as_sent_to_a_deleted_topic_and_resumes_after_the_restore()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -59,7 +59,6 @@ public sealed class ChangingTopicsTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Speed", "Slow")]
     public async Task A_transaction_that_ended_while_its_topic_was_deleted_keeps_its_outcome_when_the_next_one_ends(bool isCommitted)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -130,7 +129,6 @@ public sealed class ChangingTopicsTests
     [InlineData("orders.dlq", "orders.dlq")]
     [InlineData("orders.dlq", "old.dlq")]
     [InlineData("billing.dlq", "billing.dlq")]
-    [Trait("Speed", "Slow")]
     public async Task A_restored_dead_letter_topic_has_the_protection_that_its_source_gained(string name, string restoredName)
     {
         await using TestBroker broker = TestBroker.Open();
@@ -166,7 +164,6 @@ public sealed class ChangingTopicsTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_dead_letter_topic_that_is_restored_under_another_name_remembers_what_was_redriven()
     {
         await using TestBroker broker = TestBroker.Open();
@@ -184,7 +181,6 @@ public sealed class ChangingTopicsTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Requests_to_the_redrive_group_cannot_hide_dead_letters_from_a_redrive()
     {
         await using TestBroker broker = TestBroker.Open();

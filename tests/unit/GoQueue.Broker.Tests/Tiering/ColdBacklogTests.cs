@@ -8,6 +8,7 @@ using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Tiering;
 
+[Trait("Speed", "Slow")]
 public sealed class ColdBacklogTests
 {
     private const int Partitions = 8;

@@ -10,6 +10,7 @@ using GoQueue.Partitions.Transactions;
 namespace GoQueue.Broker.Tests.Tiering;
 
 /// <summary>Combines evicted segments with the other features of a topic.</summary>
+[Trait("Speed", "Slow")]
 public sealed class TieredFeatureTests
 {
     [Fact]
@@ -129,7 +130,6 @@ public sealed class TieredFeatureTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Aborted_transactions_leave_memory_and_stay_hidden_even_in_a_backup_that_is_restored_without_the_store()
     {
         await using TieredTopic topic = await TieredTopic.CreateAsync(cacheBytes: 1 << 20);

@@ -10,6 +10,7 @@ using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Tiering;
 
+[Trait("Speed", "Slow")]
 public sealed class TieredReplicaTests
 {
     private readonly ScriptedStore store = new();
@@ -38,7 +39,6 @@ public sealed class TieredReplicaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task The_leader_keeps_the_start_that_it_gave_to_a_follower_until_all_replicas_are_in_sync()
     {
         await using TestCluster cluster = await StartAsync(localRetentionMillis: 0);
@@ -61,7 +61,6 @@ public sealed class TieredReplicaTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Speed", "Slow")]
     public async Task A_follower_that_restarts_its_log_repairs_a_lost_range_or_keeps_the_log(bool isStoreDown)
     {
         await using TestCluster cluster = await StartAsync(localRetentionMillis: 0);
@@ -95,7 +94,6 @@ public sealed class TieredReplicaTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Speed", "Slow")]
     public async Task A_removed_replica_repairs_a_lost_range_or_keeps_its_log(bool isStoreDown)
     {
         await using TestCluster cluster = await StartAsync(localRetentionMillis: 86_400_000);
@@ -116,7 +114,6 @@ public sealed class TieredReplicaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task A_quarantined_log_outlasts_the_rebuild_and_repairs_a_lost_range()
     {
         await using TestCluster cluster = await StartAsync(localRetentionMillis: 86_400_000);
@@ -186,7 +183,6 @@ public sealed class TieredReplicaTests
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task After_an_unclean_election_readers_detect_the_divergence_and_the_old_leader_is_rebuilt()
     {
         await using TestCluster cluster = await StartAsync(localRetentionMillis: 0);

@@ -9,6 +9,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.Tracing;
 
 /// <summary>Traces of failed messages: their status, their cost, and the backlog at a shutdown.</summary>
+[Trait("Speed", "Slow")]
 public sealed class FailureTraceTests
 {
     private static readonly TraceSearch ByKey = new()
@@ -60,7 +61,6 @@ public sealed class FailureTraceTests
 
     /// <summary>The clock stands still, so the writer takes the whole backlog in one pass when the search asks for it.</summary>
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task Many_failures_in_one_batch_do_not_read_the_batch_once_each()
     {
         await using TestBroker broker = TestBroker.Open(configure: Traced.On);
@@ -86,7 +86,6 @@ public sealed class FailureTraceTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Speed", "Slow")]
     public async Task A_shutdown_writes_the_backlog_only_if_it_has_time(bool isOutOfTime)
     {
         VirtualDisk disk = new();

@@ -11,6 +11,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests.Transactions;
 
 /// <summary>Aborted messages at replicas that did not simply follow (RC3).</summary>
+[Trait("Speed", "Slow")]
 public sealed class AbortedReplicaTests
 {
     /// <summary>

@@ -10,6 +10,7 @@ namespace GoQueue.Broker.Tests.Transactions;
 /// <summary>
 /// Clients that keep their identity over transactions (ADR 0043), and what the network may do to them (docs/rules.md T10).
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class KeptTransactionsTests
 {
     private const string Id = "old";

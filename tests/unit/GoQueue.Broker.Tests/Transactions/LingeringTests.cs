@@ -13,6 +13,7 @@ namespace GoQueue.Broker.Tests.Transactions;
 /// <summary>
 /// Small transactions share their rounds on a busy machine, and nobody else waits. The clock stands still unless a test moves it.
 /// </summary>
+[Trait("Speed", "Slow")]
 public sealed class LingeringTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Transactions;
 
+[Trait("Speed", "Slow")]
 public sealed class LostAnswerTests
 {
     /// <summary>
