@@ -122,7 +122,9 @@ internal static class ContractClient
         }
 
         Console.WriteLine(step.Name == "memory" ? $"memory {GC.GetTotalMemory(forceFullCollection: true)}" : $"started {step.Name}");
-        using CancellationTokenRegistration reporting = cancellationToken.Register(() => Console.WriteLine($"cancelled {step.Name}"));
+
+        // Disposing the registration could prevent the callback of a token that is already cancelled.
+        _ = cancellationToken.Register(() => Console.WriteLine($"cancelled {step.Name}"));
         await Task.Delay(step.Hangs ? Timeout.Infinite : step.Ms, CancellationToken.None);
         while (step.Gate is not null && !File.Exists(step.Gate))
         {
