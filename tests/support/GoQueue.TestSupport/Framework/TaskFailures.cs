@@ -77,9 +77,10 @@ public sealed class TaskFailures
     {
         Test? test = Origins.TryGetValue(failure, out Test? origin) ? origin : Scope.Value?.current;
 
-        // A simulated crash ends its process, including the code that awaits the task.
+        // A simulated crash ends its process, including the code that awaits a failed operation of the virtual disk.
+        bool isDiskFault = failure is IOException && failure.StackTrace?.Contains(".Directories.Virtual", StringComparison.Ordinal) == true;
         bool isPlanted = failure.GetType().Name is "PlantedException" or "VirtualCrashException" || test is { PlantsBug: true };
-        if (!isPlanted && !DotNextSignals.IsSignal(failure))
+        if (!isDiskFault && !isPlanted && !DotNextSignals.IsSignal(failure))
         {
             Unreported.TryAdd(failure, test);
         }
