@@ -212,6 +212,25 @@ internal sealed partial class PartitionQueue
         }
     }
 
+    /// <summary>Removes all batches. Reopening precedes their failure, so that a later send does not get the old error.</summary>
+    public List<ProducerBatch> Drain(GoQueueException because, bool reopens)
+    {
+        Refuse(because);
+        List<ProducerBatch> batches = [.. Window.Batches];
+        batches.ForEach(batch => Window.Abandon(batch));
+        while (Take(evenOpen: true) is { } queued)
+        {
+            batches.Add(queued);
+        }
+
+        if (reopens)
+        {
+            Accept(0);
+        }
+
+        return batches;
+    }
+
     private static void Attach(ProducerBatch batch, FlushRequest request)
     {
         request.Add();

@@ -176,8 +176,7 @@ internal sealed partial class PublishLoop
             partition.IsFindingLeader = false;
             if (gone is not null)
             {
-                FailPartition(partition, gone);
-                partition.Accept(0); // the topic may be re-created
+                FailPartition(partition, gone, reopens: true); // the topic may be re-created
             }
         });
     }

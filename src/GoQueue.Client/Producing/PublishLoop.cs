@@ -201,22 +201,9 @@ internal sealed partial class PublishLoop
         bufferFreed();
     }
 
-    /// <summary>Fails all of a partition's batches and rejects further messages.</summary>
-    private void FailPartition(PartitionQueue partition, GoQueueException because)
-    {
-        partition.Refuse(because);
-        while (partition.Window.Batches.Count > 0)
-        {
-            ProducerBatch batch = partition.Window.Batches[0];
-            partition.Window.Abandon(batch);
-            Fail(batch, because);
-        }
-
-        while (partition.Take(evenOpen: true) is { } batch)
-        {
-            Fail(batch, because);
-        }
-    }
+    /// <summary>Fails all of a partition's batches, and rejects further messages unless the partition reopens.</summary>
+    private void FailPartition(PartitionQueue partition, GoQueueException because, bool reopens = false) =>
+        partition.Drain(because, reopens).ForEach(batch => Fail(batch, because));
 
     private void Fail(ProducerBatch batch, GoQueueException because)
     {
