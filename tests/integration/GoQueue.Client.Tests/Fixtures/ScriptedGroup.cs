@@ -108,9 +108,9 @@ internal sealed class ScriptedGroup
                             continue;
                         }
 
-                        (byte[] batches, long _, Task more) = stored.Partitions[partition].Read(0, int.MaxValue);
+                        (byte[] batches, long end, Task more) = stored.Partitions[partition].Read(0, int.MaxValue);
                         published.Add(more);
-                        PartitionLeases leases = Lease(stored.Topic.Id, partition, stored.Partitions[partition].End.Value, ref room);
+                        PartitionLeases leases = Lease(stored.Topic.Id, partition, end, ref room);
                         if (leases.Leases.Count > 0)
                         {
                             answer.Partitions.Add(
