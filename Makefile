@@ -10,6 +10,8 @@ SIM_SECONDS ?= 60
 SLN := GoQueue.Raft.sln
 export DOTNET_CLI_TELEMETRY_OPTOUT := 1
 export DOTNET_NOLOGO := 1
+# Some build images disable the compiler server. Each project then starts its own compiler.
+export UseSharedCompilation := true
 # The scripts in .ci read the output of dotnet.
 export DOTNET_CLI_UI_LANGUAGE := en
 
