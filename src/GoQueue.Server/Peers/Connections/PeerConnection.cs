@@ -27,6 +27,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
     private readonly PendingCalls calls;
     private readonly CancellationTokenSource ending = new();
     private readonly TaskCompletionSource<ConnectionEnd> ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile bool isRunning;
     private int endGiven;
     private int callsHandled;
     private Task reading = Task.CompletedTask;
@@ -77,7 +78,12 @@ internal sealed partial class PeerConnection : IAsyncDisposable
 
     public void EndedCall() => Interlocked.Decrement(ref callsHandled);
 
-    public void Run() => reading = Task.Run(ReadAsync);
+    /// <summary>Starts the reader and the keep-alives. Call it after the handshake, which no frame may precede.</summary>
+    public void Run()
+    {
+        reading = Task.Run(ReadAsync);
+        isRunning = true;
+    }
 
     /// <summary>
     /// Queues a frame and takes ownership of its references. Sends on this thread if no writer is active. Returns false if the frame was
@@ -164,7 +170,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
     public void Tick(int ticksOfSilence)
     {
         long added = queue.Added;
-        if (added == addedAtTick)
+        if (added == addedAtTick && isRunning)
         {
             TrySend(new OutgoingFrame(FrameType.KeepAlive, PeerMessageKind.None, 0, null));
         }
