@@ -32,6 +32,7 @@ internal sealed class OutboundLink : IAsyncDisposable
     private readonly OncePerMinute logThrottle; // rate-limits the logs of repeated attempts
     private readonly CancellationTokenSource stopping = new();
     private volatile PeerConnection[]? up;
+    private volatile PeerConnection[] dialed = []; // of the latest attempt, even if it is incomplete
     private volatile PeerAddress[] given;
     private volatile PeerAddress? advertised; // the address that the node advertised on its inbound link
     private PeerAddress proven;
@@ -87,7 +88,7 @@ internal sealed class OutboundLink : IAsyncDisposable
 
     public void Tick(int ticksOfSilence)
     {
-        foreach (PeerConnection connection in up ?? [])
+        foreach (PeerConnection connection in dialed)
         {
             if (!options.Gate.Allows(connection.Secret))
             {
@@ -199,7 +200,7 @@ internal sealed class OutboundLink : IAsyncDisposable
         }
         catch (OperationCanceledException) when (IsStopped)
         {
-            // Stopped during a connection attempt.
+            await DisposeAsync(dialed); // Stopped during a connection attempt.
         }
     }
 
@@ -214,11 +215,6 @@ internal sealed class OutboundLink : IAsyncDisposable
     /// <summary>Runs the link until it closes. Reports the new state before disposing the connections.</summary>
     private async Task<ConnectionEnd> ServeAsync(PeerConnection[] connections, string? shown)
     {
-        foreach (PeerConnection connection in connections)
-        {
-            connection.Run();
-        }
-
         up = connections;
         Notify(PeerLinkState.Up);
         if (IsStopped || shown != clusterId())
@@ -269,6 +265,10 @@ internal sealed class OutboundLink : IAsyncDisposable
             made.Add(
                 new PeerConnection(wire, channel, peer, sharesCluster: false, ReplyReceiver.Instance, log) { Secret = outcome.Secret }
             );
+
+            // Keep-alives start now, because the other handshakes can outlast the listener's silence timeout on a slow link.
+            made[^1].Run();
+            dialed = [.. made];
             hasAuthenticated = outcome.Secret is not null;
             incarnation = peer.Incarnation;
             holdsLevel = peer.HoldsLevel; // before the level, which the controller reads first
@@ -330,8 +330,9 @@ internal sealed class OutboundLink : IAsyncDisposable
         return backoff * 2 < options.MaxBackoff ? backoff * 2 : options.MaxBackoff;
     }
 
-    private static async Task DisposeAsync(IReadOnlyList<PeerConnection> connections)
+    private async Task DisposeAsync(IReadOnlyList<PeerConnection> connections)
     {
+        dialed = [];
         foreach (PeerConnection connection in connections)
         {
             connection.End(ConnectionEnd.EndedHere);
