@@ -306,7 +306,7 @@ internal sealed partial class TopicRequests(
             return error;
         }
 
-        if (patch.SetsReplicationFactor() && settings.MinInSyncReplicas <= image.Brokers.Count(static broker => broker.MayHostNew))
+        if (patch.SetsReplicationFactor() && settings.MinInSyncReplicas <= image.Brokers.Count(static broker => !broker.IsDraining))
         {
             // The metadata rejects a minimum above the number of assigned replicas.
             settings = ReplicationPolicy.Defer(settings, FewestReplicas(topic), image.Level);

@@ -60,7 +60,7 @@ public static class Placement
 
     /// <summary>
     /// Builds one partition for each key range on the replicas that a client chose. Unavailable brokers start outside the ISR, and the
-    /// first available replica leads. Errors: <c>InvalidArgument</c>.
+    /// first available replica leads. Errors: <c>InvalidArgument</c>, <c>MetadataUnavailable</c> (no replica can lead).
     /// </summary>
     public static Result<IReadOnlyList<PartitionImage>> Assign(
         MetadataImage image,
@@ -87,11 +87,18 @@ public static class Placement
             string? fault =
                 replicas.Count != replicationFactor ? $"has {replicas.Count} replicas, but the topic has {replicationFactor}"
                 : excluded.Count > 0 ? $"is assigned to {excluded[0]}, which is being drained or is not registered"
-                : inSync.Count == 0 ? $"has no available broker among its replicas {replicas}"
                 : null;
             if (fault is not null)
             {
                 return new Error(ErrorCode.InvalidArgument, $"partition {firstIndex + i} {fault}");
+            }
+
+            if (inSync.Count == 0)
+            {
+                return new Error(
+                    ErrorCode.MetadataUnavailable,
+                    $"partition {firstIndex + i} has no available broker among its replicas {replicas}; retry"
+                );
             }
 
             partitions[i] = PartitionImage.New(new PartitionIndex(firstIndex + i), ranges[i], replicas) with

@@ -67,8 +67,8 @@ public sealed class ReassignmentPlan
     }
 
     /// <summary>
-    /// Adds or removes replicas to reach the topic's replication factor, as far as brokers are available. Replicas that are out of sync
-    /// or on a leaving broker are removed first.
+    /// Adds or removes replicas to reach the topic's replication factor, as far as the cluster has brokers. Absent brokers are added
+    /// last. Replicas that are out of sync or on a leaving broker are removed first.
     /// </summary>
     public static IReadOnlyList<ReplicaMove> Resize(MetadataImage image, TopicImage topic, int replicationFactor)
     {
@@ -82,7 +82,7 @@ public sealed class ReassignmentPlan
                 target = target.Without(unwanted.Count > 0 ? unwanted[0] : plan.MostLoaded(target));
             }
 
-            while (target.Count < replicationFactor && plan.LeastLoaded(target, null) is { } added)
+            while (target.Count < replicationFactor && (plan.LeastLoaded(target, null) ?? plan.FirstAway(target)) is { } added)
             {
                 target = target.With(added);
             }
@@ -180,6 +180,9 @@ public sealed class ReassignmentPlan
 
         return best;
     }
+
+    private NodeId? FirstAway(NodeList except) =>
+        image.Brokers.FirstOrDefault(broker => broker.IsAway && !except.Contains(broker.Node))?.Node;
 
     /// <summary>Counts the other replicas on this node's rack.</summary>
     private int CountOnSameRack(NodeList replicas, NodeId node) =>

@@ -97,7 +97,7 @@ public sealed class TopicPlacementTests
         Result<TopicImage> tooFew = await topics.AddAssignedPartitionsAsync("manual", 3, [NodeList.Of(n1)], CancellationToken.None);
         Assert.Equal(ErrorCode.InvalidArgument, tooFew.Error.Code);
         CreateTopic offline = new("offline", 1, new() { ReplicationFactor = 1 }) { Assignment = [NodeList.Of(n3)] };
-        Assert.Equal(ErrorCode.InvalidArgument, (await topics.CreateAsync(offline, CancellationToken.None)).Error.Code);
+        Assert.Equal(ErrorCode.MetadataUnavailable, (await topics.CreateAsync(offline, CancellationToken.None)).Error.Code);
     }
 
     [Fact]

@@ -12,6 +12,20 @@ namespace GoQueue.Metadata.Tests.Cluster;
 /// <summary>Where replicas go, first and later.</summary>
 public sealed class PlacementTests
 {
+    [Theory]
+    [InlineData(BrokerChange.Stop)]
+    [InlineData(BrokerChange.Fence)]
+    public void An_absent_broker_completes_a_higher_replication_factor_and_causes_no_final_error(BrokerChange absence)
+    {
+        TestCluster cluster = Of(3);
+        cluster.Create(1, Nodes(0), minInSync: 1);
+        cluster.Apply(new AlterBrokerCommand(Node(1), cluster.Epoch(1), absence));
+
+        Assert.Equal(Nodes(0, 2), ReassignmentPlan.Resize(cluster.Image, cluster.Image.Topics.Single(), 2).Single().To);
+        Assert.Equal(Nodes(0, 2, 1), ReassignmentPlan.Resize(cluster.Image, cluster.Image.Topics.Single(), 3).Single().To);
+        Assert.Equal(ErrorCode.MetadataUnavailable, Placement.Assign(cluster.Image, 0, Placement.EqualRanges(1), 1, [Nodes(1)]).Error.Code);
+    }
+
     [Fact]
     public void Any_placement_is_even_apart_and_deterministic() =>
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(200), Prop.ForAll(ArbMap.Default.ArbFor<int>(), number =>
