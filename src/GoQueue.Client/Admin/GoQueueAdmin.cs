@@ -443,8 +443,8 @@ public sealed class GoQueueAdmin : IGoQueueAdmin
         CancellationToken cancellationToken = default
     ) => (await GetOffsetsAndEpochAsync(topic, partition, time, cancellationToken).ConfigureAwait(false)).Offsets;
 
-    /// <summary>Also returns the leader epoch of the record before the last stable offset, or -1 if it is unknown.</summary>
-    internal async Task<(PartitionOffsets Offsets, int LastEpoch)> GetOffsetsAndEpochAsync(
+    /// <summary>Also returns the response, which has the leader epochs of the end offsets.</summary>
+    internal async Task<(PartitionOffsets Offsets, GetOffsetsResponse Response)> GetOffsetsAndEpochAsync(
         string topic,
         int partition,
         DateTimeOffset? time,
@@ -551,7 +551,7 @@ public sealed class GoQueueAdmin : IGoQueueAdmin
     internal async Task<PartitionOffsets> GetOffsetsAsync(GetOffsetsRequest request, CancellationToken cancellationToken) =>
         (await GetOffsetsAndEpochAsync(request, cancellationToken).ConfigureAwait(false)).Offsets;
 
-    private async Task<(PartitionOffsets Offsets, int LastEpoch)> GetOffsetsAndEpochAsync(
+    private async Task<(PartitionOffsets Offsets, GetOffsetsResponse Response)> GetOffsetsAndEpochAsync(
         GetOffsetsRequest request,
         CancellationToken cancellationToken
     )
@@ -572,7 +572,7 @@ public sealed class GoQueueAdmin : IGoQueueAdmin
                 : request.CountMessages ? response.HighWatermark - response.LogStartOffset
                 : null,
         };
-        return (offsets, response.HasLastEpoch ? response.LastEpoch : -1);
+        return (offsets, response);
     }
 
     /// <summary>A fresh identity for an idempotent producer.</summary>

@@ -29,8 +29,11 @@ internal sealed class ConsumedEpochs
     /// Returns the history of a consumer that starts at <paramref name="position"/>. A start at the end has an epoch before the first
     /// subscription, because the log can be truncated between the lookup and the subscription.
     /// </summary>
-    public static ConsumedEpochs At(long position, PartitionOffsets offsets, int lastEpoch) =>
-        position == offsets.LastStable ? Empty.With(lastEpoch, position - 1) : Empty;
+    public static ConsumedEpochs At(long position, Contracts.V1.GetOffsetsResponse ends) =>
+        ends.HasLastEpoch && position == (ends.HasLastStableOffset ? ends.LastStableOffset : ends.HighWatermark)
+            ? Empty.With(ends.LastEpoch, position - 1)
+        : ends.HasHighWatermarkEpoch && position == ends.HighWatermark ? Empty.With(ends.HighWatermarkEpoch, position - 1)
+        : Empty;
 
     /// <summary>
     /// Returns the history extended by a record of <paramref name="epoch"/> at <paramref name="offset"/>. Allocates only for a new epoch.

@@ -80,7 +80,7 @@ internal sealed partial class PartitionReader
 
         try
         {
-            (PartitionOffsets offsets, int lastEpoch) = await context
+            (PartitionOffsets offsets, Contracts.V1.GetOffsetsResponse ends) = await context
                 .Admin.GetOffsetsAndEpochAsync(Topic, Partition, null, stopping.Token)
                 .ConfigureAwait(false);
             long to = context.Options.OnOutOfRange == OffsetResetPolicy.Latest && !wantsBound ? EndOf(offsets) : offsets.LogStart;
@@ -91,7 +91,7 @@ internal sealed partial class PartitionReader
 
             context.Options.OnReset?.Invoke(new OffsetReset(Topic, Partition, position, to));
             position = to;
-            epochs = ConsumedEpochs.At(to, offsets, lastEpoch);
+            epochs = ConsumedEpochs.At(to, ends);
             context.Progress(Partition).Jumped(to, epochs);
             return true;
         }

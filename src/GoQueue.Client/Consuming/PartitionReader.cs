@@ -163,7 +163,7 @@ internal sealed partial class PartitionReader
     private async Task FindStartAsync(long? knownEnd)
     {
         DateTimeOffset? time = start.Kind == StartKind.Time ? DateTimeOffset.FromUnixTimeMilliseconds(start.Value) : null;
-        (PartitionOffsets offsets, int lastEpoch) = await context
+        (PartitionOffsets offsets, Contracts.V1.GetOffsetsResponse ends) = await context
             .Admin.GetOffsetsAndEpochAsync(Topic, Partition, time, stopping.Token)
             .ConfigureAwait(false);
         end = context.Options.StopAtEnd ? knownEnd ?? EndOf(offsets) : long.MaxValue;
@@ -174,7 +174,7 @@ internal sealed partial class PartitionReader
             StartKind.Time => offsets.ForTime ?? EndOf(offsets),
             _ => start.Value,
         };
-        epochs = start.Kind is StartKind.Latest or StartKind.Time ? ConsumedEpochs.At(position, offsets, lastEpoch) : epochs;
+        epochs = start.Kind is StartKind.Latest or StartKind.Time ? ConsumedEpochs.At(position, ends) : epochs;
         context.Progress(Partition).Started(position, epochs, end, offsets);
     }
 

@@ -28,6 +28,19 @@ internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes part
             response.LastEpoch = offsets.LastEpoch.Value;
         }
 
+        if (offsets.LastStable < offsets.HighWatermark)
+        {
+            FetchRequest newest = new(partition, new Offset(offsets.HighWatermark.Value - 1), 1, TimeSpan.Zero)
+            {
+                MayReadUncommitted = true,
+            };
+            using FetchResult read = await partitions.FetchAsync(newest, cancellationToken);
+            if (read is { IsOk: true, LastEpoch.Value: >= 0 })
+            {
+                response.HighWatermarkEpoch = read.LastEpoch.Value;
+            }
+        }
+
         if (request.HasTimeMs)
         {
             Offset found = (await partitions.OffsetForTimeAsync(partition, new UnixMillis(request.TimeMs), cancellationToken)).OrThrowRpc(

@@ -130,10 +130,12 @@ public sealed class TruncationTests
     [InlineData("latest")]
     [InlineData("time")]
     [InlineData("reset")]
+    [InlineData("uncommitted")]
     public async Task E7_a_truncation_between_the_lookup_of_the_end_and_the_subscription_is_reported(string start)
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition stored = Stored(fixture, (1, "a"), (1, "b"));
+        stored.OpenTransactionAt = start == "uncommitted" ? 1 : null;
         fixture.Server.OnCall = method =>
         {
             if (method == "Subscribe" && fixture.Server.SubscribeRequests.LastOrDefault()?.Offset == 2 && stored.End.Value == 2)
@@ -148,9 +150,10 @@ public sealed class TruncationTests
             {
                 Topic = "t",
                 OnOutOfRange = OffsetResetPolicy.Latest,
+                Isolation = start == "uncommitted" ? Isolation.Uncommitted : Isolation.Committed,
                 Start = start switch
                 {
-                    "latest" => StartPosition.Latest,
+                    "latest" or "uncommitted" => StartPosition.Latest,
                     "time" => StartPosition.AtTime(DateTimeOffset.UnixEpoch.AddDays(1)),
                     _ => StartPosition.AtOffset(100),
                 },

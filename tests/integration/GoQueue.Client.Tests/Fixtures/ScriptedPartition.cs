@@ -183,6 +183,8 @@ internal sealed class ScriptedPartition
         }
     }
 
+    public long? OpenTransactionAt { get; set; }
+
     public long? OffsetForTime(long millis)
     {
         lock (gate)

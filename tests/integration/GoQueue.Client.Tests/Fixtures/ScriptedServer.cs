@@ -280,6 +280,10 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
                 if (partition.EndOf(int.MaxValue) is { Epoch: >= 0 } newest)
                 {
                     offsets.LastEpoch = newest.Epoch;
+                    if (partition.OpenTransactionAt is { } stable)
+                    {
+                        (offsets.LastStableOffset, offsets.HighWatermarkEpoch) = (stable, newest.Epoch);
+                    }
                 }
 
                 if (asked.HasTimeMs && partition.OffsetForTime(asked.TimeMs) is { } at)

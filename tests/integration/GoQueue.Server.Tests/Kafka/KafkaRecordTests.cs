@@ -6,6 +6,7 @@ using GoQueue.Kafka.Records;
 using GoQueue.Kafka.Topics;
 using GoQueue.Kafka.Transactions;
 using GoQueue.Server.Tests.Fixtures;
+using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Tests.Kafka;
 
@@ -27,6 +28,23 @@ public sealed class KafkaRecordTests : IAsyncLifetime
     {
         client.Dispose();
         await node.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task GetOffsets_has_the_epoch_of_the_high_watermark_during_a_transaction()
+    {
+        long producer = (await InitAsync()).Producer;
+        await AddPartitionAsync(producer);
+        await ProduceAsync(Batch([1, 2], producer));
+        using Grpc.GrpcWireClient grpc = new(new Uri($"http://{node.Host.Addresses.Grpc}"));
+
+        V1.GetOffsetsRequest request = new() { Topic = "orders" };
+        V1.GetOffsetsResponse open = await grpc.UnaryAsync<V1.GetOffsetsResponse>("GetOffsets", request);
+        await EndAsync(producer, isCommit: true);
+        V1.GetOffsetsResponse ended = await grpc.UnaryAsync<V1.GetOffsetsResponse>("GetOffsets", request);
+
+        Assert.Equal((2, 0, true), (open.HighWatermark, open.LastStableOffset, open.HasHighWatermarkEpoch));
+        Assert.Equal(ended.LastEpoch, open.HighWatermarkEpoch);
     }
 
     [Fact]
