@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using GoQueue.Broker.Operations;
 using Fetch = GoQueue.Broker.Operations.FetchRequest;
 
@@ -9,13 +10,14 @@ namespace GoQueue.Kafka.Records;
 /// </summary>
 internal sealed class ReadAhead(Func<Fetch, CancellationToken, ValueTask<FetchResult>> fetch, TimeProvider time)
 {
-    /// <summary>The maximum total size requested by prefetches. An idle connection can retain this much memory.</summary>
+    /// <summary>The maximum total size requested by prefetches.</summary>
     public const int MaxBytes = 8 << 20;
 
     /// <summary>Older prefetches are read again, because their start and end offsets are stale.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<Fetch, Task<FetchResult>> reads = [];
+    private readonly ConcurrentDictionary<Fetch, Task<FetchResult>> reads = new(concurrencyLevel: 1, capacity: 1);
+    private ITimer? expiry;
     private long began;
 
     /// <summary>The state records that earlier fetches have read beyond the consumer's positions.</summary>
@@ -24,7 +26,7 @@ internal sealed class ReadAhead(Func<Fetch, CancellationToken, ValueTask<FetchRe
     /// <summary>Returns the matching prefetched result, or starts a new read.</summary>
     public async ValueTask<FetchResult> FetchAsync(Fetch request, CancellationToken cancellationToken)
     {
-        if (time.GetElapsedTime(began) < MaxAge && reads.Remove(request, out Task<FetchResult>? begun))
+        if (time.GetElapsedTime(began) < MaxAge && reads.TryRemove(request, out Task<FetchResult>? begun))
         {
             FetchResult read = await begun;
             if (read.IsOk)
@@ -50,7 +52,14 @@ internal sealed class ReadAhead(Func<Fetch, CancellationToken, ValueTask<FetchRe
         long room = MaxBytes;
         foreach (Fetch request in next.Distinct().TakeWhile(request => (room -= request.MaxBytes) >= 0))
         {
-            reads.Add(request, ReadAsync(request));
+            reads[request] = ReadAsync(request);
+        }
+
+        if (!reads.IsEmpty)
+        {
+            // A paused consumer would otherwise keep the buffers until it disconnects.
+            expiry?.Dispose();
+            expiry = time.CreateTimer(static self => _ = ((ReadAhead)self!).DropAsync().AsTask(), this, MaxAge, Timeout.InfiniteTimeSpan);
         }
 
         async Task<FetchResult> ReadAsync(Fetch request)
@@ -62,15 +71,18 @@ internal sealed class ReadAhead(Func<Fetch, CancellationToken, ValueTask<FetchRe
 
     public async ValueTask DropAsync()
     {
-        foreach (Task<FetchResult> read in reads.Values)
+        foreach (Fetch request in reads.Keys)
         {
+            if (!reads.TryRemove(request, out Task<FetchResult>? read))
+            {
+                continue;
+            }
+
             await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // the result and any failure are irrelevant
             if (read.IsCompletedSuccessfully)
             {
                 (await read).Dispose();
             }
         }
-
-        reads.Clear();
     }
 }

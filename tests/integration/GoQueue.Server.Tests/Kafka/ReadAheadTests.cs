@@ -1,7 +1,7 @@
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Kafka.Records;
-using GoQueue.Server.Tests.Fixtures;
+using GoQueue.Testing;
 using Fetch = GoQueue.Broker.Operations.FetchRequest;
 
 namespace GoQueue.Server.Tests.Kafka;
@@ -9,7 +9,7 @@ namespace GoQueue.Server.Tests.Kafka;
 public sealed class ReadAheadTests
 {
     private readonly Reads broker = new();
-    private readonly StoppedTime time = new();
+    private readonly TestClock time = new();
     private readonly ReadAhead ahead;
 
     public ReadAheadTests()
@@ -18,11 +18,20 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
+    public async Task The_prefetch_of_a_paused_consumer_is_released()
+    {
+        await ahead.BeginAsync([From(5)], Task.CompletedTask);
+        time.Advance(ReadAhead.MaxAge);
+
+        Assert.False(Assert.Single(broker.Results).Slices[0].Buffer.TryRetain());
+    }
+
+    [Fact]
     public async Task Nothing_is_read_before_the_answer_has_left()
     {
         int begun = 0;
         TaskCompletionSource left = new();
-        ReadAhead waiting = new((_, _) => throw new IOException($"read {++begun}"), TimeProvider.System);
+        ReadAhead waiting = new((_, _) => throw new IOException($"read {++begun}"), time);
 
         await waiting.BeginAsync([From(5)], left.Task);
         Assert.Equal(0, begun);
@@ -48,7 +57,7 @@ public sealed class ReadAheadTests
     public async Task An_old_read_and_a_refused_one_are_made_again()
     {
         await ahead.BeginAsync([From(5)], Task.CompletedTask);
-        time.Pass(ReadAhead.MaxAge);
+        time.Advance(ReadAhead.MaxAge);
         Assert.NotSame(broker.Results[0], await ahead.FetchAsync(From(5), default));
 
         broker.Refusal = new Error(ErrorCode.Overloaded, "not now");
