@@ -38,7 +38,7 @@ internal sealed partial class DotNextCore
         Role == RaftRole.Leader && id != Self && Configuration.IsMember(id) ? Progress(id) : null;
 
     public bool IsCaughtUp(MemberProgress peer) =>
-        peer.IsCounted && peer.Match + options.PromoteLagEntries >= Log.LastIndex && now - peer.LastContact < options.ElectionTimeoutMax;
+        peer.IsCounted && peer.Match + options.PromoteLagEntries >= Log.LastIndex && now - peer.LastContact < Timeouts.Max;
 
     public Error? Check(MembershipChange change)
     {
@@ -216,7 +216,7 @@ internal sealed partial class DotNextCore
         EnterStandby();
     }
 
-    private TimeSpan StandbyDuration => options.ElectionTimeoutMax * 3;
+    private TimeSpan StandbyDuration => Timeouts.Max * 3;
 
     private void EnterStandby()
     {

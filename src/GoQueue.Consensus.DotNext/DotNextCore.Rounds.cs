@@ -17,7 +17,7 @@ internal sealed partial class DotNextCore
     private Task running = Task.CompletedTask;
     private long startedRound;
 
-    /// <summary>Until then only an <see cref="EarlyElection"/> can replace this leader. A sole voter's lease never expires.</summary>
+    /// <summary>Until then this leader acts as the controller. A sole voter's lease never expires.</summary>
     public TimeSpan LeaseUntil
     {
         get =>
@@ -29,7 +29,7 @@ internal sealed partial class DotNextCore
 
     public void Begin()
     {
-        streams.ResponseTimeout = () => IsElected() ? System.Threading.Timeout.InfiniteTimeSpan : DotNextSetup.VoteTimeout(options);
+        streams.ResponseTimeout = () => IsElected() ? Timeouts.Max * 2 : DotNextSetup.LowerTimeout(Timeouts) * 0.9;
         streams.IsStalled = IsStalled;
         RaftCluster.CustomTransportConfiguration configuration = DotNextSetup.Configure(Self, streams, options, environment, mayVote);
         lock (gate)
@@ -43,7 +43,9 @@ internal sealed partial class DotNextCore
         cluster.LeaderChanged += (_, _) => RequestRound(); // A new leader may act only after its first round.
         ServeFollowers();
         Task following = Task.WhenAll(FollowAsync(), demotion.RunAsync(environment, MembersToAskAboutDemotion, ended.Token));
-        running = Task.WhenAll(RunAsync(cluster), following, new EarlyElection(cluster, options, environment).RunAsync(ended.Token));
+        ElectionTimer timer = new(cluster);
+        Task early = new EarlyElection(cluster, timer, options, environment).RunAsync(ended.Token);
+        running = Task.WhenAll(RunAsync(cluster), following, early, timer.FollowAsync(Timeouts, environment.Time, ended.Token));
     }
 
     public void Abstain(bool abstains)
@@ -122,7 +124,7 @@ internal sealed partial class DotNextCore
 
         long at = environment.Time.GetTimestamp();
         using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(ended.Token);
-        timeout.CancelAfter(options.ElectionTimeoutMax);
+        timeout.CancelAfter(Timeouts.Max * 2);
         try
         {
             await raft.ApplyReadBarrierAsync(ReadBarrierType.Strong, timeout.Token);
@@ -136,10 +138,7 @@ internal sealed partial class DotNextCore
         Post(() => Confirm(term, round, at));
     }
 
-    /// <summary>
-    /// Extends the lease and completes pending reads after a successful round. Each member of the majority withholds its vote for the
-    /// minimum election timeout after its last contact with the leader, which was after the round began.
-    /// </summary>
+    /// <summary>Extends the lease and completes pending reads after a successful round.</summary>
     private void Confirm(long term, long round, long began)
     {
         if (leadingTerm != term || hard.Term != term)
@@ -147,7 +146,7 @@ internal sealed partial class DotNextCore
             return;
         }
 
-        LeaseUntil = now - environment.Time.GetElapsedTime(began) + options.LeaseDuration;
+        LeaseUntil = now - environment.Time.GetElapsedTime(began) + Timeouts.Lease;
         if (!HasCommittedInTerm)
         {
             return;

@@ -63,10 +63,12 @@ internal sealed partial class DotNextCore : IRaftEngine
         written = durable;
         commit = Math.Max(start.Snapshot?.Index ?? 0, Math.Min(start.Commit, durable));
         announcedApply = start.Snapshot?.Index ?? 0;
-        streams = new PeerStreams(environment.Peers, Self, environment.Logger);
+        streams = new PeerStreams(environment, Self, new ElectionTimeouts(options, new Random(environment.Seed)));
     }
 
     public MemberId Self { get; }
+
+    public ElectionTimeouts Timeouts => streams.Timeouts;
 
     public RaftRole Role { get; private set; }
 

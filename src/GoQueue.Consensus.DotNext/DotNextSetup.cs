@@ -8,12 +8,6 @@ namespace GoQueue.Consensus.DotNext;
 /// <summary>Builds DotNext's configuration.</summary>
 internal static class DotNextSetup
 {
-    /// <summary>
-    /// A candidate waits for every response, so its requests must fail within the election timeout. A leader steps down after a single
-    /// round without a majority, so its requests must outlast a stall of a busy machine.
-    /// </summary>
-    public static TimeSpan VoteTimeout(RaftOptions options) => LowerTimeout(options) * 0.9;
-
     public static RaftCluster.CustomTransportConfiguration Configure(
         MemberId self,
         PeerStreams streams,
@@ -24,9 +18,9 @@ internal static class DotNextSetup
         new(MemberNames.EndPointOf(self), streams, streams)
         {
             ConfigurationStorage = null!, // In memory only: the log stores the membership.
-            LowerElectionTimeout = (int)LowerTimeout(options).TotalMilliseconds,
+            LowerElectionTimeout = (int)LowerTimeout(streams.Timeouts).TotalMilliseconds,
             UpperElectionTimeout = (int)options.ElectionTimeoutMax.TotalMilliseconds,
-            RequestTimeout = options.ElectionTimeoutMax * 2,
+            RequestTimeout = options.ElectionTimeoutMax * 2 * ElectionTimeouts.MaxFactor, // PeerStreams applies the current timeout.
             ColdStart = false,
             Standby = !mayVote,
             IsLeaderLeaseEnabled = true,
@@ -50,7 +44,7 @@ internal static class DotNextSetup
     /// A member withholds its vote until its own timeout expires, so the latest timeout matters, not the earliest. The timeouts are drawn
     /// from the upper half of the usual range.
     /// </summary>
-    private static TimeSpan LowerTimeout(RaftOptions options) => (options.ElectionTimeoutMin + options.ElectionTimeoutMax) / 2;
+    public static TimeSpan LowerTimeout(ElectionTimeouts timeouts) => (timeouts.Min + timeouts.Max) / 2;
 
     /// <summary>Replaces the stored voters with those of the configuration entry at <paramref name="index"/>.</summary>
     public static async Task ReplaceVotersAsync(

@@ -15,9 +15,8 @@ namespace GoQueue.Consensus.DotNext;
 /// A voter also campaigns after it has rejected a candidate. DotNext restarts the voter's timer at each vote request, so a candidate that
 /// passes the pre-vote but cannot win would otherwise keep the voter from ever campaigning.
 /// </remarks>
-internal sealed class EarlyElection(RaftCluster cluster, RaftOptions options, RaftEnvironment environment)
+internal sealed class EarlyElection(RaftCluster cluster, ElectionTimer timer, RaftOptions options, RaftEnvironment environment)
 {
-    private readonly ElectionTimer timer = new(cluster);
     private readonly ConcurrentDictionary<string, bool> isRefusing = new(StringComparer.Ordinal);
     private readonly AsyncAutoResetEvent woken = new(initialState: false);
     private volatile RaftClusterMember? lastLeader;

@@ -5,16 +5,20 @@ using DotNext.Net.Cluster.Consensus.Raft;
 namespace GoQueue.Consensus.DotNext;
 
 /// <summary>
-/// Shortens the two waits that precede a DotNext election. DotNext has no API for either, so this class uses private members. They affect
+/// Changes the two waits that precede a DotNext election. DotNext has no API for either, so this class uses private members. They affect
 /// only when an election starts, never which member may win it. <c>EarlyElectionTests</c> fail if a DotNext upgrade changes the members.
 /// </summary>
 internal sealed class ElectionTimer(RaftCluster cluster)
 {
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
 
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+
     private readonly FieldInfo lastLeaderContact = Field("lastUpdated");
     private readonly FieldInfo timeoutMillis = Field("electionTimeout");
+    private readonly FieldInfo timeoutRange = Field("electionTimeoutProvider");
     private readonly FieldInfo state = Field("state");
+    private readonly SemaphoreSlim changing = new(1, 1); // guards timeoutMillis
 
     /// <summary>False for a candidate and for a leader.</summary>
     public bool IsFollower => IsExpired is not null || cluster.Standby;
@@ -38,6 +42,7 @@ internal sealed class ElectionTimer(RaftCluster cluster)
             return;
         }
 
+        await changing.WaitAsync(cancellationToken);
         object? normal = timeoutMillis.GetValue(cluster);
         timeoutMillis.SetValue(cluster, 1);
         try
@@ -47,7 +52,57 @@ internal sealed class ElectionTimer(RaftCluster cluster)
         finally
         {
             timeoutMillis.SetValue(cluster, normal);
+            changing.Release();
         }
+    }
+
+    /// <summary>Applies the adaptive timeouts until cancelled.</summary>
+    public async Task FollowAsync(ElectionTimeouts timeouts, TimeProvider time, CancellationToken cancellationToken)
+    {
+        using PeriodicTimer ticks = new(Tick, time);
+        bool hasGrown = false;
+        try
+        {
+            while (await ticks.WaitForNextTickAsync(cancellationToken))
+            {
+                timeouts.Advance(cluster.AuditTrail.Term, time.GetElapsedTime(0));
+                hasGrown |= timeouts.Factor > 1;
+                if (!hasGrown)
+                {
+                    continue;
+                }
+
+                await ApplyAsync(timeouts, cancellationToken);
+
+                // A running timer keeps the timeout with which it started, although that may have shrunk since.
+                if (
+                    cluster.Leader is { IsRemote: true }
+                    && lastLeaderContact.GetValue(cluster) is Timestamp { IsEmpty: false } contact
+                    && contact.Elapsed > timeouts.Max
+                )
+                {
+                    await ExpireAsync(cancellationToken);
+                }
+            }
+        }
+        catch (Exception) when (cancellationToken.IsCancellationRequested)
+        {
+            // Closing.
+        }
+    }
+
+    /// <summary>The lower end of the range stays, because DotNext reads both ends without a lock and derives its heartbeats from it.</summary>
+    private async Task ApplyAsync(ElectionTimeouts timeouts, CancellationToken cancellationToken)
+    {
+        await changing.WaitAsync(cancellationToken);
+        (TimeSpan lower, TimeSpan upper) = (DotNextSetup.LowerTimeout(timeouts), timeouts.Max);
+        timeoutRange.SetValue(cluster, (ElectionTimeout)timeoutRange.GetValue(cluster)! with { UpperValue = (int)upper.TotalMilliseconds });
+        if (cluster.ElectionTimeout < lower || cluster.ElectionTimeout > upper)
+        {
+            timeoutMillis.SetValue(cluster, (int)timeouts.Draw(lower, upper).TotalMilliseconds);
+        }
+
+        changing.Release();
     }
 
     private static FieldInfo Field(string name) =>

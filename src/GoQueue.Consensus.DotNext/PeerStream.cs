@@ -44,7 +44,7 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
         responseOverdue.Token.Register(Abort);
     }
 
-    /// <summary>The timeout for one chunk. It exceeds DotNext's own request timeout, which closes the stream.</summary>
+    /// <summary>The timeout for one chunk. The response timeout normally closes the stream earlier.</summary>
     public static TimeSpan PieceTimeout { get; } = TimeSpan.FromSeconds(10);
 
     public MemberId Peer { get; }
@@ -140,7 +140,7 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
                     responseOverdue.CancelAfter(owner.ResponseTimeout());
                 }
 
-                if (await owner.SendAsync(this, flags, bytes, closed.Token) is not null)
+                if (await owner.SendAsync(this, flags, bytes) is not null)
                 {
                     break; // DotNext will reconnect.
                 }
@@ -160,7 +160,7 @@ internal sealed class PeerStream : ConnectionContext, IDuplexPipe
         {
             try
             {
-                await owner.SendAsync(this, PieceFlags.Last, SharedBuffer.Rent(PeerStreams.HeaderSize), CancellationToken.None);
+                await owner.SendAsync(this, PieceFlags.Last, SharedBuffer.Rent(PeerStreams.HeaderSize));
             }
             catch (Exception)
             {

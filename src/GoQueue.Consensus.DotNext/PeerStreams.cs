@@ -6,7 +6,6 @@ using GoQueue.Consensus.Core;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Consensus.DotNext;
 
@@ -14,7 +13,7 @@ namespace GoQueue.Consensus.DotNext;
 /// Tunnels DotNext's connections through the peer port. Each chunk of a stream is an authenticated peer call, so the port's TLS, cluster id
 /// and incarnation checks apply. A chunk is acknowledged when the reader accepts it, which bounds the data in flight.
 /// </summary>
-internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger logger)
+internal sealed class PeerStreams(RaftEnvironment environment, MemberId self, ElectionTimeouts timeouts)
     : IConnectionListenerFactory,
         IConnectionFactory,
         IConnectionListener
@@ -31,6 +30,7 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
 
     private const int MaxAccepted = 256;
 
+    private readonly IPeerTransport? peers = environment.Peers;
     private readonly ConcurrentDictionary<(MemberId Peer, long Number, bool IsOurs), PeerStream> open = new();
     private readonly Channel<ConnectionContext> accepted = Channel.CreateBounded<ConnectionContext>(MaxAccepted);
 
@@ -40,7 +40,13 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
 
     public EndPoint EndPoint => MemberNames.EndPointOf(self);
 
-    /// <summary>Returns how long a request that is sent now may wait for a response. DotNext's own timeout also applies.</summary>
+    /// <summary>Receives the round-trip time of each small chunk.</summary>
+    public ElectionTimeouts Timeouts => timeouts;
+
+    /// <summary>
+    /// Returns how long a request that is sent now may wait for a response. A candidate waits for every response, so its requests must fail
+    /// within the election timeout. A leader steps down after one round without a majority, so its requests must outlast a short stall.
+    /// </summary>
     public Func<TimeSpan> ResponseTimeout { get; set; } = static () => Timeout.InfiniteTimeSpan;
 
     /// <summary>
@@ -84,8 +90,8 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
         }
     }
 
-    /// <summary>Sends a chunk. Returns null if it was delivered, or else the error.</summary>
-    public async ValueTask<Error?> SendAsync(PeerStream stream, PieceFlags flags, SharedBuffer piece, CancellationToken cancellationToken)
+    /// <summary>Sends a chunk. Returns null if it was delivered. It is not cancellable, because a late response must be measured.</summary>
+    public async ValueTask<Error?> SendAsync(PeerStream stream, PieceFlags flags, SharedBuffer piece)
     {
         Span<byte> header = piece.Span;
         header[0] = Version;
@@ -93,17 +99,23 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
         stream.Peer.Incarnation.TryWriteBytes(header[2..], bigEndian: true, out _);
         BinaryPrimitives.WriteInt64BigEndian(header[18..], stream.Number);
         PeerChannel channel = piece.Length <= PeerStream.SmallPiece ? PeerChannel.Control : PeerChannel.Bulk;
+        long sentAt = environment.Time.GetTimestamp();
         Result<SharedBuffer> response = await peers!.CallAsync(
             stream.Peer.Node,
             PeerMessageKind.RaftStream,
             channel,
             piece,
             PeerStream.PieceTimeout,
-            cancellationToken
+            CancellationToken.None
         );
         if (!response.TryGet(out SharedBuffer? reply, out Error error))
         {
             return error;
+        }
+
+        if (channel == PeerChannel.Control)
+        {
+            timeouts.RecordRoundTrip(environment.Time.GetElapsedTime(sentAt));
         }
 
         reply.Release();
@@ -132,7 +144,7 @@ internal sealed class PeerStreams(IPeerTransport? peers, MemberId self, ILogger 
         {
             if (loggedVersionMismatches.Count < MaxAccepted && loggedVersionMismatches.TryAdd((message.From, theirs), true))
             {
-                QuorumLog.OtherProtocol(logger, message.From, theirs, Version);
+                QuorumLog.OtherProtocol(environment.Logger, message.From, theirs, Version);
             }
 
             return new Error(

@@ -12,6 +12,7 @@ public sealed partial class RaftMetadataLog
     public QuorumStatus Status =>
         QuorumView.StatusOf(status.Newest, Now()) with
         {
+            RoundTrip = core.Timeouts.RoundTrip,
             HasLostVote = hasLostVote,
             RunningTurn = Volatile.Read(ref runningTurn),
             HasFailed = Volatile.Read(ref isFailed),

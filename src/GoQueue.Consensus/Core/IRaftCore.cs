@@ -33,8 +33,10 @@ internal interface IRaftCore
 
     bool HasCommittedInTerm { get; }
 
-    /// <summary>The end of the leader lease. As far as the protocol can guarantee, no other member leads before this time.</summary>
+    /// <summary>The end of the leader lease. Until then the leader acts as the controller.</summary>
     TimeSpan LeaseUntil { get; }
+
+    ElectionTimeouts Timeouts { get; }
 
     /// <summary>The target of the leadership transfer in progress; null if there is none.</summary>
     MemberId? TransferTarget { get; }

@@ -38,15 +38,11 @@ internal sealed partial class RaftCore
 
     private bool HasLostLeader => lostLeader is { } lost && lost.Term == Term;
 
-    private TimeSpan ElectionTimeout() => Draw(options.ElectionTimeoutMin, options.ElectionTimeoutMax);
-
-    private TimeSpan Draw(TimeSpan from, TimeSpan to) => from + ((to - from) * random.NextDouble());
-
     private void OnElectionTimeout()
     {
         if (!MayCampaign)
         {
-            electionDeadline = now + ElectionTimeout();
+            electionDeadline = now + Timeouts.Draw();
             if (Role != RaftRole.Follower || (Leader is not null && !HasLiveLeader))
             {
                 BecomeFollower(Term, null);
@@ -64,7 +60,7 @@ internal sealed partial class RaftCore
         Leader = null;
         votes.Clear();
         votes[Self] = true;
-        electionDeadline = now + (IsQuick() ? Draw(options.LinkLossDelay, options.LinkLossDelay * 3) : ElectionTimeout());
+        electionDeadline = now + (IsQuick() ? Timeouts.Draw(options.LinkLossDelay, options.LinkLossDelay * 3) : Timeouts.Draw());
         if (Configuration.IsSoleVoter(Self))
         {
             StartElection(isTransfer: false);
@@ -92,7 +88,7 @@ internal sealed partial class RaftCore
 
         votes.Clear();
         votes[Self] = true;
-        electionDeadline = now + (isQuick ? Draw(options.LinkLossDelay * 3, options.ElectionTimeoutMin) : ElectionTimeout());
+        electionDeadline = now + (isQuick ? Timeouts.Draw(options.LinkLossDelay * 3, Timeouts.Min) : Timeouts.Draw());
         if (Configuration.IsSoleVoter(Self))
         {
             BecomeLeader();
@@ -166,7 +162,7 @@ internal sealed partial class RaftCore
         if (isGranted)
         {
             hard = hard with { Vote = from };
-            electionDeadline = now + ElectionTimeout();
+            electionDeadline = now + Timeouts.Draw();
         }
 
         Send(from, new RaftMessage.VoteReply(Term, isGranted));
@@ -199,7 +195,7 @@ internal sealed partial class RaftCore
 
     /// <summary>True if a known leader made contact within the minimum election timeout and its connection has not broken since.</summary>
     private bool HasLiveLeader =>
-        Role == RaftRole.Leader || (Leader is not null && !HasLostLeader && now - lastLeaderContact < options.ElectionTimeoutMin);
+        Role == RaftRole.Leader || (Leader is not null && !HasLostLeader && now - lastLeaderContact < Timeouts.Min);
 
     private void OnLinkLost(MemberId peer)
     {
@@ -210,7 +206,7 @@ internal sealed partial class RaftCore
 
         lostLeader = (peer, Term);
         quickTries = 0;
-        TimeSpan soon = now + (options.LinkLossDelay * random.NextDouble());
+        TimeSpan soon = now + Timeouts.Draw(TimeSpan.Zero, options.LinkLossDelay);
         electionDeadline = soon < electionDeadline ? soon : electionDeadline;
     }
 
@@ -241,7 +237,7 @@ internal sealed partial class RaftCore
 
         lostLeader = null;
         lastLeaderContact = now;
-        electionDeadline = now + ElectionTimeout();
+        electionDeadline = now + Timeouts.Draw();
     }
 
     private void BecomeFollower(long term, MemberId? leader)
@@ -254,7 +250,7 @@ internal sealed partial class RaftCore
         if (Role == RaftRole.Leader)
         {
             StopLeading();
-            electionDeadline = now + ElectionTimeout();
+            electionDeadline = now + Timeouts.Draw();
         }
 
         if (leader is not null)

@@ -13,7 +13,7 @@ internal sealed partial class RaftCore
     private long termStart;
 
     /// <summary>The time without an acknowledgement after which in-flight entries are considered lost.</summary>
-    private TimeSpan ResendAfter => options.HeartbeatInterval * 4;
+    private TimeSpan ResendAfter => options.HeartbeatInterval * 4 * Timeouts.Factor;
 
     /// <summary>The configuration used to commit entries: the latest one, as soon as it is in the log (Raft paper, section 6).</summary>
     private RaftConfiguration Counting => Has(RaftFaults.CountByDecidedMembers) ? ConfigurationAt(Commit) : Configuration;
@@ -21,7 +21,7 @@ internal sealed partial class RaftCore
     private TimeSpan LeaderDeadline =>
         // No peer needs heartbeats, and wake-ups are most of an idle node's work.
         peers.Count == 0
-            ? heartbeatDue + options.ElectionTimeoutMax
+            ? heartbeatDue + Timeouts.Max
         : transfer is { } handOver && handOver.Until < heartbeatDue ? handOver.Until
         : heartbeatDue;
 
@@ -44,7 +44,7 @@ internal sealed partial class RaftCore
 
     /// <summary>Returns true if the member is alive and its lag is small enough for it to vote without delaying commits.</summary>
     public bool IsCaughtUp(MemberProgress peer) =>
-        peer.IsCounted && peer.Match + options.PromoteLagEntries >= Log.LastIndex && now - peer.LastContact < options.ElectionTimeoutMax;
+        peer.IsCounted && peer.Match + options.PromoteLagEntries >= Log.LastIndex && now - peer.LastContact < Timeouts.Max;
 
     private void BecomeLeader()
     {
@@ -144,7 +144,7 @@ internal sealed partial class RaftCore
         int heard = Configuration.IsVoter(Self) ? 1 : 0;
         foreach (MemberProgress peer in peers)
         {
-            heard += peer.IsVoter && now - peer.LastContact < options.ElectionTimeoutMax ? 1 : 0;
+            heard += peer.IsVoter && now - peer.LastContact < Timeouts.Max ? 1 : 0;
         }
 
         return heard >= Configuration.Majority;
@@ -402,7 +402,7 @@ internal sealed partial class RaftCore
         }
 
         BecomeFollower(Term, null);
-        electionDeadline = now + (options.ElectionTimeoutMax * 2);
+        electionDeadline = now + (Timeouts.Max * 2);
         Invariant.Check(from == Log.LastIndex + 1, "the failed entries are forgotten", Log.LastIndex + 1, from);
     }
 }

@@ -120,7 +120,7 @@ internal sealed partial class RaftCore
             return;
         }
 
-        transfer = new Transferring(target, now + options.ElectionTimeoutMax);
+        transfer = new Transferring(target, now + Timeouts.Max);
         HandOverWhenReady(heir);
         SendEntries(heir);
     }

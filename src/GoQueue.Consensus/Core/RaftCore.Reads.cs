@@ -18,8 +18,8 @@ internal sealed partial class RaftCore
     private bool isLeaseVoid;
 
     /// <summary>
-    /// The end of the leader lease, measured from the last heartbeat that a majority acknowledged. No other member leads before this time,
-    /// unless a connection broke (see <see cref="RaftOptions.LeaseReads"/>). A sole voter's lease never expires.
+    /// The end of the leader lease, measured from the last heartbeat that a majority acknowledged. It excludes another leader only
+    /// with <see cref="RaftOptions.LeaseReads"/>. A sole voter's lease never expires.
     /// </summary>
     public TimeSpan LeaseUntil =>
         Role != RaftRole.Leader ? TimeSpan.MinValue
@@ -92,7 +92,8 @@ internal sealed partial class RaftCore
         confirmedRound = confirmed;
         while (openRounds.TryPeek(out (long Round, TimeSpan SentAt) oldest) && oldest.Round <= confirmed)
         {
-            leaseUntil = isLeaseVoid ? TimeSpan.MinValue : oldest.SentAt + options.LeaseDuration;
+            Timeouts.RecordRoundTrip(now - oldest.SentAt);
+            leaseUntil = isLeaseVoid ? TimeSpan.MinValue : oldest.SentAt + Timeouts.Lease;
             openRounds.Dequeue();
         }
 

@@ -20,7 +20,6 @@ namespace GoQueue.Consensus.Core;
 internal sealed partial class RaftCore : IRaftCore
 {
     private readonly RaftOptions options;
-    private readonly Random random;
     private readonly bool mayVote;
     private readonly List<(long Index, RaftConfiguration Configuration)> configurations = [];
     private HardState hard;
@@ -34,7 +33,7 @@ internal sealed partial class RaftCore : IRaftCore
     public RaftCore(RaftStart start, RaftOptions options, Random random, TimeSpan now)
     {
         this.options = options;
-        this.random = random;
+        Timeouts = new ElectionTimeouts(options, random);
         this.now = now;
         Self = start.Self;
         hard = start.HardState;
@@ -60,10 +59,12 @@ internal sealed partial class RaftCore : IRaftCore
         Durable = Log.LastIndex;
         Commit = Math.Max(start.Snapshot?.Index ?? 0, Math.Min(start.Commit, Durable));
         announcedApply = start.Snapshot?.Index ?? 0;
-        electionDeadline = Configuration.IsSoleVoter(Self) ? now : now + ElectionTimeout();
+        electionDeadline = Configuration.IsSoleVoter(Self) ? now : now + Timeouts.Draw();
     }
 
     public MemberId Self { get; }
+
+    public ElectionTimeouts Timeouts { get; }
 
     public RaftRole Role { get; private set; }
 
@@ -98,6 +99,7 @@ internal sealed partial class RaftCore : IRaftCore
     {
         Invariant.Check(at >= now, "the clock of a member never falls", now.Ticks, at.Ticks);
         now = at;
+        Timeouts.Advance(Term, now);
         effects = into;
         int first = into.Count;
         switch (input)

@@ -12,10 +12,13 @@ public sealed record QuorumStatus
     public required NodeId? Leader { get; init; }
 
     /// <summary>
-    /// True if this node is the leader, has applied everything committed before its term, and held its lease when the status was read. No
-    /// other node led at that moment.
+    /// True if this node is the leader, has applied everything committed before its term, and held its lease when the status was read. A
+    /// successor may already exist, so every change must carry the version on which it is based.
     /// </summary>
     public required bool IsLeader { get; init; }
+
+    /// <summary>On the leader, the average round trip to the other voters.</summary>
+    public TimeSpan RoundTrip { get; init; }
 
     public required long Term { get; init; }
 

@@ -32,6 +32,15 @@ internal static class DiskOptionCatalog
             + "leads, and the cluster records an event. Set 3650d to leave that decision to an operator."
     );
 
+    public static readonly Option<TimeSpan> ElectionTimeout = OptionKinds.Duration(
+        "metadata.election-timeout",
+        "300ms",
+        "300ms",
+        "10s",
+        "The shortest time without a controller before a voter starts an election. It grows up to eightfold on a slow network and after "
+            + "repeated elections. The timeouts of heartbeats and peer connections are multiples of it. Use the same value on all nodes."
+    );
+
     public static readonly Option<TimeSpan> VoterRestartWait = OptionKinds.Duration(
         "metadata.restart-wait",
         "20s",

@@ -671,6 +671,7 @@ internal static class OptionCatalog
         LogLevel,
         ShutdownTimeout,
         Engine,
+        DiskOptionCatalog.ElectionTimeout,
         DiskOptionCatalog.VoterRestartWait,
         HoldFormatLevel,
         HttpMaxConnections,

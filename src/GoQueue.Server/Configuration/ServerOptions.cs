@@ -37,6 +37,8 @@ internal sealed record ServerOptions
 
     public ControllerOptions Controller { get; init; } = new();
 
+    public required TimeSpan ElectionTimeout { get; init; }
+
     public required BrokerThreads Threads { get; init; }
 
     public required LoggingOptions Logging { get; init; }
@@ -178,8 +180,10 @@ internal sealed record ServerOptions
                     ReassignmentBytesPerSecond = values.Get(OptionCatalog.ReassignmentRate),
                 },
             },
+            ElectionTimeout = values.Get(DiskOptionCatalog.ElectionTimeout),
             Controller = new ControllerOptions
             {
+                FenceAfter = values.Get(DiskOptionCatalog.ElectionTimeout) * 10,
                 PreferredLeaderInterval = values.Get(OptionCatalog.LeaderBalanceInterval),
                 RestartWait = values.Get(DiskOptionCatalog.ReplicaRestartWait),
                 UnconfirmedWait = values.Get(DiskOptionCatalog.VoterRestartWait),

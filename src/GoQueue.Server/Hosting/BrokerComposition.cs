@@ -203,6 +203,7 @@ internal static class BrokerComposition
             Incarnation = claim.Identity.Incarnation,
             Endpoints = NodeAddresses.Registered(options, services.GetRequiredService<BoundListeners>().Addresses, cluster.Self),
             Rack = options.Cluster.Rack,
+            HeartbeatTimeout = options.Controller.FenceAfter / 6,
         };
         registration = registration with { StopTimeout = Shorter(registration.StopTimeout, options.ShutdownTimeout / 2) };
         ClusterMember member = ClusterMember.Start(

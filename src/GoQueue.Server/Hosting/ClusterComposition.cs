@@ -40,7 +40,12 @@ internal sealed class ClusterComposition(
 
     private readonly TimeProvider time = services.GetRequiredService<TimeProvider>();
     private readonly ILoggerFactory logging = services.GetRequiredService<ILoggerFactory>();
-    private readonly RaftOptions raft = new() { RestartWait = options.Controller.UnconfirmedWait };
+    private readonly RaftOptions raft = new()
+    {
+        ElectionTimeoutMin = options.ElectionTimeout,
+        ElectionTimeoutMax = options.ElectionTimeout * 2,
+        RestartWait = options.Controller.UnconfirmedWait,
+    };
 
     /// <param name="closing">Receives the cleanup actions. The caller runs them in reverse order, even if this method fails.</param>
     public async Task<OpenedCluster> OpenAsync(Stack<Func<ValueTask>> closing, CancellationToken cancellationToken)
@@ -147,6 +152,7 @@ internal sealed class ClusterComposition(
             AdvertisedPort = NodeAddresses.Greeting(options)?.Port ?? 0,
             Tls = options.Tls.Peer,
             Gate = gate,
+            SilenceTimeout = options.Controller.FenceAfter / 3,
             HoldsLevel = options.Cluster.HoldsFormatLevel,
         };
 

@@ -559,6 +559,20 @@ public class ClusterTests
         return ids;
     }
 
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_quorum_with_a_round_trip_above_the_election_timeout_replaces_a_silent_leader()
+    {
+        await using TestCluster cluster = await StartAsync();
+        await cluster[1].Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(1));
+        TestNode first = await cluster.LeaderAsync();
+
+        cluster.Network.Delay = TimeSpan.FromMilliseconds(220);
+        first.Crash(CrashMode.KeepAll, isSeen: false);
+
+        await (await cluster.LeaderAsync()).Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(2));
+    }
+
     private static IReadOnlyList<QuorumMemberStatus> MembersAtLeader(TestCluster cluster) => cluster.LeaderOrNone?.Status.Members ?? [];
 
     private static void AssertAllEqual(TestCluster cluster)

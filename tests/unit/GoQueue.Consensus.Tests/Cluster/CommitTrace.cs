@@ -132,6 +132,8 @@ internal class TracedCore : IRaftCore
 
     public TimeSpan LeaseUntil => core.LeaseUntil;
 
+    public ElectionTimeouts Timeouts => core.Timeouts;
+
     public MemberId? TransferTarget => core.TransferTarget;
 
     public virtual Error? ProposalError => core.ProposalError;

@@ -3,13 +3,16 @@ using GoQueue.Core.Peers;
 
 namespace GoQueue.Consensus.Tests.Cluster;
 
-/// <summary>Joins transports in one process. Cuts drop messages silently; nothing is delayed.</summary>
+/// <summary>Joins transports in one process. Cuts drop messages silently.</summary>
 internal sealed class MemoryNetwork
 {
     private readonly Lock gate = new();
     private readonly Dictionary<NodeId, MemoryTransport> nodes = [];
     private readonly HashSet<(NodeId From, NodeId To)> cuts = [];
     private readonly HashSet<NodeId> silent = [];
+
+    /// <summary>The time that a message takes in one direction.</summary>
+    public TimeSpan Delay { get; set; }
 
     public MemoryTransport Join(NodeId node, Guid incarnation)
     {

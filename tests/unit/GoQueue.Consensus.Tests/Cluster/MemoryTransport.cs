@@ -8,7 +8,7 @@ namespace GoQueue.Consensus.Tests.Cluster;
 internal sealed class MemoryTransport : IPeerTransport
 {
     private readonly MemoryNetwork network;
-    private readonly Channel<Action> work = Channel.CreateUnbounded<Action>();
+    private readonly Channel<(Task Arrived, Action Action)> work = Channel.CreateUnbounded<(Task, Action)>();
     private readonly Dictionary<PeerMessageKind, Action<PeerMessage>> messages = [];
     private readonly Dictionary<PeerMessageKind, Func<PeerMessage, CancellationToken, ValueTask<Result<PeerReply>>>> calls = [];
     private readonly List<Action<PeerLinkChange>> observers = [];
@@ -92,7 +92,7 @@ internal sealed class MemoryTransport : IPeerTransport
 
     public void OnLinkChange(Action<PeerLinkChange> observer) => Post(() => observers.Add(observer));
 
-    public void Post(Action action) => work.Writer.TryWrite(action);
+    public void Post(Action action) => work.Writer.TryWrite((Task.Delay(network.Delay), action));
 
     /// <summary>In the pump.</summary>
     public void Tell(PeerLinkChange change) => observers.ForEach(observer => observer(change));
@@ -124,13 +124,15 @@ internal sealed class MemoryTransport : IPeerTransport
             return; // cut off meanwhile: the caller waits for its time-out
         }
 
+        await Task.Delay(network.Delay);
         reply.TrySetResult(answer.IsOk ? answer.Value.Head : answer.Error);
     }
 
     private async Task PumpAsync()
     {
-        await foreach (Action action in work.Reader.ReadAllAsync())
+        await foreach ((Task arrived, Action action) in work.Reader.ReadAllAsync())
         {
+            await arrived;
             action();
         }
     }

@@ -20,8 +20,8 @@ public sealed class PeerStreamTests
         MemoryNetwork network = new();
         MemberId from = MemberId.Of(TestCluster.MemberOf(1));
         MemberId to = MemberId.Of(TestCluster.MemberOf(2));
-        await using PeerStreams client = new(network.Join(from.Node, from.Incarnation), from, NullLogger.Instance);
-        await using PeerStreams server = new(network.Join(to.Node, to.Incarnation), to, NullLogger.Instance);
+        await using PeerStreams client = StreamsOf(network, from);
+        await using PeerStreams server = StreamsOf(network, to);
         await server.BindAsync(server.EndPoint);
         await using ConnectionContext unlimited = await client.ConnectAsync(server.EndPoint);
         await unlimited.Transport.Output.WriteAsync(new byte[1]);
@@ -61,5 +61,22 @@ public sealed class PeerStreamTests
         }
 
         await cluster[1].Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(1));
+    }
+
+    private static PeerStreams StreamsOf(MemoryNetwork network, MemberId member)
+    {
+        RaftEnvironment environment = new()
+        {
+            Node = member.Node,
+            Incarnation = member.Incarnation,
+            Loop = null!,
+            Background = null!,
+            Time = TimeProvider.System,
+            Peers = network.Join(member.Node, member.Incarnation),
+            Seed = 1,
+            Logger = NullLogger.Instance,
+            Meters = null,
+        };
+        return new PeerStreams(environment, member, new ElectionTimeouts(new RaftOptions(), new Random(1)));
     }
 }
