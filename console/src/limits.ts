@@ -3,6 +3,7 @@ const descriptions: Record<string, string> = {
   concurrency: 'the concurrency limit',
   keyRate: 'the key rate limit',
   keyConcurrency: 'the key concurrency limit',
+  memory: 'the memory for retries and other unsettled messages',
   keyBacklog: 'the limit on throttled keys and messages',
   coordinator: 'the unavailable coordinator',
 };

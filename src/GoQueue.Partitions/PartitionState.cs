@@ -86,6 +86,15 @@ public sealed class PartitionState
     public IEnumerable<(short Part, PendingSeals Entries)> Pending =>
         parts.Where(static part => part.Pending is not null).Select(static part => (part.Section, part.Pending!));
 
+    /// <inheritdoc cref="PendingSeals.UnsealedBytes"/>
+    public long UnsealedBytes => MessageIds.UnsealedBytes + Schedule.Entries.UnsealedBytes;
+
+    /// <inheritdoc cref="PendingSeals.UnwrittenBytes"/>
+    public long UnwrittenBytes => MessageIds.UnwrittenBytes + Schedule.Entries.UnwrittenBytes;
+
+    /// <inheritdoc cref="PendingSeals.SealCount"/>
+    public long SealCount => MessageIds.SealCount + Schedule.Entries.SealCount;
+
     /// <summary>Whether any sealed entries are not in a file yet. Checked after every batch.</summary>
     public bool HasUnwritten
     {
@@ -203,6 +212,19 @@ public sealed class PartitionState
     /// for an idle partition. The caller owns the buffer.
     /// </summary>
     public SharedBuffer? ProducerMarkDue(UnixMillis now, TimeSpan idle) => producers.MarkDue(now, idle);
+
+    public bool HasProducer(ProducerId id) => producers.Contains(id);
+
+    /// <summary>
+    /// Returns the record that moves the message ids or the delayed messages to a file, whichever use more memory. It needs format level 4,
+    /// and its own group. The caller owns the buffer.
+    /// </summary>
+    public SharedBuffer WriteSeal(UnixMillis now) =>
+        StateRecord.Write(
+            MessageIds.UnsealedBytes >= Schedule.Entries.UnsealedBytes ? StateRecordTypes.IdsSealed : StateRecordTypes.ScheduleSealed,
+            now,
+            [0]
+        );
 
     /// <summary>
     /// Returns the snapshot record that the leader of a compacted log must append, in its own group. It covers all parts except producers

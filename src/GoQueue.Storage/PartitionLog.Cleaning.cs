@@ -11,6 +11,8 @@ public sealed partial class PartitionLog
 {
     internal LogFolder Directory => directory;
 
+    public long ActiveIndexBytes => Active.Offsets.Count * 2L * SparseIndex.EntrySize;
+
     internal int IndexIntervalBytes => options.IndexIntervalBytes;
 
     internal int SegmentBytes => options.SegmentBytes;

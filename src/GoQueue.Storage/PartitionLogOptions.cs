@@ -15,8 +15,16 @@ public sealed record PartitionLogOptions
     /// <summary>Age of a segment's first batch, in milliseconds, after which a new segment is begun. Default 7 days, as Kafka's.</summary>
     public long SegmentMillis { get; init; } = 7L * 24 * 60 * 60 * 1000;
 
-    /// <summary>Bytes of batches per index entry. Default 4096, as Kafka's.</summary>
-    public int IndexIntervalBytes { get; init; } = 4096;
+    /// <summary>
+    /// Bytes of the log between index entries. Default 4 KiB, as in Kafka. It grows, up to 256 KiB, if the indexes of a full segment would
+    /// exceed this log's share of <see cref="MemoryBudget.Indexes"/>.
+    /// </summary>
+    public int IndexIntervalBytes
+    {
+        get =>
+            Math.Max(field, (int)Math.Min(256 << 10, SegmentBytes * 2L * Segments.SparseIndex.EntrySize / (Memory.Indexes.FairShare + 1)));
+        init;
+    } = 4096;
 
     /// <summary>Bytes of the newest batches kept in memory for tailing readers. Default 8 MiB; 0 turns the cache off.</summary>
     public long TailCacheBytes { get; init; } = 8 * 1024 * 1024;

@@ -37,6 +37,12 @@ internal static class BrokerGauges
     {
         metrics.Observe("goqueue.memory.budget", "By", "Memory budget of this node for buffers and caches.", () => memory.MaxBytes);
         metrics.Observe("goqueue.memory.buffers", "By", "Memory used by buffers, including caches.", () => memory.HeldBytes);
+        metrics.Observe(
+            "goqueue.memory.state",
+            "By",
+            "Memory used by message ids, delayed and unsettled messages, producers and indexes.",
+            () => memory.StateBytes
+        );
         metrics.Observe("goqueue.memory.caches", "By", "Memory used by evictable caches.", () => memory.CachedBytes);
     }
 

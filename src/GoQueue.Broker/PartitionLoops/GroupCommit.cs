@@ -69,6 +69,16 @@ internal sealed class GroupCommit(
         {
             MarkIds(taken[takenNext]);
             CommitGroup();
+            SealIfDue();
+        }
+    }
+
+    /// <summary>Makes all replicas move entries to a file if they exceed this partition's share of the memory.</summary>
+    public void SealIfDue()
+    {
+        if (loop.Memory.IsSealDue && loop.Status.Role == ReplicaRole.Leader && !loop.HasFailed)
+        {
+            CommitInternalBatches(fold.State.WriteSeal(UnixMillis.From(environment.Time)));
         }
     }
 
@@ -150,8 +160,8 @@ internal sealed class GroupCommit(
         }
     }
 
-    private Error? CheckDisk(PublishOperation operation) =>
-        operation.HasMessages ? disk.Admit(operation.Batch.Length, loop.Synchronized) : null;
+    private Error? CheckSpace(PublishOperation operation) =>
+        operation.HasMessages ? disk.Admit(operation.Batch.Length, loop.Synchronized) ?? loop.Memory.Admit(operation) : null;
 
     private void RejectTaken()
     {
@@ -253,7 +263,7 @@ internal sealed class GroupCommit(
         {
             case ProducerVerdict.Accept:
                 // Checked after the duplicate check: a stored batch stays here and needs no space.
-                if ((split.CheckRouting(operation.KnownPartitions) ?? CheckDisk(operation)) is { } rejection)
+                if ((split.CheckRouting(operation.KnownPartitions) ?? CheckSpace(operation)) is { } rejection)
                 {
                     Deduplicator.RejectUnlessDuplicate(operation, rejection);
                     return false;

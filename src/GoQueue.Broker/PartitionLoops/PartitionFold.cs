@@ -35,6 +35,9 @@ internal sealed class PartitionFold
     /// <summary>The number of state records that triggers a snapshot. A restart replays them at a few microseconds each.</summary>
     public const int MaxUnsavedRecords = 100_000;
 
+    /// <summary>The number of seals that triggers a snapshot. Their files can be merged or deleted only afterwards.</summary>
+    private const int MaxUnsavedSeals = 16;
+
     private readonly TopicPartition partition;
     private readonly PartitionLog partitionLog;
     private readonly ILogger logger;
@@ -42,6 +45,7 @@ internal sealed class PartitionFold
     private Offset savedAt;
     private int savedBytes; // size of the newest snapshot; set by the thread that writes it
     private long savedRecords;
+    private long savedSeals;
     private bool isAwaitingRebuild;
     private bool isSaveDue;
     private Offset activeSegment;
@@ -133,6 +137,7 @@ internal sealed class PartitionFold
         }
 
         Tier.Restored(at, State.Tier.Manifest);
+        savedSeals = State.SealCount;
         Replay(from);
         Tier.KeepStart(State.Tier.Manifest);
         // an empty log needs no snapshot
@@ -200,7 +205,7 @@ internal sealed class PartitionFold
     }
 
     /// <summary>Writes the pending files. Returns false if the disk is full, in which case no snapshot may be written.</summary>
-    private bool TryWritePending()
+    public bool TryWritePending()
     {
         KeepTaken();
         try
@@ -266,7 +271,11 @@ internal sealed class PartitionFold
     {
         unsavedRolls += partitionLog.ActiveSegmentStart == activeSegment ? 0 : 1;
         activeSegment = partitionLog.ActiveSegmentStart;
-        if (unsavedRolls <= (State.MessageIds.HoldsMany ? 1 : 0) && State.AppliedRecords - savedRecords < MaxUnsavedRecords)
+        if (
+            unsavedRolls <= (State.MessageIds.HoldsMany ? 1 : 0)
+            && State.AppliedRecords - savedRecords < MaxUnsavedRecords
+            && State.SealCount - savedSeals < MaxUnsavedSeals
+        )
         {
             return;
         }
@@ -388,6 +397,7 @@ internal sealed class PartitionFold
     {
         savedAt = partitionLog.EndOffset;
         savedRecords = State.AppliedRecords;
+        savedSeals = State.SealCount;
         Tier.Saved(savedAt, State.Tier.Manifest);
         files.Saved(savedAt, State, mayTidy: incomingAt.IsNone && keptIncomingAt.IsNone);
     }

@@ -22,10 +22,15 @@ internal sealed class PartitionHousekeeping(
         partitionLog.CheckLength(); // writes also check loop, but an idle partition has none
         fold.DropIncoming(loop.Status.HighWatermark);
         loop.Leased.Trim();
-        logStart.ApplyRetention(now);
-        fold.Tier.Evict(loop.Options, loop.Status, now);
-        MarkProducers(now);
-        ForgetIds(now);
+        logStart.ApplyRetention(now, mayExpire);
+        if (mayExpire)
+        {
+            fold.Tier.Evict(loop.Options, loop.Status, now);
+            MarkProducers(now);
+            ForgetIds(now);
+        }
+
+        commit.SealIfDue();
         if (
             loop.Status is { Role: ReplicaRole.Leader, KnowsStart: true }
             && fold.State.Transactions.ForgetDue(now, Offset.Max(loop.Status.LogStart, fold.Manifest.LocalFrom)) is { } forgotten
@@ -58,7 +63,7 @@ internal sealed class PartitionHousekeeping(
         (int before, (TimeSpan idle, int kept)) = (fold.State.ProducerCount, loop.Options.Producers);
         if (
             loop.Status.Role != ReplicaRole.Leader
-            || (before <= kept && !loop.HasGroups)
+            || (before <= kept && !loop.HasGroups && loop.Memory.AdmitsProducers)
             || fold.State.ProducerMarkDue(now, idle) is not { } mark
         )
         {

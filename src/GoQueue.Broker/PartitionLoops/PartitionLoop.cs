@@ -134,6 +134,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         follower = new FollowerWriter(this, partitionLog, fold, inbox, disk, background, flusher, logStart, replication, environment);
         roles = new RoleTransitions(this, partitionLog, fold, inbox, tracer, flusher, commit, follower, replication, environment);
         housekeeping = new PartitionHousekeeping(this, partitionLog, fold, background, commit, logStart, environment);
+        Memory = new PartitionMemory(partitionLog, fold, environment.Memory, replication.Metadata);
+        Memory.Update();
     }
 
     public TopicPartition Partition { get; }
@@ -150,6 +152,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     public LogFlusher Flusher => flusher;
 
     public Reader Reader { get; }
+
+    public PartitionMemory Memory { get; }
 
     public LogMaintenance Maintenance { get; }
 
@@ -355,6 +359,11 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
                 flusher.MayDefer = true;
                 follower.FlushFetched();
                 commit.RunPublishes();
+            }
+
+            if (!HasEnded)
+            {
+                Memory.Update();
             }
         }
         catch (Exception failure)
@@ -778,6 +787,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             replication.Unfollow(this);
             Synchronized.Stop(Status.View, $"partition {Partition} is closed");
             Listeners.LeadershipEnded(permanently: true);
+            Memory.Release();
             fold.Files.Dispose();
             commit.Deduplicator.Dispose();
             partitionLog.Dispose();

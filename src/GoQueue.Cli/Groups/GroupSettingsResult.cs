@@ -76,6 +76,7 @@ internal static class GroupSettingsResult
             "concurrency" => $"the concurrency limit of {settings?.Concurrency}",
             "keyRate" => $"the key rate limit of {settings?.KeyRate}",
             "keyConcurrency" => $"the key concurrency limit of {settings?.KeyConcurrency}",
+            "memory" => "the memory for retries and other unsettled messages",
             "keyBacklog" => "the limit on throttled keys and messages per partition",
             "coordinator" => "the group's coordinator, which is unavailable",
             _ => limit,

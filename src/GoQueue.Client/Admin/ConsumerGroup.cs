@@ -122,6 +122,7 @@ public sealed record ConsumerGroupPosition(
 
     /// <summary>
     /// The limit that holds messages back, or null: <c>rate</c>, <c>concurrency</c>, <c>keyRate</c>, <c>keyConcurrency</c>,
+    /// <c>memory</c> (too many messages wait for a retry),
     /// <c>keyBacklog</c> (too many keys or messages are throttled) or <c>coordinator</c> (the group's coordinator is unavailable).
     /// </summary>
     public string? ThrottledBy { get; init; }

@@ -42,6 +42,27 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     /// <summary>Invoked, from any thread, each time the budget is insufficient. It must return quickly.</summary>
     public Action? OnShortage { get; set; }
 
+    /// <summary>Like <see cref="OnShortage"/>, for a full <see cref="StatePool"/>.</summary>
+    public Action? OnStateShortage { get; set; }
+
+    /// <summary>The message ids and delayed messages that are not in files yet.</summary>
+    public StatePool Pending { get; init; } = new(maxBytes / 4);
+
+    /// <summary>The messages that are leased, or wait for a retry or for their key.</summary>
+    public StatePool Deliveries { get; init; } = new(maxBytes / 2);
+
+    /// <summary>The sequence numbers of idempotent producers.</summary>
+    public StatePool Producers { get; init; } = new(maxBytes / 2);
+
+    /// <summary>The indexes of active segments.</summary>
+    public StatePool Indexes { get; init; } = new(maxBytes / 8);
+
+    /// <summary>The bytes in all state pools.</summary>
+    public long StateBytes => Pending.UsedBytes + Deliveries.UsedBytes + Producers.UsedBytes + Indexes.UsedBytes;
+
+    /// <summary>State never takes the last third, because reads and acknowledgements need buffers to free it.</summary>
+    private long ChargedBytes => HeldBytes + Math.Min(StateBytes, maxBytes / 3 * 2);
+
     /// <summary>The limit on all caches together. Half of the budget by default, and at most.</summary>
     public long MaxCachedBytes
     {
@@ -69,13 +90,13 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     /// </summary>
     public bool HasRoom(long bytes = 0)
     {
-        if (HeldBytes + bytes <= maxBytes)
+        if (ChargedBytes + bytes <= maxBytes)
         {
             return true;
         }
 
         Evict(bytes);
-        if (HeldBytes + bytes <= maxBytes)
+        if (ChargedBytes + bytes <= maxBytes)
         {
             return true;
         }
@@ -125,7 +146,7 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     /// <summary>Evicts from caches if they exceed their limit. Call it after adding to a cache, outside the cache's lock.</summary>
     public void Balance()
     {
-        if (CachedBytes > MaxCachedBytes || HeldBytes > maxBytes)
+        if (CachedBytes > MaxCachedBytes || ChargedBytes > maxBytes)
         {
             Evict(0);
         }
@@ -137,7 +158,7 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
         lock (evictionLock)
         {
             long target = MaxCachedBytes - Math.Min(MaxCachedBytes / 8, MaxEvictionStep);
-            while ((CachedBytes > target || HeldBytes + bytes > maxBytes / 8 * 7) && Next() is { } cache)
+            while ((CachedBytes > target || ChargedBytes + bytes > maxBytes / 8 * 7) && Next() is { } cache)
             {
                 cache.Yield();
             }

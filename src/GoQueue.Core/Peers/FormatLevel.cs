@@ -18,9 +18,12 @@ public static class FormatLevel
     /// <summary>Level 3: the formats that "From level 2 to level 3" in docs/upgrades.md lists.</summary>
     public const byte Three = 3;
 
+    /// <summary>Level 4: the formats that "From level 3 to level 4" in docs/upgrades.md lists.</summary>
+    public const byte Four = 4;
+
     /// <summary>
     /// The level of this program. It rises at most once between two releases. A new command, field or message declares the level that
     /// it needs in <c>CommandLevel</c>, or in the code that writes it.
     /// </summary>
-    public const byte Newest = Three;
+    public const byte Newest = Four;
 }

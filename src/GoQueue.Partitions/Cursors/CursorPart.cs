@@ -24,6 +24,9 @@ public sealed class CursorPart : IStatePart
     /// <summary>The number of groups with a cursor.</summary>
     public int Count => cursors.Count;
 
+    /// <inheritdoc cref="GroupCursor.UnsettledBytes"/>
+    public long UnsettledBytes { get; private set; }
+
     short IStatePart.Section => 2;
 
     short IStatePart.SectionVersion => CursorSection.Version;
@@ -179,6 +182,7 @@ public sealed class CursorPart : IStatePart
             return false;
         }
 
+        UnsettledBytes += (changed?.UnsettledBytes ?? 0) - (known?.UnsettledBytes ?? 0);
         if (changed is not null)
         {
             cursors[group] = changed;
@@ -207,6 +211,7 @@ public sealed class CursorPart : IStatePart
     {
         bool isValid = CursorSection.TryRead(version, section, hidden, cursors);
         purging = cursors.Where(static one => one.Value.Purge is not null).ToImmutableSortedDictionary();
+        UnsettledBytes = cursors.Values.Sum(static cursor => cursor.UnsettledBytes);
         return isValid;
     }
 
@@ -223,6 +228,7 @@ public sealed class CursorPart : IStatePart
                     settled = settled with { Outcomes = settled.Outcomes.With(new(batch.First, batch.End, OutcomeKind.Cancelled)) };
                 }
 
+                UnsettledBytes += settled.UnsettledBytes - cursors[group].UnsettledBytes;
                 cursors[group] = Unskip(settled, id);
                 purging = purging.SetItem(group, cursors[group]);
             }

@@ -206,7 +206,7 @@ internal static class CursorSection
                 Ahead = cursor.Ahead.Union(settled),
                 MessagesAhead = settled.Sum(hidden.CountMessages),
                 Failed = cursor.Failed.Union(failed),
-                FailureCounts = failed.Aggregate(default(FailureCounts), static (counts, run) => counts.Add(run.Kind, run.End - run.First)),
+                FailureCounts = failed.Aggregate(default(FailureCounts), static (counts, run) => counts.Add(run, 1)),
             };
     }
 }

@@ -32,6 +32,12 @@ public sealed record GroupCursor
     /// <summary>The number of messages in <see cref="Failures"/>.</summary>
     public FailureCounts FailureCounts { get; internal init; }
 
+    /// <summary>
+    /// An estimate of the memory that settling frees. A failed range also costs a settled range, an entry in the leader's retry queue, and
+    /// its part of a snapshot.
+    /// </summary>
+    public long UnsettledBytes => (Failed.Count * 320L) + (FailureCounts.ErrorLength * 3) + (Leases.Count * 128L);
+
     /// <summary>The durable leases of unsettled messages, sorted.</summary>
     public ImmutableSortedSet<DurableLease> Leases { get; internal init; } = DurableLeaseSet.Empty;
 
@@ -198,7 +204,7 @@ public sealed record GroupCursor
         }
 
         FailedMessages stored = run with { First = Offset.Max(run.First, Start) };
-        FailureCounts counts = FailureCounts.Add(run.Kind, stored.End - stored.First);
+        FailureCounts counts = FailureCounts.Add(stored, 1);
         return this with { Failed = Without(Failed, run.First, run.End, ref counts).Add(stored), FailureCounts = counts };
     }
 
@@ -249,15 +255,17 @@ public sealed record GroupCursor
             }
 
             failed = failed.Remove(known);
-            counts = counts.Add(known.Kind, Offset.Max(known.First, first) - Offset.Min(known.End, end));
+            counts = counts.Add(known, -1);
             if (known.First < first)
             {
+                counts = counts.Add(known with { End = first }, 1);
                 failed = failed.Add(known with { End = first });
                 at++;
             }
 
             if (known.End > end)
             {
+                counts = counts.Add(known with { First = end }, 1);
                 return failed.Add(known with { First = end });
             }
         }

@@ -153,6 +153,7 @@ internal sealed class HiddenOffsets
         if (stretches.Count > MaxStretches)
         {
             Coarsen();
+            stretches.Capacity = MaxStretches + 1; // the last range has doubled it
         }
     }
 

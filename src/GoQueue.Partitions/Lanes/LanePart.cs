@@ -200,6 +200,7 @@ public sealed class LanePart : IStatePart
         if (stretches.Count > MaxStretches)
         {
             Coarsen(header.NextOffset);
+            stretches.Capacity = MaxStretches + 1; // the last range has doubled it
         }
 
         UpdateUsed();

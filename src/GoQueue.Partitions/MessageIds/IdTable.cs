@@ -13,10 +13,7 @@ internal sealed class IdTable
 {
     private const int SmallestCapacity = 64;
 
-    /// <summary>
-    /// Holds one seal's ids plus a group commit that is not yet appended. The table jumps to this size from a tenth of it, because
-    /// discarded large arrays linger in memory.
-    /// </summary>
+    /// <summary>Holds one seal's ids plus a group commit that is not yet appended.</summary>
     private const int FullCapacity = MessageIdPart.MaxInMemory * 4 / 3;
 
     /// <summary>Maximum pooled tables from written seals. Pooling keeps their large arrays from fragmenting the heap.</summary>
@@ -40,6 +37,9 @@ internal sealed class IdTable
 
     public int Count { get; private set; }
 
+    /// <summary>Includes the index, which a follower needs as soon as it leads.</summary>
+    public long SizeBytes => entries.Length * 40L;
+
     /// <summary>In the order of the log.</summary>
     public ReadOnlySpan<Entry> Entries => entries.AsSpan(0, Count);
 
@@ -58,7 +58,7 @@ internal sealed class IdTable
     /// <summary>Returns a table to the pool, unless a snapshot still reads it.</summary>
     public static void Return(IdTable table)
     {
-        if (Volatile.Read(ref table.readers) == 0 && Spare.Count < MaxSpare)
+        if (Volatile.Read(ref table.readers) == 0 && table.entries.Length >= MessageIdPart.MaxInMemory && Spare.Count < MaxSpare)
         {
             if (table.indexed > 0)
             {
@@ -84,7 +84,7 @@ internal sealed class IdTable
     {
         if (Count == entries.Length)
         {
-            Resize(Count < FullCapacity / 10 ? Math.Max(SmallestCapacity, Count * 2) : Math.Max(FullCapacity, Count + (Count / 2)));
+            Resize(Math.Clamp(Count + (Count / 2), SmallestCapacity, Count < FullCapacity ? FullCapacity : int.MaxValue));
         }
 
         entries[Count++] = new Entry(key, offset, timestamp);

@@ -55,6 +55,8 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     public override bool IsSearched => true;
 
+    public override long UnsealedBytes => newest.SizeBytes;
+
     short IStatePart.Section => SectionNumber;
 
     short IStatePart.SectionVersion => IdSection.Version;
@@ -65,7 +67,7 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
     PendingSeals? IStatePart.Pending => this;
 
-    bool IStatePart.Takes(short recordType) => recordType == StateRecordTypes.IdMark;
+    bool IStatePart.Takes(short recordType) => recordType is StateRecordTypes.IdMark or StateRecordTypes.IdsSealed;
 
     /// <summary>
     /// Returns whether the batch takes part in deduplication. Transactional batches do not, because a transaction applies once as a whole
@@ -115,13 +117,19 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
         if (appended >= MaxInMemory)
         {
-            SealNewest();
+            SealNewest(IdTable.Rent());
         }
     }
 
-    /// <summary>Applies a mark: starts a bucket and expires those before the first kept one, or all if the window is 0.</summary>
+    /// <summary>A mark starts a bucket and expires those before the first kept one, or all if the window is 0.</summary>
     bool IStatePart.TryApply(in StateRecord record)
     {
+        if (record.Type == StateRecordTypes.IdsSealed)
+        {
+            SealNewest(new IdTable());
+            return true;
+        }
+
         FieldReader from = new(record.Value);
         int begun = from.ReadInt32();
         int firstKept = from.ReadInt32();
@@ -208,10 +216,10 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
     }
 
     /// <summary>Seals the table unsorted; the file writer sorts it in the background. Ids not yet appended move to the new table.</summary>
-    private void SealNewest()
+    private void SealNewest(IdTable next)
     {
         IdTable full = newest;
-        newest = IdTable.Rent();
+        newest = next;
         foreach (ref readonly IdTable.Entry ahead in full.Entries[appended..])
         {
             newest.Add(ahead.Key, ahead.Offset, ahead.Timestamp);
@@ -219,7 +227,10 @@ public sealed partial class MessageIdPart : PendingSeals, IStatePart
 
         full.TruncateTo(appended);
         appended = 0;
-        Seal(new SealedIds(full), IdKeys.EndOf(IdKeys.BucketOf(full.Entries[^1].Key)));
+        if (full.Count > 0)
+        {
+            Seal(new SealedIds(full), IdKeys.EndOf(IdKeys.BucketOf(full.Entries[^1].Key)), full.SizeBytes);
+        }
     }
 
     private void AddAll(in RecordBatchHeader header, ReadOnlySpan<byte> batch)

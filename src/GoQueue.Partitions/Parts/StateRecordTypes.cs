@@ -27,8 +27,10 @@ internal static class StateRecordTypes
     public const short AbortedRestored = 132;
 
     public const short ScheduleCameBack = 135;
+    public const short ScheduleSealed = 136;
 
     public const short IdMark = 140;
+    public const short IdsSealed = 141;
     public const short RangeUploaded = 150;
     public const short RatesSpent = 160;
     public const short FilterChanged = 161;

@@ -21,6 +21,8 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
     private SortedEntries newest = new();
     private long bytes;
 
+    public override long UnsealedBytes => bytes;
+
     public bool IsUnused => SealCount == 0 && newest.Count == 0 && Limit == PendingKey.Lowest;
 
     /// <summary>Returns a sorted copy of the in-memory entries in <c>(after, upTo]</c>, including tombstones.</summary>
@@ -77,9 +79,9 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
     }
 
     /// <summary>Called by the part at the end of each record, so that what belongs together is sealed together.</summary>
-    internal void SealIfFull()
+    internal void SealIfFull(int maxBytes = MaxBytes)
     {
-        if (bytes > MaxBytes)
+        if (bytes > maxBytes)
         {
             SealAll();
         }
@@ -131,7 +133,7 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
 
     private void SealAll()
     {
-        Seal(newest, newest.Last);
+        Seal(newest, newest.Last, bytes);
         newest = new SortedEntries();
         bytes = 0;
     }

@@ -15,6 +15,7 @@ namespace GoQueue.Partitions.Pending;
 public abstract class PendingSeals(Func<PendingKey, PendingKey, bool> isGone)
 {
     private readonly List<SealedEntries> unwritten = [];
+    private long lastSealBytes;
 
     /// <summary>The number of seals so far, whose entries the files hold.</summary>
     public long SealCount { get; private set; }
@@ -24,6 +25,12 @@ public abstract class PendingSeals(Func<PendingKey, PendingKey, bool> isGone)
 
     /// <summary>Sealed, and waiting to be written; the oldest first. Not part of the state.</summary>
     public IReadOnlyList<SealedEntries> Unwritten => unwritten;
+
+    /// <summary>The memory of the entries that are not sealed yet. Not part of the state.</summary>
+    public abstract long UnsealedBytes { get; }
+
+    /// <summary>An estimate of the memory of <see cref="Unwritten"/>.</summary>
+    public long UnwrittenBytes => unwritten.Count * lastSealBytes;
 
     /// <summary>Whether no file holds a live entry, so that a snapshot alone contains the whole state.</summary>
     public bool IsInMemory => SealCount == 0 || isGone(LastSealed, Limit);
@@ -57,8 +64,9 @@ public abstract class PendingSeals(Func<PendingKey, PendingKey, bool> isGone)
 
     /// <param name="entries">At least one entry, sorted by unique key. Read by the writer thread.</param>
     /// <param name="last">An upper bound on their keys.</param>
-    private protected void Seal(IReadOnlyCollection<PendingEntry> entries, PendingKey last)
+    private protected void Seal(IReadOnlyCollection<PendingEntry> entries, PendingKey last, long bytes)
     {
+        lastSealBytes = bytes;
         unwritten.Add(new SealedEntries(++SealCount, entries));
         LastSealed = last > LastSealed ? last : LastSealed;
     }

@@ -38,6 +38,8 @@ internal sealed class ProducerPart(int maxProducers) : IStatePart
 
     public UndoLog Undo => producers.Undo;
 
+    public bool Contains(ProducerId id) => !Unsafe.IsNullRef(in producers.Find(id));
+
     public void RollbackTo(StateMark mark) => producers.RollbackTo(mark);
 
     /// <param name="since">The first epoch of a client whose sequences continue across epochs; otherwise -1.</param>

@@ -90,6 +90,7 @@ public sealed partial class SchedulePart : IStatePart
         recordType
             is (>= StateRecordTypes.MessageScheduled and <= StateRecordTypes.ScheduleDeleted)
                 or StateRecordTypes.ScheduleCameBack
+                or StateRecordTypes.ScheduleSealed
                 or StateRecordTypes.ScheduleChanged;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
@@ -113,9 +114,10 @@ public sealed partial class SchedulePart : IStatePart
             StateRecordTypes.ScheduleWentOn => TryAdvanceRun(ref from),
             StateRecordTypes.ScheduleChanged => TryChange(ref from),
             StateRecordTypes.ScheduleCameBack => TryRewindRun(ref from),
+            StateRecordTypes.ScheduleSealed => true,
             _ => TryDelete(ref from),
         };
-        Entries.SealIfFull();
+        Entries.SealIfFull(record.Type == StateRecordTypes.ScheduleSealed ? 0 : PendingEntries.MaxBytes);
         return isDone;
     }
 

@@ -19,6 +19,7 @@ internal sealed class NodeShortages
         this.time = time;
         this.memory = memory;
         memory.OnShortage = () => Record(Shortage.Memory);
+        memory.OnStateShortage = () => Record(Shortage.State);
     }
 
     /// <summary>Records a shortage. Thread-safe.</summary>
@@ -29,11 +30,11 @@ internal sealed class NodeShortages
 
     /// <summary>Describes each current shortage with its impact and remedy.</summary>
     public IReadOnlyList<string> Problems() =>
-        [.. Enum.GetValues<Shortage>().Where(what => what < Shortage.TenantConnections && Has(what)).Select(Describe)];
+        [.. Enum.GetValues<Shortage>().Where(what => what < Shortage.State && Has(what)).Select(Describe)];
 
-    /// <summary>Describes the shortages that affect only the tenant that caused them.</summary>
+    /// <summary>Describes the shortages that affect only the clients that caused them.</summary>
     public IReadOnlyList<string> Warnings() =>
-        [.. Enum.GetValues<Shortage>().Where(what => what >= Shortage.TenantConnections && Has(what)).Select(Describe)];
+        [.. Enum.GetValues<Shortage>().Where(what => what >= Shortage.State && Has(what)).Select(Describe)];
 
     private string Describe(Shortage what) =>
         what switch
@@ -49,6 +50,9 @@ internal sealed class NodeShortages
             Shortage.Connections =>
                 "this node rejected connections because it reached http.max-connections or its limit of open files: raise the limits, or "
                     + "have clients share connections",
+            Shortage.State =>
+                "this node holds back a group's new messages or rejects publishes, because retries, leases, producers or message ids "
+                    + "fill their share of its memory: repair failing consumers, reuse producers, or give the node more memory",
             Shortage.TenantConnections =>
                 "this node rejected connections of a tenant that reached its share of http.max-connections, or closed unauthenticated "
                     + "connections beyond their share: raise the limit, or have clients share connections",
@@ -92,6 +96,9 @@ internal enum Shortage
 
     /// <summary>The connection limit was reached.</summary>
     Connections,
+
+    /// <summary>A <see cref="StatePool"/> is full. This and the following values are warnings.</summary>
+    State,
 
     /// <summary>A tenant, or the unauthenticated clients, reached their share of the connection limit.</summary>
     TenantConnections,

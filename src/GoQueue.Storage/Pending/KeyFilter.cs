@@ -67,8 +67,13 @@ internal sealed unsafe class KeyFilter : IDisposable
     public static KeyFilter For(long keys) =>
         new((int)Math.Clamp(((keys * BitsPerKey / 8) + BlockBytes - 1) / BlockBytes, 1, MaxBytes / BlockBytes) * WordsPerBlock);
 
-    /// <summary>Creates an empty filter of the given number of huge pages.</summary>
-    public static KeyFilter OfPages(long pages) => new((int)Math.Min(pages * PageBytes, MaxBytes) / sizeof(uint));
+    /// <summary>Creates an empty filter that covers many files. A large one consists of whole huge pages.</summary>
+    public static KeyFilter Shared(long keys, out long capacity)
+    {
+        long unit = keys > KeysPerPage / 2 ? KeysPerPage : WordsPerBlock;
+        capacity = (keys + unit - 1) / unit * unit;
+        return new((int)Math.Min(capacity, MaxBytes / sizeof(uint)));
+    }
 
     /// <param name="bytes">Whole blocks. Empty input yields a filter equivalent to <see cref="Everything"/>.</param>
     public static KeyFilter Read(ReadOnlySpan<byte> bytes)

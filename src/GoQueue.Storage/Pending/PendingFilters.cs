@@ -70,12 +70,11 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
             if (known.Length == 0 || known[^1].RemainingCapacity < entries.Entries.Count)
             {
                 // Half the size of all earlier filters together, which keeps both their number and unused memory small.
-                long pages = PagesFor(Math.Max(entries.Entries.Count, known.Sum(static part => part.Count) / 2));
-                known =
-                [
-                    .. known,
-                    new Part(KeyFilter.OfPages(pages)) { RemainingCapacity = pages * KeyFilter.KeysPerPage, FirstSeal = entries.Number },
-                ];
+                KeyFilter filter = KeyFilter.Shared(
+                    Math.Max(8L * entries.Entries.Count, known.Sum(static part => part.Count) / 2),
+                    out long capacity
+                );
+                known = [.. known, new Part(filter) { RemainingCapacity = capacity, FirstSeal = entries.Number }];
             }
 
             Part newest = known[^1];
@@ -117,8 +116,6 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
             parts = null;
         }
     }
-
-    private static long PagesFor(long keys) => (keys + KeyFilter.KeysPerPage - 1) / KeyFilter.KeysPerPage;
 
     private Part[] Read()
     {

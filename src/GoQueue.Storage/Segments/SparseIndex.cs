@@ -87,7 +87,7 @@ internal sealed class SparseIndex : IDisposable
 
         if (count == array.Length)
         {
-            Array.Resize(ref array, count * 2);
+            Array.Resize(ref array, count + (count / 2));
             Volatile.Write(ref entries, array);
         }
 
@@ -152,7 +152,7 @@ internal sealed class SparseIndex : IDisposable
             loaded.Add(entry);
         }
 
-        IndexEntry[] array = new IndexEntry[Math.Max(InitialCapacity, loaded.Count * 2)];
+        IndexEntry[] array = new IndexEntry[Math.Max(InitialCapacity, loaded.Count + (loaded.Count / 16))];
         loaded.CopyTo(array);
         savedCount = loaded.Count;
         count = loaded.Count;

@@ -27,7 +27,12 @@ internal sealed record JobSnapshot(TopicPartition Partition, GroupCursor Cursor,
 
     /// <summary>Whether a group-wide limit holds back every message that is otherwise ready.</summary>
     public bool IsThrottled =>
-        Limit is DeliveryLimit.Rate or DeliveryLimit.Concurrency or DeliveryLimit.Coordinator or DeliveryLimit.KeyBacklog;
+        Limit
+            is DeliveryLimit.Rate
+                or DeliveryLimit.Concurrency
+                or DeliveryLimit.Coordinator
+                or DeliveryLimit.KeyBacklog
+                or DeliveryLimit.Memory;
 
     /// <summary>Describes a message. Its key decides whether it is throttled before a poll has parked it.</summary>
     public Job Describe(in Record record)

@@ -54,7 +54,8 @@ internal static class GroupInspection
             return GroupMessagesQuery.Reply(messages with { IsBeforeFilterChange = true });
         }
 
-        bool isLimited = (settings.HasGroupLimits() || settings.HasKeyLimits()) && !messages.IsDone(query.From);
+        bool isLimited =
+            (settings.HasGroupLimits() || settings.HasKeyLimits() || delivery is { LacksMemory: true }) && !messages.IsDone(query.From);
         if (query.UpTo == query.From.Next && messages.InWork.Count == 0 && (isLimited || filter is not null))
         {
             using FetchResult read = await new GroupView(partition, query.Group, services).ReadAsync(query.From, 1);

@@ -35,6 +35,8 @@ internal sealed class DeliveryServices(
 
     public TaskObserver Tasks => environment.Tasks;
 
+    public MemoryBudget Memory => environment.Memory;
+
     public MetadataImage Image => metadata.Image;
 
     public DeliveryNotices Notices => notices;

@@ -61,11 +61,11 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
 
     /// <summary>Returns the limit that holds back some of the group's messages in the partition.</summary>
     public ValueTask<DeliveryLimit> LimitOfAsync(TopicPartition partition, GroupId group) =>
-        services.SettingsOf(group) is var settings
-        && (settings.HasGroupLimits() || settings.HasKeyLimits())
-        && deliveries.TryGetValue((partition, group), out GroupDelivery? delivery)
+        !deliveries.TryGetValue((partition, group), out GroupDelivery? delivery) ? new(DeliveryLimit.None)
+        : delivery.LacksMemory ? new(DeliveryLimit.Memory)
+        : services.SettingsOf(group) is var settings && (settings.HasGroupLimits() || settings.HasKeyLimits())
             ? delivery.CurrentLimitAsync()
-            : new(DeliveryLimit.None);
+        : new(DeliveryLimit.None);
 
     /// <summary>
     /// Returns what a poll could find in a partition, and subscribes the node to hints. Loads nothing, so it never waits.

@@ -7,17 +7,16 @@ internal sealed class EndedDeliveries
 {
     private const int MaxCount = 10_000;
 
-    private readonly Dictionary<long, bool> revoked = []; // value: whether any lease was revoked
+    private readonly HashSet<long> revoked = [];
     private readonly Queue<long> inOrder = new();
 
     public static Error Expired(Offset first) =>
         new(ErrorCode.LeaseExpired, $"the lease of message {first} has expired; the message was or will be redelivered");
 
-    public void Add(long delivery, bool isRevoked)
+    public void Add(long delivery)
     {
-        if (!revoked.TryAdd(delivery, isRevoked))
+        if (!revoked.Add(delivery))
         {
-            revoked[delivery] |= isRevoked;
             return;
         }
 
@@ -30,7 +29,7 @@ internal sealed class EndedDeliveries
 
     /// <summary>Returns the error for a message that the delivery does not lease.</summary>
     public Error ErrorFor(long delivery, Offset first) =>
-        revoked.TryGetValue(delivery, out bool wasRevoked) && wasRevoked
+        revoked.Contains(delivery)
             ? Expired(first)
             : new Error(
                 ErrorCode.UnknownReceipt,

@@ -43,6 +43,7 @@ internal sealed class GroupDelivery : IHeldMessages
     private readonly OpenSettlements open;
     private readonly OffsetCommitter committer;
     private readonly ReadinessWatch watch;
+    private readonly DeliveryMemory memory;
     private readonly SemaphoreSlim owner = new(1, 1); // serializes an exclusive group's polls
     private readonly HashSet<long> running = []; // the deliveries of the requests in progress; guarded by gate
     private StateRecordSettler? stateRecords; // used only by ticks
@@ -81,6 +82,7 @@ internal sealed class GroupDelivery : IHeldMessages
         Late = new LateReceipts(state, Settler, Ender, open);
         Jobs = new JobControl(state, loaded, Settler, Ender, open, activity);
         watch = new ReadinessWatch(state, open, Advance);
+        memory = new DeliveryMemory(state);
         state.Changed = watch.Update;
         state.ReadyLanes = watch.ReadyLanes;
     }
@@ -101,6 +103,9 @@ internal sealed class GroupDelivery : IHeldMessages
     public bool HasFailed => state.HasFailed;
 
     public DeliveryLimiter Limiter => state.EnsureLimiter();
+
+    /// <inheritdoc cref="GroupLeases.LacksMemory"/>
+    public bool LacksMemory => leases.LacksMemory;
 
     /// <summary>Whether the order of each key is kept.</summary>
     public bool IsOrdered => leases.IsOrdered;
@@ -293,6 +298,7 @@ internal sealed class GroupDelivery : IHeldMessages
 
         (review ??= new WaitingMessageReview(state)).Tick();
         byLane.MeasureSettledAhead();
+        memory.Tick();
         state.Settlements.Flush();
         (stateRecords ??= new StateRecordSettler(partition, state.Group, state.Leadership, services.Time, state.Tasks)).Tick();
 
@@ -319,6 +325,7 @@ internal sealed class GroupDelivery : IHeldMessages
         lock (gate)
         {
             leases.Abandon();
+            memory.Release();
             Jobs.Abandon();
             state.Limiter?.Abandon();
             watch.Close();

@@ -19,6 +19,7 @@ internal sealed partial class GroupLeases
 
     private readonly Dictionary<long, KeyOrderState> keyStates = []; // by key id
     private readonly Dictionary<Offset, long> keyOf = []; // key ids of active messages
+    private Offset restoredEnd = Offset.Zero; // the end of the failures of earlier leaders
     private HashSet<long>? shortKeys; // ids of restored leases that have only 32 bits
     private readonly Dictionary<Offset, (DeliveryAttempts History, TimeSpan Until)> failedBefore = [];
 
@@ -34,7 +35,14 @@ internal sealed partial class GroupLeases
     /// <summary>Null unless the group has per-key limits.</summary>
     public KeyThrottle? Keys { get; private set; }
 
-    public bool MayLookFurther => Held < MaxHeld && Keys is not { IsFull: true };
+    /// <summary>An estimate of the memory of the leases and the waiting keys. The cursor accounts for failed messages.</summary>
+    public long SizeBytes => ((deliveries.Count + keyStates.Count) * 300L) + (Held * 48L) + (Keys?.SizeBytes ?? 0);
+
+    /// <summary>Set by <see cref="DeliveryMemory"/>.</summary>
+    public bool LacksMemory { get; set; }
+
+    /// <summary>A new leader of an ordered group finds the retries only by scanning, so a lack of memory must not stop it before them.</summary>
+    public bool MayLookFurther => Held < MaxHeld && Keys is not { IsFull: true } && (!LacksMemory || Next < restoredEnd);
 
     /// <summary>Returns the id under which a record's key is tracked; null without a key.</summary>
     public long? KeyOf(in Record record) => record.KeyIsNull ? null : Resolve(KeyId.Of(record.Key));
@@ -124,6 +132,7 @@ internal sealed partial class GroupLeases
     /// <summary>Restores the failure history from a previous leader, for use when the scan reaches these messages.</summary>
     public void RestoreFailures(in MessageRun run, TimeSpan until)
     {
+        restoredEnd = Offset.Max(restoredEnd, run.End);
         for (int i = 0; i < run.Count; i++)
         {
             failedBefore[run.First + i] = (run.History, until);
@@ -307,7 +316,7 @@ internal sealed partial class GroupLeases
 
         if (back.Count > 0)
         {
-            End(delivery, parts, isTakenBack: true);
+            MarkRevoked(delivery);
         }
 
         return back;

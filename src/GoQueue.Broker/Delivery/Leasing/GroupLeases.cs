@@ -23,7 +23,7 @@ namespace GoQueue.Broker.Delivery.Leasing;
 internal sealed partial class GroupLeases
 {
     private readonly Dictionary<long, List<Lease>> deliveries = [];
-    private readonly PriorityQueue<Lease, TimeSpan> expiries = new();
+    private readonly LeaseExpiries expiries = new();
 
     // Ready for redelivery, lowest offset first: a consumer must receive all earlier messages before it commits an offset.
     private readonly PriorityQueue<MessageRun, Offset> ready = new();
@@ -103,7 +103,7 @@ internal sealed partial class GroupLeases
         rejected.UnorderedItems.Select(static one => new OffsetRange(one.Element.First, one.Element.End));
 
     /// <summary>Lets the receipts of messages that were taken from a delivery fail with LeaseExpired.</summary>
-    public void MarkRevoked(long delivery) => ended.Add(delivery, true);
+    public void MarkRevoked(long delivery) => ended.Add(delivery);
 
     /// <summary>Returns the leases that remain of one delivery.</summary>
     public IReadOnlyList<Lease> Of(long delivery) => deliveries.GetValueOrDefault(delivery) ?? [];
@@ -228,7 +228,7 @@ internal sealed partial class GroupLeases
         ref List<Lease>? parts = ref CollectionsMarshal.GetValueRefOrAddDefault(deliveries, delivery, out _);
         (parts ??= []).Add(lease);
         Counts.Add(lease, lease.Count);
-        Schedule(lease, expiresAt);
+        expiries.Schedule(lease, expiresAt);
         for (int i = 0; IsOrdered && i < run.Count; i++)
         {
             if (keyOf.TryGetValue(run.First + i, out long key))
@@ -283,7 +283,7 @@ internal sealed partial class GroupLeases
         foreach (Lease lease in Of(delivery))
         {
             lease.StartedAt ??= startedAt;
-            Schedule(lease, expiresAt);
+            expiries.Schedule(lease, expiresAt);
         }
     }
 
@@ -342,18 +342,13 @@ internal sealed partial class GroupLeases
     /// <summary>Revokes one expired lease, if any.</summary>
     public bool TryExpire(TimeSpan now, out Lease? expired)
     {
-        while (expiries.TryPeek(out expired, out TimeSpan at) && at <= now)
+        expired = expiries.TakeExpired(now);
+        if (expired is not null)
         {
-            expiries.Dequeue();
-            if (expired.Count > 0 && expired.ExpiresAt == at)
-            {
-                TakeBack(expired);
-                return true;
-            }
+            TakeBack(expired);
         }
 
-        expired = null;
-        return false;
+        return expired is not null;
     }
 
     /// <summary>Switches to a new assignment epoch and revokes the previous consumer's leases.</summary>
@@ -392,7 +387,8 @@ internal sealed partial class GroupLeases
         List<Lease> parts = deliveries[lease.Delivery];
         parts.Remove(lease);
         Counts.Add(lease, -count);
-        End(lease.Delivery, parts, isTakenBack: true);
+        RemoveIfEmpty(lease.Delivery, parts);
+        ended.Add(lease.Delivery);
     }
 
     private void Cut(List<Lease> parts, Lease lease, Offset first, int count)
@@ -416,37 +412,22 @@ internal sealed partial class GroupLeases
                     Progress = lease.Progress,
                 };
                 parts.Add(rest);
-                Schedule(rest, lease.ExpiresAt);
+                expiries.Schedule(rest, lease.ExpiresAt);
             }
         }
 
         if (lease.Count == 0)
         {
             parts.Remove(lease);
-            End(lease.Delivery, parts, isTakenBack: false);
+            RemoveIfEmpty(lease.Delivery, parts);
         }
     }
 
-    /// <summary>Records that a delivery has finished or had a lease revoked.</summary>
-    private void End(long delivery, List<Lease> parts, bool isTakenBack)
+    private void RemoveIfEmpty(long delivery, List<Lease> parts)
     {
         if (parts.Count == 0)
         {
             deliveries.Remove(delivery);
-        }
-
-        if (parts.Count == 0 || isTakenBack)
-        {
-            ended.Add(delivery, isTakenBack);
-        }
-    }
-
-    private void Schedule(Lease lease, TimeSpan expiresAt)
-    {
-        lease.ExpiresAt = expiresAt;
-        if (expiresAt < TimeSpan.MaxValue)
-        {
-            expiries.Enqueue(lease, expiresAt);
         }
     }
 }

@@ -212,7 +212,7 @@ internal sealed class DeliveryLimiter(
                 key is { } hash && leases.Keys is { } keys ? keys.LimitOf(leases.Resolve(hash), message) : DeliveryLimit.None;
             limit =
                 limit != DeliveryLimit.None ? limit
-                : !leases.MayLookFurther && message >= leases.Next ? DeliveryLimit.KeyBacklog
+                : !leases.MayLookFurther && message >= leases.Next ? KeyLimit()
                 : RecentDenial();
             if (limit != DeliveryLimit.None || !settings.HasGroupLimits())
             {
@@ -247,7 +247,8 @@ internal sealed class DeliveryLimiter(
         Now < denial.At + ReportedFor && services.SettingsOf(group).HasGroupLimits() ? denial.Limit : DeliveryLimit.None;
 
     private DeliveryLimit KeyLimit() =>
-        !leases.MayLookFurther ? DeliveryLimit.KeyBacklog
+        leases.LacksMemory ? DeliveryLimit.Memory
+        : !leases.MayLookFurther ? DeliveryLimit.KeyBacklog
         : leases.Keys is { Parked: > 0 } keys ? keys.LastLimit
         : DeliveryLimit.None;
 

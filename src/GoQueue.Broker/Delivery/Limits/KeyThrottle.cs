@@ -52,6 +52,8 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
 
     public int KeyCount => keys.Count;
 
+    public long SizeBytes => (keys.Count * 200L) + (runs * 16L);
+
     public bool IsFull => runs >= MaxEntries || keys.Count >= MaxEntries;
 
     public TimeSpan? NextEvent => timers.TryPeek(out _, out TimeSpan at) ? at : null;

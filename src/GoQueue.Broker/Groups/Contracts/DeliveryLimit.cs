@@ -14,6 +14,9 @@ public enum DeliveryLimit
 
     /// <summary>The leader cannot get permits from the group's coordinator.</summary>
     Coordinator = 6,
+
+    /// <summary>The leader has stopped scanning, because the unsettled messages use their share of its memory.</summary>
+    Memory = 7,
 }
 
 public static class DeliveryLimitNames
@@ -28,6 +31,7 @@ public static class DeliveryLimitNames
             DeliveryLimit.KeyConcurrency => "keyConcurrency",
             DeliveryLimit.KeyBacklog => "keyBacklog",
             DeliveryLimit.Coordinator => "coordinator",
+            DeliveryLimit.Memory => "memory",
             _ => null,
         };
 }

@@ -204,7 +204,7 @@ internal sealed record MessageInGroup
     )]
     public bool? FilterChanged { get; init; }
 
-    [Description("The limit that holds the message back: rate, concurrency, keyRate, keyConcurrency, keyBacklog or coordinator.")]
+    [Description("The limit that holds the message back: rate, concurrency, keyRate, keyConcurrency, keyBacklog, coordinator or memory.")]
     public string? ThrottledBy { get; init; }
 
     public string? Consumer { get; init; }

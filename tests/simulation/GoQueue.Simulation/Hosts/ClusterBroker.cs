@@ -165,6 +165,10 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Peers = launch.Hosts.Count > 1 ? launch.Peers : null,
             Quorum = metadata,
             IsMachineBusy = shape.IsMachineBusy,
+
+            // A tiny pool makes a short run move message ids and delayed messages to files.
+            Memory =
+                launch.Process.Loop.Seed % 3 == 2 ? new(long.MaxValue, static () => 0) { Pending = new(8 << 10) } : MemoryBudget.Unlimited,
             ObjectStore = shape.ObjectStore,
             Backup = shape.Backup,
         };

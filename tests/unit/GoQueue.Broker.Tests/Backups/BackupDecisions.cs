@@ -93,7 +93,7 @@ internal static class BackupDecisions
         ("SubjectImage", Restored, "Name Versions Compatibility Mode"),
         ("SubjectImage", BackupOmissions.Identity, "Revision"),
         ("CursorPart", Restored, "cursors hidden"),
-        ("CursorPart", Derived, "purging"),
+        ("CursorPart", Derived, "purging UnsettledBytes"),
         ("GroupCursor", Restored, "Start Ahead Failed Purge Lost Rates Filter Outcomes"),
         ("GroupCursor", Derived, "MessagesAhead FailureCounts"),
         ("GroupCursor", BackupOmissions.Members, "Epoch Leases"),

@@ -14,6 +14,27 @@ namespace GoQueue.Broker.Tests.Delayed;
 public sealed class DelayedTests
 {
     [Fact]
+    public async Task Delayed_messages_beyond_the_pool_move_to_files_and_are_delivered_in_order_after_a_restart()
+    {
+        TestBroker before = TestBroker.Open(memory: StateMemoryTests.SmallPools());
+        TopicPartition partition = await before.CreateAsync("orders");
+        string[] values = [.. Enumerable.Range(0, 500).Select(static i => $"job-{i}")];
+        foreach (string[] some in values.Chunk(50))
+        {
+            Assert.True((await ScheduleAsync(before, partition, 1000, some)).IsOk);
+        }
+
+        Assert.InRange((await before.LoopOf(partition).InspectAsync(static state => state.UnsealedBytes)).Require(), 0, 32 << 10);
+        await before.DisposeAsync();
+        await using TestBroker after = TestBroker.Open(before.Disk, now: before.Time.GetUtcNow().AddSeconds(2));
+
+        await after.WhileTimePassesAsync(() =>
+            Eventually.TrueAsync(async () => (await ReadAsync(after, partition)).Count >= 500, "all are due")
+        );
+        Assert.Equal(values, (await ReadAsync(after, partition)).Select(static message => message.Split('=')[1]));
+    }
+
+    [Fact]
     public async Task A_delayed_message_is_invisible_until_it_is_due_and_then_there_once_for_every_reader()
     {
         await using TestBroker broker = TestBroker.Open();

@@ -1,0 +1,88 @@
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Core.Records;
+using GoQueue.Metadata;
+using GoQueue.Partitions;
+using GoQueue.Storage;
+
+namespace GoQueue.Broker.PartitionLoops;
+
+/// <summary>Keeps a replica's state within the pools of the memory budget (docs/adr/0090). Used only on the partition loop.</summary>
+internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, MemoryBudget budget, IMetadataLog metadata)
+{
+    /// <summary>A smaller file would save little more than its own description.</summary>
+    private const int MinSealBytes = 4 << 10;
+
+    private const int ProducerBytes = 200;
+
+    /// <summary>A nearly empty index takes no share from the others.</summary>
+    private const int IndexUnit = 1 << 10;
+
+    private static readonly Error TooManyEntries = new(
+        ErrorCode.Overloaded,
+        "the node's memory for message ids and delayed messages is exhausted; finalize the upgrade, so that it can move them to disk"
+    );
+
+    private static readonly Error TooManyProducers = new(
+        ErrorCode.Overloaded,
+        "the node's memory for producers is exhausted; reuse producers, or retry after idle ones have expired"
+    );
+
+    private long pending;
+    private long cursors;
+    private long producers;
+    private long indexes;
+
+    /// <summary>Whether the leader must append <see cref="PartitionState.WriteSeal"/>.</summary>
+    public bool IsSealDue =>
+        fold.State.UnsealedBytes is > MinSealBytes and long bytes
+        && (bytes > budget.Pending.FairShare || !budget.Pending.MayGrow(bytes))
+        && metadata.Image.Level >= FormatLevel.Four;
+
+    public bool AdmitsProducers => budget.Producers.MayGrow(producers);
+
+    /// <summary>Reports the current sizes. If the pool is full, waits for the files of the sealed entries.</summary>
+    public void Update()
+    {
+        PartitionState state = fold.State;
+        if (state.HasUnwritten && budget.Pending.UsedBytes > budget.Pending.MaxBytes)
+        {
+            fold.TryWritePending();
+        }
+
+        // A partition keeps its share while it is empty after a seal.
+        bool isInUse = state.MessageIds.WindowMillis > 0 || state.Schedule.Count > 0;
+        budget.Pending.Report(ref pending, state.UnsealedBytes + state.UnwrittenBytes + (isInUse ? 1 : 0));
+        budget.Deliveries.Report(ref cursors, state.Cursors.UnsettledBytes);
+        budget.Producers.Report(ref producers, (long)state.ProducerCount * ProducerBytes);
+        budget.Indexes.Report(ref indexes, log.ActiveIndexBytes / IndexUnit * IndexUnit);
+    }
+
+    public void Release()
+    {
+        budget.Pending.Report(ref pending, 0);
+        budget.Deliveries.Report(ref cursors, 0);
+        budget.Producers.Report(ref producers, 0);
+        budget.Indexes.Report(ref indexes, 0);
+    }
+
+    /// <summary>Returns null if there is memory for the state that a batch of messages adds.</summary>
+    public Error? Admit(PublishOperation operation)
+    {
+        RecordBatchHeader header = new(operation.Batch.Span);
+        if (!header.ProducerId.IsNone && !AdmitsProducers && !fold.State.HasProducer(header.ProducerId))
+        {
+            budget.OnStateShortage?.Invoke();
+            return TooManyProducers;
+        }
+
+        bool addsEntries = header.IsControl || operation.Ids is { HasAny: true };
+        if (addsEntries && budget.Pending.UsedBytes / 2 > budget.Pending.MaxBytes && metadata.Image.Level < FormatLevel.Four)
+        {
+            budget.OnStateShortage?.Invoke();
+            return TooManyEntries;
+        }
+
+        return null;
+    }
+}

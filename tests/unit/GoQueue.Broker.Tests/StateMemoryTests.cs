@@ -1,0 +1,187 @@
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
+using GoQueue.Storage.Directories;
+using GoQueue.Testing;
+
+namespace GoQueue.Broker.Tests;
+
+public sealed class StateMemoryTests
+{
+    private const int PoolBytes = 32 << 10;
+
+    public static MemoryBudget SmallPools() =>
+        new(1 << 30, static () => 0)
+        {
+            Pending = new(PoolBytes),
+            Deliveries = new(PoolBytes),
+            Producers = new(PoolBytes),
+            Indexes = new(PoolBytes),
+        };
+
+    [Fact]
+    public async Task Message_ids_beyond_the_pool_move_to_files_and_survive_a_crash()
+    {
+        TestBroker killed = TestBroker.Open(memory: SmallPools());
+        await killed.CreateAsync("orders", partitions: 4);
+        string[] records = [.. Enumerable.Range(0, 2000).Select(static i => $"id-{i}=x")];
+        foreach (string[] batch in records.Chunk(100))
+        {
+            foreach (TopicPartition partition in killed.PartitionsOf("orders"))
+            {
+                Assert.True(await killed.PublishAsync(partition, Batches.WithIds(batch)) is { IsOk: true, Duplicates: null });
+            }
+        }
+
+        await CheckAsync(killed);
+        killed.Disk.Crash(CrashMode.DropUnflushed);
+        MemoryBudget memory = SmallPools();
+        await using (TestBroker restarted = TestBroker.Open(killed.Disk, memory: memory))
+        {
+            await CheckAsync(restarted);
+        }
+
+        Assert.Equal(0, memory.StateBytes);
+
+        async Task CheckAsync(TestBroker broker)
+        {
+            foreach (TopicPartition partition in broker.PartitionsOf("orders"))
+            {
+                Assert.Equal(2000, (await broker.PublishAsync(partition, Batches.WithIds(records))).Duplicates!.Length);
+                Assert.InRange(
+                    (await broker.LoopOf(partition).InspectAsync(static state => state.UnsealedBytes)).Require(),
+                    0,
+                    PoolBytes / 4
+                );
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Below_format_level_4_a_full_pool_rejects_only_new_ids()
+    {
+        await using TestBroker broker = TestBroker.Open(memory: SmallPools());
+        (await broker.Metadata.ProposeAsync(new FormClusterCommand("test") { Level = FormatLevel.Three }, default)).Require();
+        TopicPartition orders = await broker.CreateAsync("orders");
+        Assert.True((await broker.PublishAsync(orders, Batches.WithIds([.. Enumerable.Range(0, 2000).Select(static i => $"{i}=x")]))).IsOk);
+
+        Assert.Equal(ErrorCode.Overloaded, (await broker.PublishAsync(orders, Batches.WithIds("new=x"))).Error.Code);
+        Assert.True((await broker.PublishAsync(orders, Batches.WithIds("7=x"))).Find(0).IsDuplicate);
+        Assert.True((await broker.PublishAsync(orders, Batches.Of("x"))).IsOk);
+        Assert.Equal(0, broker.LoopOf(orders).State.SealCount);
+
+        (await broker.Metadata.ProposeAsync(new RaiseLevelCommand(FormatLevel.Four), default)).Require();
+        Assert.True((await broker.PublishAsync(orders, Batches.WithIds("new=x"))).IsOk);
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task A_group_whose_retries_fill_the_pool_waits_for_them_while_other_groups_continue(bool isOrdered, bool hasPriorities)
+    {
+        TestBroker before = TestBroker.Open(memory: SmallPools());
+        TopicPartition orders = await before.CreateAsync("orders");
+        await before.PublishAsync(orders, Batches.Keyed(Enumerable.Range(0, 40).Select(static i => $"{i}=x")));
+        Worker failing = new(before.Groups, "failing", "orders", order: isOrdered ? GroupOrder.Key : null);
+        foreach (Delivered job in await failing.PollAsync())
+        {
+            await failing.SettleAsync(Settlement.Return, [job], TimeSpan.FromMinutes(5), $"{job.Offset}{new string('e', 300)}");
+        }
+
+        await before.PublishAsync(orders, Batches.Of(hasPriorities ? PriorityLane.High : PriorityLane.Normal, "later"));
+        await AwaitLimitAsync(before);
+        Assert.Empty(await failing.PollAsync());
+        Assert.Equal(41, (await new Worker(before.Groups, "sound", "orders").PollAsync()).Count);
+        await before.DisposeAsync();
+
+        await using TestBroker after = TestBroker.Open(before.Disk, memory: SmallPools(), now: before.Time.GetUtcNow().AddMinutes(6));
+        Worker repaired = new(after.Groups, "failing", "orders");
+        List<Delivered> done = [.. await repaired.PollAsync(max: 1)];
+        await repaired.AckAsync(done);
+        await AwaitLimitAsync(after);
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                Sweep(after);
+                foreach (Delivered job in await repaired.PollAsync())
+                {
+                    Assert.Equal([ErrorCode.None], await repaired.AckAsync(job));
+                    done.Add(job);
+                }
+
+                return done.Count == 41;
+            },
+            "the group drains"
+        );
+        Assert.Equal(40, done.Count(static job => job.Attempt == 2));
+        Assert.Equal(0, (await after.LoopOf(orders).InspectAsync(static state => state.Cursors.UnsettledBytes)).Require());
+
+        Task AwaitLimitAsync(TestBroker broker) =>
+            Eventually.TrueAsync(
+                async () =>
+                {
+                    Sweep(broker);
+                    GroupId group = broker.Metadata.Image.Groups.Single(static one => one.Name == "failing").Id;
+                    return await broker.Leader.Deliveries.LimitOfAsync(orders, group) == DeliveryLimit.Memory;
+                },
+                "the group is held back"
+            );
+
+        static void Sweep(TestBroker broker) => broker.Leader.Deliveries.Sweep(partition => broker.LoopOf(partition).LeadingEpoch);
+    }
+
+    [Fact]
+    public async Task A_full_pool_rejects_new_producers_and_keeps_serving_the_known_ones()
+    {
+        await using TestBroker broker = TestBroker.Open(memory: SmallPools());
+        TopicPartition orders = await broker.CreateAsync("orders");
+        List<ErrorCode> results = [];
+        for (int id = 1; id <= 200; id++)
+        {
+            results.Add((await broker.PublishAsync(orders, Batches.From(new ProducerId(id), 0, 0, "x"))).Error.Code);
+        }
+
+        Assert.InRange(results.IndexOf(ErrorCode.Overloaded), 140, PoolBytes / 200);
+        Assert.True((await broker.PublishAsync(orders, Batches.From(new ProducerId(1), 0, 1, "x"))).IsOk);
+        Assert.True((await broker.PublishAsync(await broker.CreateAsync("other"), Batches.From(new ProducerId(200), 0, 0, "x"))).IsOk);
+    }
+
+    [Fact]
+    public async Task The_index_of_a_segment_is_sparse_enough_for_its_pool()
+    {
+        MemoryBudget memory = SmallPools();
+        await using TestBroker broker = TestBroker.Open(memory: memory);
+        TopicPartition orders = await broker.CreateAsync("orders");
+        string value = new('x', 8 << 10);
+        await Task.WhenAll(Enumerable.Range(0, 320).Select(_ => broker.PublishAsync(orders, Batches.Of(value))));
+        await broker.LoopOf(orders).MaintainAsync();
+
+        Assert.Equal(1 << 10, memory.Indexes.UsedBytes); // An entry for each batch would take 10 KiB.
+        Assert.Equal([$"319={value}"], await broker.ReadAllAsync(orders, from: 319));
+    }
+
+    [Fact]
+    public void Settled_leases_leave_the_expiry_queue_before_their_visibility_timeout()
+    {
+        LeaseExpiries expiries = new();
+        Lease open = new(0, Offset.Zero, 1, default, "a");
+        expiries.Schedule(open, TimeSpan.FromHours(11));
+        for (int i = 1; i < 10_000; i++)
+        {
+            Lease settled = new(i, new Offset(i), 1, default, "a");
+            expiries.Schedule(settled, TimeSpan.FromHours(12));
+            settled.Count = 0;
+        }
+
+        Assert.InRange(expiries.Count, 1, 100);
+        Assert.Same(open, expiries.TakeExpired(TimeSpan.FromHours(12)));
+        Assert.Null(expiries.TakeExpired(TimeSpan.FromHours(12)));
+    }
+}
