@@ -178,6 +178,31 @@ tests:
   - eval_time: 3m
     alertname: GoQueueDiskStalled
     exp_alerts: []
+- name: GoQueueClockSkew fires
+  interval: 1m
+  input_series:
+  - series: goqueue_cluster_clock_skew_seconds{job="goqueue",instance="n1"}
+    values: 0 -3600x5
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: GoQueueClockSkew
+    exp_alerts:
+    - exp_labels:
+        job: goqueue
+        instance: n1
+        severity: ticket
+      exp_annotations:
+        summary: The clock of n1 differs from those of the other nodes
+        runbook_url: docs/runbook.md#goqueueclockskew
+- name: GoQueueClockSkew stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_cluster_clock_skew_seconds{job="goqueue",instance="n1"}
+    values: 0 0 60 0 0
+  alert_rule_test:
+  - eval_time: 3m
+    alertname: GoQueueClockSkew
+    exp_alerts: []
 - name: GoQueueDamage fires
   interval: 1m
   input_series:

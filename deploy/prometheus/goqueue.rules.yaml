@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is hung, failing or very slow"
           runbook_url: docs/runbook.md#goqueuediskstalled
+      - alert: GoQueueClockSkew
+        expr: goqueue_cluster_clock_skew_seconds != 0
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from those of the other nodes"
+          runbook_url: docs/runbook.md#goqueueclockskew
       - alert: GoQueueDamage
         expr: increase(goqueue_storage_scrub_damage_total[1h]) > 0 or increase(goqueue_storage_partition_failures_total[1h]) > 0 or increase(goqueue_replication_corrupt_fetches_total[1h]) > 0
         labels: { severity: page }

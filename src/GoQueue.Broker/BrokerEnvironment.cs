@@ -1,4 +1,5 @@
 using GoQueue.Broker.Backups.Cuts;
+using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Registration;
@@ -114,4 +115,31 @@ public sealed record BrokerEnvironment
 
     /// <summary>The cluster's estimate of this node's clock skew, updated by the broker registration.</summary>
     public AgreedTime Agreed { get; init; } = new();
+
+    internal PeerLatency Latency { get; } = new();
+
+    /// <summary>False until the cluster has checked this node's clock, which may have changed while the machine was off.</summary>
+    internal bool IsClockVerified => Quorum is null || Agreed.IsKnown;
+
+    /// <summary>Set by <see cref="WithAgreedClocks"/>.</summary>
+    internal CorrectedTime? Corrected { get; private init; }
+
+    /// <summary>
+    /// Returns whether data may be deleted by a time that was just read. It may not before the clock is verified, or shortly after a
+    /// forward jump.
+    /// </summary>
+    internal bool MayExpireAt(UnixMillis now) =>
+        IsClockVerified && now.Value - UnixMillis.From(Corrected ?? Time).Value < AgreedTime.MaxSkewMillis;
+
+    /// <summary>The current time if <see cref="MayExpireAt"/> allows it, or else zero. Use it only in comparisons.</summary>
+    internal UnixMillis ExpiryTime => UnixMillis.From(Time) is var now && MayExpireAt(now) ? now : new UnixMillis(0);
+
+    /// <summary>Replaces the host's clocks, so that no component of the broker reads a time that the cluster contradicts.</summary>
+    internal BrokerEnvironment WithAgreedClocks() =>
+        this with
+        {
+            Time = new AgreedClock(Time, Agreed),
+            Sessions = Sessions is null ? null : new AgreedClock(Sessions, Agreed),
+            Corrected = new CorrectedTime(Time, Agreed),
+        };
 }

@@ -109,6 +109,7 @@ public sealed class BrokerNode : IAsyncDisposable
         IMetadataLog metadata
     )
     {
+        environment = environment.WithAgreedClocks();
         long started = environment.Time.GetTimestamp();
         ILogDirectory directory = data.Subdirectory("partitions");
         data.Sync();

@@ -20,14 +20,14 @@ internal static partial class Log
     [LoggerMessage(
         2072,
         LogLevel.Warning,
-        "The clock jumped forward by {Jump}; delayed messages use the new time after it has been stable for {Confirmation}"
+        "The clock jumped forward by {Jump}; delays and retention use the new time after it has been stable for {Confirmation}"
     )]
     public static partial void ClockJumped(ILogger logger, TimeSpan jump, TimeSpan confirmation);
 
     [LoggerMessage(
         2074,
         LogLevel.Warning,
-        "The clock of this node is {Off} ahead of the majority of nodes (negative: behind); delayed messages and schedules use the "
+        "The clock of this node is {Off} ahead of the majority of nodes (negative: behind); the node uses the "
             + "majority's time until it is corrected"
     )]
     public static partial void ClockIsWrong(ILogger logger, TimeSpan off);

@@ -393,12 +393,7 @@ public sealed partial class PartitionLog
             arrival = segments[index + 1].FirstArrival;
         }
 
-        if (arrival.IsNone || arrival > now)
-        {
-            arrival = now; // Unknown, or recorded while the clock was ahead: count from now.
-        }
-
-        segment.LastArrival = arrival;
-        return now.Value - arrival.Value > retentionMillis;
+        segment.LastArrival = arrival.IsNone ? now : arrival;
+        return segment.AgeMillis(now) > retentionMillis;
     }
 }

@@ -53,7 +53,7 @@ internal sealed class LeaderServices
         Deliveries = new DeliveryTable(DeliveryServices, new CursorLimit(environment, metadata, partitions));
         new DeliveryOperations(Deliveries, DeliveryServices).AddOperations(Operations);
 
-        Clock = new CorrectedTime(environment.Time, environment.Agreed);
+        Clock = environment.Corrected!;
         BrokerEnvironment corrected = environment with { Time = Clock };
         Due = new DelayedDeliveryLoop(corrected, Clock, partitions, replica, OverQuota, metadata);
         SchemaGate schemas = new(environment, metadata, Documents);

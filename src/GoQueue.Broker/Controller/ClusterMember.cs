@@ -241,6 +241,12 @@ public sealed class ClusterMember
         metrics.Observe("goqueue.storage.disk.stalled", null, "1 while the disk of this node is hung, failing or very slow.", () =>
             watchdog.IsDiskStalled ? 1 : 0
         );
+        metrics.Observe(
+            "goqueue.cluster.clock.skew.seconds",
+            "s",
+            "How far this node's clock is ahead of the agreed time; 0 within 5 s.",
+            () => (long)environment.Agreed.SkewOf(environment.Time).TotalSeconds
+        );
         metrics.Observe("goqueue.cluster.brokers", null, "Registered brokers.", () => metadata.Image.Brokers.Count);
         metrics.Observe("goqueue.cluster.brokers.fenced", null, "Registered brokers that are fenced (unavailable).", () =>
             metadata.Image.Brokers.Count(broker => broker.IsFenced)

@@ -137,11 +137,12 @@ internal sealed partial class ControllerLoop
             );
         }
 
+        UnixMillis? previous = environment.Agreed.IsKnown ? environment.Agreed.Correct(UnixMillis.From(environment.Time), Now) : null;
         ClockResponse clock;
         lock (livenessGate)
         {
             liveness.RecordHeartbeat(from, beat.Epoch, beat.Applied, beat.WantsToStop, Now);
-            clock = beat.Clock.IsNone ? ClockResponse.None : clocks.Report(from, beat.Clock, status, Now);
+            clock = beat.Clock.IsNone ? ClockResponse.None : clocks.Report(from, beat.Clock, status, Now, previous);
         }
 
         bool isWaitingForUs = broker is not null && (broker.IsFenced || (beat.WantsToStop && !broker.IsStopping));

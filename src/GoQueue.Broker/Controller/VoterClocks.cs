@@ -17,7 +17,8 @@ internal sealed class VoterClocks
     /// <param name="clock">The time that the broker reported.</param>
     /// <param name="quorum">A new term discards earlier reports, which may predate a suspend of this machine.</param>
     /// <param name="elapsed">The current monotonic time.</param>
-    public ClockResponse Report(NodeId from, UnixMillis clock, QuorumStatus quorum, TimeSpan elapsed)
+    /// <param name="previous">The agreed time as this node knows it. It decides between clocks that disagree while a voter is absent.</param>
+    public ClockResponse Report(NodeId from, UnixMillis clock, QuorumStatus quorum, TimeSpan elapsed, UnixMillis? previous = null)
     {
         if (quorum.Term != term)
         {
@@ -33,6 +34,12 @@ internal sealed class VoterClocks
         ];
         long[] known = [.. voters.Where(ahead.ContainsKey).Select(voter => ahead[voter]).OrderDescending()];
         int most = (voters.Length / 2) + 1;
+        if (previous is { } agreed && known.Length >= most)
+        {
+            long nearest = known.MinBy(offset => Math.Abs(offset + now - agreed.Value));
+            known = [.. known.Concat(Enumerable.Repeat(nearest, (voters.Length | 1) - known.Length)).OrderDescending()];
+        }
+
         return voters.Length == 1 ? ClockResponse.Own
             : known.Length < most ? ClockResponse.None
             : ClockResponse.Of(new UnixMillis(Math.Max(1, known[most - 1] + now)));

@@ -30,16 +30,6 @@ internal sealed class CorrectedTime : TimeProvider
     /// <summary>The uncorrected system time.</summary>
     public UnixMillis Wall => UnixMillis.From(own);
 
-    /// <summary>The applied correction: how far the system clock is ahead.</summary>
-    public TimeSpan Skew
-    {
-        get
-        {
-            UnixMillis now = ReadClock();
-            return TimeSpan.FromMilliseconds(now.Value - agreed.Correct(now, own.GetElapsedTime(0)).Value);
-        }
-    }
-
     public override DateTimeOffset GetUtcNow() =>
         DateTimeOffset.FromUnixTimeMilliseconds(agreed.Correct(ReadClock(), own.GetElapsedTime(0)).Value);
 

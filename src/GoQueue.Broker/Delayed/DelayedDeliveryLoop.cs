@@ -35,7 +35,6 @@ internal sealed class DelayedDeliveryLoop(
     private readonly AsyncSignal signal = new();
     private readonly TaskCompletionSource begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long now;
-    private bool isClockSkewed; // the cluster reports clock skew; logged once
 
     /// <summary>
     /// The scheduler's current time; 0 at startup. Backward jumps apply immediately, forward jumps once the loop accepts them. Thread-safe.
@@ -54,9 +53,8 @@ internal sealed class DelayedDeliveryLoop(
         {
             while (!cancellationToken.IsCancellationRequested)
             {
-                if (environment.Quorum is not null && !environment.Agreed.IsKnown)
+                if (!environment.IsClockVerified)
                 {
-                    // deliver nothing until the clock is verified; it may have changed while the machine was off
                     await Task.Delay(FirstSleep, environment.Time, cancellationToken);
                     continue;
                 }
@@ -71,13 +69,6 @@ internal sealed class DelayedDeliveryLoop(
 
                 Volatile.Write(ref this.now, now.Value);
                 begun.TrySetResult();
-                bool wasWrong = isClockSkewed;
-                isClockSkewed = clock.Skew != TimeSpan.Zero;
-                if (isClockSkewed && !wasWrong)
-                {
-                    Log.ClockIsWrong(environment.Logger, clock.Skew);
-                }
-
                 if (clock.TakeJump() is var jump && jump > TimeSpan.Zero)
                 {
                     Log.ClockJumped(environment.Logger, jump, DueClock.Confirmation);

@@ -34,7 +34,7 @@ internal sealed class IdleGroups(
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             MetadataImage image = metadata.Image;
-            long oldest = UnixMillis.From(environment.Time).Value - (long)options.IdleRetention.TotalMilliseconds;
+            long oldest = environment.ExpiryTime.Value - (long)options.IdleRetention.TotalMilliseconds;
             foreach (
                 GroupImage group in image.Groups.Where(group =>
                     group.Members.Count == 0

@@ -23,6 +23,9 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
     /// <summary>The node has withdrawn because its metadata log has stopped.</summary>
     public bool HasMetadataFailed { get; init; }
 
+    /// <inheritdoc cref="Registration.AgreedTime.SkewOf"/>
+    public TimeSpan ClockSkew { get; init; }
+
     /// <summary>Returns null if the bytes are malformed. Later releases may append fields.</summary>
     public static NodeCondition? Decode(ReadOnlySpan<byte> bytes)
     {
@@ -39,12 +42,14 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
 
         bool hasLostVote = from.ReadBoolean();
         bool hasMetadataFailed = from.ReadBoolean();
+        TimeSpan skew = new(from.IsAtEnd ? 0 : from.ReadInt64());
         return from.IsBroken
             ? null
             : new NodeCondition(latency, isHung, isWithdrawn, unserved, NodeList.From(unreachable.Distinct()))
             {
                 HasLostVote = hasLostVote,
                 HasMetadataFailed = hasMetadataFailed,
+                ClockSkew = skew,
             };
     }
 
@@ -63,6 +68,7 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
 
         to.WriteBoolean(HasLostVote);
         to.WriteBoolean(HasMetadataFailed);
+        to.WriteInt64(ClockSkew.Ticks);
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
@@ -94,6 +100,12 @@ internal sealed record NodeCondition(TimeSpan DiskLatency, bool IsDiskHung, bool
         if (Unserved > 0)
         {
             yield return $"node {node} cannot use the logs of {Unserved} partitions: see its log, and restart it";
+        }
+
+        if (ClockSkew != TimeSpan.Zero)
+        {
+            yield return $"the clock of node {node} is {Math.Abs(ClockSkew.TotalSeconds):F0} s {(ClockSkew > TimeSpan.Zero ? "ahead of" : "behind")} "
+                + "the other nodes: synchronize it; the node uses their time meanwhile";
         }
 
         if (HasLostVote)

@@ -170,11 +170,16 @@ internal sealed class NodeWatchdog
         )
         {
             HasMetadataFailed = hasMetadataFailed,
+            ClockSkew = environment.Agreed.SkewOf(environment.Time),
             HasLostVote =
                 quorum.Status is { HasLostVote: true } status
                 && status.Members.Any(member => member.Role == QuorumRole.Voter && member.Member.Node == peers.Self),
         };
         exchange.Own = now;
+        if (now.ClockSkew != TimeSpan.Zero && before.ClockSkew == TimeSpan.Zero)
+        {
+            Log.ClockIsWrong(environment.Logger, now.ClockSkew);
+        }
 
         // A probe that is still running asks for the other disks early, so that the responses are there when it times out.
         if (

@@ -90,6 +90,11 @@ internal sealed partial class LogMaintenance(
         long before = log.SizeBytes;
         bool hasWorked = false;
         UnixMillis now = UnixMillis.From(environment.Time);
+        if (!environment.MayExpireAt(now))
+        {
+            return;
+        }
+
         Offset stable = replica.Status.StableEnd; // must be read before the aborted transactions
         AbortedTransaction[] aborted = AbortedBatches.Between(fold.Transactions.Aborted, Offset.Zero, stable);
         Offset end = Offset.Zero;

@@ -30,13 +30,14 @@ internal sealed class LogStartKeeper(
     private bool promiseBlockedByDisk; // disk was full; retried by the next maintenance pass; loop only
 
     /// <summary>Applies retention: promises a new start and deletes segments below the log start offset.</summary>
-    public void ApplyRetention(UnixMillis now)
+    /// <param name="mayExpire">False if the time is in doubt. The start then stays.</param>
+    public void ApplyRetention(UnixMillis now, bool mayExpire)
     {
         TopicSettings topic = loop.Options.Topic;
         promiseBlockedByDisk = false;
         now = loop.Options.Pause.TimeFor(now, topic.RetentionMillis);
         Offset promised = loop.Status.PromisedStart;
-        Offset start = retention.FindStart(loop.Options, loop.Status, now);
+        Offset start = mayExpire ? retention.FindStart(loop.Options, loop.Status, now) : promised;
         Promise(start);
         if (start == promised && KeepPromise())
         {

@@ -16,9 +16,22 @@ internal sealed class PartitionHousekeeping(
     BrokerEnvironment environment
 )
 {
+    /// <summary>Exceeds the time that the recovery of one log takes.</summary>
+    private const long MaxRecoveryMillis = 600_000;
+
+    private readonly long openedTimestamp = environment.Time.GetTimestamp();
+    private UnixMillis? unverifiedOpenTime = environment.IsClockVerified ? null : UnixMillis.From(environment.Time);
+
     public void Maintain()
     {
+        bool isVerified = environment.IsClockVerified; // before the time is read
         UnixMillis now = UnixMillis.From(environment.Time);
+        bool mayExpire = isVerified && environment.MayExpireAt(now);
+        if (mayExpire)
+        {
+            CorrectArrivals(now);
+        }
+
         partitionLog.CheckLength(); // writes also check loop, but an idle partition has none
         fold.DropIncoming(loop.Status.HighWatermark);
         loop.Leased.Trim();
@@ -55,6 +68,22 @@ internal sealed class PartitionHousekeeping(
 
         fold.SaveForNextRound(loop.Status.HighWatermark);
         background.Schedule();
+    }
+
+    /// <summary>Recovery dates segments before the cluster has checked the clock. A slow clock would make them expire early.</summary>
+    private void CorrectArrivals(UnixMillis now)
+    {
+        if (unverifiedOpenTime is not { } opened)
+        {
+            return;
+        }
+
+        unverifiedOpenTime = null;
+        UnixMillis uncorrected = new(opened.Value + (long)environment.Time.GetElapsedTime(openedTimestamp).TotalMilliseconds);
+        if (now.Value - uncorrected.Value > Registration.AgreedTime.MaxSkewMillis)
+        {
+            ArrivalTimes.Renew(partitionLog, new UnixMillis(opened.Value - MaxRecoveryMillis), uncorrected, now);
+        }
     }
 
     /// <summary>Appends the record that expires idle producers on all replicas.</summary>

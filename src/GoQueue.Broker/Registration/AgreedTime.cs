@@ -9,7 +9,7 @@ namespace GoQueue.Broker.Registration;
 public sealed class AgreedTime
 {
     /// <summary>The tolerated skew. Exceeds normal clock synchronisation error and response latency.</summary>
-    private const long MaxSkewMillis = 5000;
+    internal const long MaxSkewMillis = 5000;
 
     private const long NotReported = long.MinValue;
     private const long LocalClock = long.MaxValue;
@@ -28,6 +28,13 @@ public sealed class AgreedTime
     /// <param name="time">The time that a majority of the voters' clocks have reached.</param>
     /// <param name="elapsed">The monotonic time when that value was received.</param>
     public void Update(UnixMillis time, TimeSpan elapsed) => Volatile.Write(ref ahead, time.Value - (long)elapsed.TotalMilliseconds);
+
+    /// <summary>Returns how far an uncorrected clock is ahead; zero within the tolerated skew.</summary>
+    internal TimeSpan SkewOf(TimeProvider own)
+    {
+        UnixMillis wall = UnixMillis.From(own);
+        return TimeSpan.FromMilliseconds(wall.Value - Correct(wall, own.GetElapsedTime(0)).Value);
+    }
 
     /// <summary>Returns the local time, or the agreed time if they differ by more than the tolerated skew.</summary>
     public UnixMillis Correct(UnixMillis own, TimeSpan elapsed)

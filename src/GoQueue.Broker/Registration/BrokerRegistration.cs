@@ -34,6 +34,9 @@ internal sealed class BrokerRegistration(
     ControllerLoop controller
 )
 {
+    /// <summary>The agreed time needs the brokers of most voters, which can take long to recover their logs.</summary>
+    private static readonly TimeSpan MaxClockWait = TimeSpan.FromSeconds(30);
+
     private readonly AsyncSignal woken = new();
     private readonly TaskCompletionSource mayStop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long epoch;
@@ -153,20 +156,38 @@ internal sealed class BrokerRegistration(
     /// <summary>Sends heartbeats until the registration becomes invalid.</summary>
     private async Task BeatAsync(BrokerEpoch current, CancellationToken cancellationToken)
     {
+        long began = environment.Time.GetTimestamp();
+        TimeSpan timeout = options.HeartbeatTimeout;
         while (true)
         {
             woken.Reset();
+            long sentAt = environment.Time.GetTimestamp();
+
+            // A broker that reports no metadata stays fenced, so it leads no partition with an unverified clock.
+            bool awaitsTime = !environment.Agreed.IsKnown && environment.Time.GetElapsedTime(began) < MaxClockWait && CanCompareClocks();
             Heartbeat beat = new(
                 current,
-                metadata.Image.Version,
+                awaitsTime ? 0 : metadata.Image.Version,
                 wantsToStop,
                 environment.Agreed.Own?.Invoke() ?? UnixMillis.From(environment.Time)
             );
-            Result<ControllerHeartbeatReply> answered = await SendAsync(beat, cancellationToken);
+            Result<ControllerHeartbeatReply> answered = await SendAsync(beat, timeout, cancellationToken);
+            TimeSpan roundTrip = environment.Time.GetElapsedTime(sentAt);
+            timeout = options.HeartbeatTimeout * (roundTrip > options.HeartbeatTimeout / 2 ? 3 : 1);
             if (answered.TryGet(out ControllerHeartbeatReply ack, out Error error))
             {
                 Interlocked.Increment(ref acknowledged);
-                ack.Clock.ApplyTo(environment.Agreed, environment.Time.GetElapsedTime(0));
+                if (roundTrip.TotalMilliseconds < AgreedTime.MaxSkewMillis / 2) // After a pause, the response has an old time.
+                {
+                    ack.Clock.ApplyTo(environment.Agreed, environment.Time.GetElapsedTime(0));
+                    environment.Latency.Record(quorum.Status is var status && status.Leader == self ? status.RoundTrip : roundTrip);
+                }
+
+                if (awaitsTime && environment.Agreed.IsKnown)
+                {
+                    woken.Set();
+                }
+
                 if (ack.MayStop && beat.WantsToStop)
                 {
                     mayStop.TrySetResult();
@@ -182,7 +203,9 @@ internal sealed class BrokerRegistration(
         }
     }
 
-    private async Task<Result<ControllerHeartbeatReply>> SendAsync(Heartbeat beat, CancellationToken cancellationToken)
+    private bool CanCompareClocks() => metadata.Image.Level > FormatLevel.First && quorum.Status.Members.Count > 1;
+
+    private async Task<Result<ControllerHeartbeatReply>> SendAsync(Heartbeat beat, TimeSpan timeout, CancellationToken cancellationToken)
     {
         NodeId? leader = quorum.Status.Leader;
         if (leader is null)
@@ -200,7 +223,7 @@ internal sealed class BrokerRegistration(
             PeerMessageKind.BrokerHeartbeat,
             PeerChannel.Control,
             (peers.LevelOf(leader.Value) == FormatLevel.First ? beat with { Clock = UnixMillis.None } : beat).Encode(),
-            options.HeartbeatTimeout,
+            timeout,
             cancellationToken
         );
         if (!reply.TryGet(out SharedBuffer? buffer, out Error error))

@@ -16,7 +16,10 @@ public sealed record RegistrationOptions
     /// <summary>Interval between heartbeats. Default 200 ms, so the controller fences a broker after fifteen missed heartbeats.</summary>
     public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>The response timeout of a heartbeat. Default 500 ms, so that one lost message uses little of the fencing timeout.</summary>
+    /// <summary>
+    /// The response timeout of a heartbeat. Default 500 ms, so that one lost message uses little of the fencing timeout. It triples after a
+    /// slow response.
+    /// </summary>
     public TimeSpan HeartbeatTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Backoff after a failed registration. Default 200 ms.</summary>

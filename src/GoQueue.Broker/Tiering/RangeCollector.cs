@@ -68,7 +68,7 @@ internal sealed class RangeCollector(
             leadership.Oldest = oldest.Value.Match;
         }
 
-        UnixMillis now = loop.Options.Pause.TimeFor(UnixMillis.From(environment.Time), topic.RetentionMillis);
+        UnixMillis now = loop.Options.Pause.TimeFor(environment.ExpiryTime, topic.RetentionMillis);
         TieredRetention retention = new(loop.Tier, manifest, topic.RetentionMillis, topic.RetentionBytes, now);
         if (leadership.Oldest is not { } first || !retention.HasExpired(first))
         {

@@ -46,7 +46,7 @@ internal sealed class DeletedTopicLoop(NodeId self, BrokerEnvironment environmen
             return;
         }
 
-        UnixMillis now = UnixMillis.From(environment.Time);
+        UnixMillis now = environment.ExpiryTime;
         foreach (DeletedTopic due in deleted.All.Where(topic => topic.KeptUntil <= now))
         {
             await metadata.ProposeAsync(new DeleteTopicCommand(due.Topic.Id), cancellationToken); // the next pass retries on failure

@@ -75,7 +75,7 @@ internal sealed class TransactionKeeper(
         if (Now - lastIdleCheck > options.IdleRetention / ChecksPerRetention)
         {
             lastIdleCheck = Now;
-            long oldest = UnixMillis.From(environment.Time).Value - (long)options.IdleRetention.TotalMilliseconds;
+            long oldest = environment.ExpiryTime.Value - (long)options.IdleRetention.TotalMilliseconds;
             Expire(image, known.Idle.TakeWhile(idle => idle.LastUsed.Value < oldest));
         }
 

@@ -48,7 +48,7 @@ internal static class BrokerComposition
         CancellationToken cancellationToken
     )
     {
-        TimeProvider time = services.GetRequiredService<TimeProvider>();
+        TimeProvider time = services.GetRequiredService<NodeClocks>().Calls; // The broker corrects this clock itself.
         ILoggerFactory logging = services.GetRequiredService<ILoggerFactory>();
         Stack<Func<ValueTask>> closing = new();
         try
@@ -89,6 +89,7 @@ internal static class BrokerComposition
                 Prober = prober,
                 Time = services.GetRequiredService<NodeClocks>().Messages,
                 Sessions = time,
+                Agreed = services.GetRequiredService<AgreedTime>(),
                 EarlyTimers = services.GetRequiredService<NodeClocks>() == NodeClocks.System ? new CoalescingTimeProvider() : null,
                 IsMachineBusy = new CpuLoad(TimeProvider.System, ProcFiles.ReadCpuTimes).IsBusy,
                 NewId = Guid.NewGuid,

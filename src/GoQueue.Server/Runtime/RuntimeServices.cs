@@ -1,6 +1,7 @@
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Producers;
+using GoQueue.Broker.Registration;
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Server.Configuration;
@@ -14,7 +15,8 @@ internal static class RuntimeServices
     {
         services.AddSingleton(options);
         services.AddSingleton(clocks);
-        services.AddSingleton(clocks.Calls);
+        services.AddSingleton<AgreedTime>();
+        services.AddSingleton<TimeProvider>(all => new AgreedClock(clocks.Calls, all.GetRequiredService<AgreedTime>()));
         services.AddSingleton(MemoryBudget.OfThisProcess());
         services.AddSingleton<NodeShortages>();
         services.AddSingleton<DiskMonitor>();

@@ -25,6 +25,7 @@ internal sealed class Segment
     private int failedReads;
     private IndexEntry lastBatch;
     private bool isUnfitToShip;
+    private (UnixMillis Arrival, UnixMillis NoticedAt) futureArrival;
     private long scrubbedAt = UnixMillis.None.Value;
 
     public Segment(LogFolder directory, Offset baseOffset, long size, SegmentFile? file, SparseIndex offsets, SparseIndex times)
@@ -184,6 +185,21 @@ internal sealed class Segment
             baseOffset,
             expectedEntries
         );
+
+    /// <summary>
+    /// Returns the time since <see cref="LastArrival"/>. An arrival in the future counts from its first check. It is not overwritten,
+    /// because the current time may be the wrong one. Writer only.
+    /// </summary>
+    public long AgeMillis(UnixMillis now)
+    {
+        UnixMillis arrival = LastArrival;
+        if (arrival > now && futureArrival.Arrival != arrival)
+        {
+            futureArrival = (arrival, now);
+        }
+
+        return now.Value - (arrival > now ? futureArrival.NoticedAt : arrival).Value;
+    }
 
     /// <summary>Counts a failed read. Returns true if the file system has failed so many reads that the segment counts as corrupt.</summary>
     public bool CountFailedRead(IOException failure) =>

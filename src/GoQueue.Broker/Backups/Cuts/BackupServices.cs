@@ -57,7 +57,7 @@ internal sealed record BackupServices(
 
     public bool CoversAllTopics => Environment.Backup?.IncludesAllTopics ?? Metadata.Image.Backup?.CoversAllTopics ?? HasLevelThree;
 
-    public bool IsController => Environment.Quorum is not { Status.IsLeader: false };
+    public bool IsController => Environment.Quorum is not { Status.IsLeader: false } && Environment.IsClockVerified;
 
     /// <summary>A deliberate bug.</summary>
     public bool IgnoresCut => Options.Replication.Replica.Has(DeliberateBugs.IgnoreCut);

@@ -20,7 +20,7 @@ internal sealed class SqsAdmission(
     SignatureAuthentication signatures,
     CredentialCheck credentials,
     AuditLog audit,
-    NodeClocks clocks
+    TimeProvider time
 )
 {
     /// <summary>Returns the path and the query as the client sent them.</summary>
@@ -67,7 +67,7 @@ internal sealed class SqsAdmission(
                     http.Request.Headers.TryGetValue(name, out var values) ? values.ToString() : null
                 )
             );
-            signature.CheckTime(clocks.Calls.GetUtcNow());
+            signature.CheckTime(time.GetUtcNow());
             AccessKey key = signatures.FindKey(signature);
             body = await ReadBodyAsync(http, key.Tenant);
             signatures.Verify(signature, key, body.Span);

@@ -115,6 +115,8 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
 
     public BrokerNode? Broker => node;
 
+    public AgreedTime Agreed { get; } = new();
+
     /// <summary>Under which this process is registered; none before.</summary>
     public BrokerEpoch Registration => member?.Epoch ?? BrokerEpoch.None;
 
@@ -164,6 +166,7 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Metrics = new BrokerMetrics(meters),
             Peers = launch.Hosts.Count > 1 ? launch.Peers : null,
             Quorum = metadata,
+            Agreed = Agreed,
             IsMachineBusy = shape.IsMachineBusy,
 
             // A tiny pool makes a short run move message ids and delayed messages to files.

@@ -89,9 +89,9 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
 
         if (hosts[host].Process is { } running)
         {
-            arrivals[host].Sees(loop.EndOffset.Value, UnixMillis.From(running.Time).Value);
+            arrivals[host].Sees(loop.EndOffset.Value, TimeOf(host, running.Time).Value);
             highestEnd = Math.Max(highestEnd, loop.EndOffset.Value);
-            firstArrivals.Sees(highestEnd, UnixMillis.From(running.Time).Value);
+            firstArrivals.Sees(highestEnd, TimeOf(host, running.Time).Value);
         }
 
         Counts(host, loop, newest);
@@ -282,7 +282,7 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
                     before.Promised,
                     now.Promised,
                     topic.Settings.RetentionMillis,
-                    UnixMillis.From(process.Time),
+                    TimeOf(host, process.Time),
                     topic.Settings.Tiered ? firstArrivals : arrivals[host],
                     Name(host)
                 );
@@ -476,6 +476,10 @@ internal sealed class PartitionFacts(TopicPartition partition, bool isCompacted,
             }
         }
     }
+
+    /// <summary>The time by which a node applies retention.</summary>
+    private UnixMillis TimeOf(int host, TimeProvider own) =>
+        (hosts[host].Program as ClusterBroker)?.Agreed.Correct(UnixMillis.From(own), own.GetElapsedTime(0)) ?? UnixMillis.From(own);
 
     private string Name(int host) => $"{partition} on {hosts[host].Node}";
 

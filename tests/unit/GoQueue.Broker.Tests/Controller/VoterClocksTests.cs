@@ -12,6 +12,18 @@ public sealed class VoterClocksTests
 
     private readonly VoterClocks clocks = new();
 
+    [Theory]
+    [InlineData(Hour, 3)]
+    [InlineData(-Hour, 3)]
+    [InlineData(-Hour, 2)]
+    public void The_earlier_agreed_time_decides_between_two_clocks(long skew, int voters)
+    {
+        UnixMillis previous = new(Time - 10);
+        clocks.Report(new NodeId("n1"), new UnixMillis(Time + skew), Quorum(2, voters), TimeSpan.Zero, previous);
+
+        Assert.Equal(Time, clocks.Report(new NodeId("n2"), new UnixMillis(Time), Quorum(2, voters), TimeSpan.Zero, previous).Value);
+    }
+
     [Fact]
     public void DL6_one_wrong_clock_of_three_counts_neither_ahead_nor_behind()
     {

@@ -13,6 +13,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Producers;
 using GoQueue.Broker.Redriving;
+using GoQueue.Broker.Registration;
 using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Tiering;
 using GoQueue.Broker.Topics;
@@ -104,6 +105,10 @@ internal sealed class TestBroker : IAsyncDisposable
     public VirtualDisk Disk { get; }
 
     public TestClock Time { get; } = new();
+
+    public SkewedClock SystemClock => field ??= new(Time);
+
+    public AgreedTime Agreed { get; } = new();
 
     public bool IsMachineBusy { get; set; }
 
@@ -293,7 +298,8 @@ internal sealed class TestBroker : IAsyncDisposable
             Committers = Turns,
             Readers = Reads,
             Openers = Openings,
-            Time = Time,
+            Time = SystemClock,
+            Agreed = Agreed,
             IsMachineBusy = () => IsMachineBusy,
             NewId = () => new Guid(Interlocked.Increment(ref ids), 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
             Logger = NullLogger.Instance,

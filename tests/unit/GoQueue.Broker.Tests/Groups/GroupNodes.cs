@@ -154,6 +154,7 @@ internal sealed class GroupNodes : IDisposable
             Peers = port,
             Quorum = metadata,
         };
+        environment.Agreed.UseLocalClock(); // no controller compares clocks here
         hosts.Add(
             number,
             new Host(metadata, port, Context.Run(() => GroupMembership.Start(node, options, environment, metadata, new ReplicaOptions())))

@@ -1,0 +1,17 @@
+using GoQueue.Core;
+using GoQueue.Storage.Segments;
+
+namespace GoQueue.Storage;
+
+/// <summary>Corrects the arrival times on which retention is based.</summary>
+public static class ArrivalTimes
+{
+    /// <summary>Restarts the retention of the segments that a slow clock may have dated within a period. Writer only.</summary>
+    public static void Renew(PartitionLog log, UnixMillis from, UnixMillis to, UnixMillis now)
+    {
+        foreach (Segment segment in log.AllSegments().Where(one => one.LastArrival >= from && one.LastArrival <= to))
+        {
+            segment.LastArrival = now;
+        }
+    }
+}
