@@ -1,12 +1,19 @@
 using System.Diagnostics;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Registration;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 
 namespace GoQueue.Broker.Forwarding;
 
 /// <summary>Sends requests to a remote partition leader. The receiver serves or rejects each request and never forwards it again.</summary>
-internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions options, TimeProvider time, ForwardingMetrics metrics)
+internal sealed class LeaderCalls(
+    IPeerTransport peers,
+    ForwardingOptions options,
+    TimeProvider time,
+    ForwardingMetrics metrics,
+    PeerLatency latency
+)
 {
     /// <summary>Larger batches use the bulk channel, so that they do not delay proposals and lookups.</summary>
     private const int LargeBatch = 256 << 10;
@@ -188,7 +195,7 @@ internal sealed class LeaderCalls(IPeerTransport peers, ForwardingOptions option
             PeerMessageKind.ForwardedFetch,
             PeerChannel.Bulk,
             payload,
-            (operation.Timeout ?? options.Timeout) + operation.MaxWait,
+            (operation.Timeout is { } brief ? latency.Extend(brief, roundTrips: 12) : options.Timeout) + operation.MaxWait,
             cancellationToken
         );
         if (!response.TryGet(out SharedBuffer? reply, out Error error))

@@ -47,7 +47,7 @@ internal sealed class PartitionRouter(
             options.Node,
             here,
             metadata,
-            new LeaderCalls(peers, options.Forwarding, environment.Time, metrics),
+            new LeaderCalls(peers, options.Forwarding, environment.Time, metrics, environment.Latency),
             options.Forwarding,
             environment.Time,
             metrics

@@ -82,7 +82,7 @@ internal sealed class DeliveryServices(
             return await environment
                 .CatchUpAsync(CancellationToken.None)
                 .AsTask()
-                .WithinAsync(PollBudget.Filter, Time, CancellationToken.None);
+                .WithinAsync(environment.Latency.Extend(PollBudget.Filter, roundTrips: 6), Time, CancellationToken.None);
         }
         catch (TimeoutException)
         {

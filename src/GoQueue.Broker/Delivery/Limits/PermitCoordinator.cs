@@ -56,7 +56,7 @@ internal sealed class PermitCoordinator
             PeerMessageKind.GroupPermits,
             PeerChannel.Request,
             request.Encode(),
-            request.IsWait ? PollBudget.Permits + PermitLedger.MaxWait : PollBudget.Permits,
+            environment.Latency.Extend(request.IsWait ? PollBudget.Permits + PermitLedger.MaxWait : PollBudget.Permits, roundTrips: 2),
             CancellationToken.None
         );
         using SharedBuffer? body = reply.IsOk ? reply.Value : null;

@@ -153,7 +153,7 @@ internal sealed class ForwardingNode
             id,
             Here,
             Metadata,
-            new LeaderCalls(Peers, options, TimeProvider.System, metrics),
+            new LeaderCalls(Peers, options, TimeProvider.System, metrics, new()),
             options,
             time,
             metrics
