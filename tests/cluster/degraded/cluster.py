@@ -1,0 +1,160 @@
+"""Three local nodes whose links, CPUs, memory and clocks a scenario can degrade."""
+
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import queue
+import random
+import shutil
+import socket
+import subprocess
+import tempfile
+import threading
+import time
+
+NODES = ("n1", "n2", "n3")
+LISTENERS = ("http", "grpc", "metrics", "peer")
+SERVER = os.environ.get("SERVER", pathlib.Path(__file__).resolve().parents[3] / "bin/goqueue-server")
+
+
+def until(what, condition, seconds=180):
+    """Returns the seconds until the condition held."""
+    began = time.monotonic()
+    while not condition():
+        assert time.monotonic() < began + seconds, f"not within {seconds} s: {what}"
+        time.sleep(0.1)
+    return time.monotonic() - began
+
+
+def free_ports():
+    """Below the ephemeral range, so that no connection takes the port of a stopped node."""
+    for port in random.sample(range(20000, 30000), 1000):
+        try:
+            socket.create_server(("127.0.0.1", port)).close()
+        except OSError:
+            continue
+        yield port
+
+
+def spawn(work, *arguments):
+    def run():
+        with contextlib.suppress(OSError):  # a node has closed its connection
+            work(*arguments)
+
+    threading.Thread(target=run, daemon=True).start()
+
+
+def slow_proxy(port, delay):
+    """Returns a port that forwards to the given one, with a delay in each direction."""
+    listener = socket.create_server(("127.0.0.1", 0))
+
+    def read(source, chunks):
+        try:
+            while data := source.recv(65536):
+                chunks.put((time.monotonic() + delay, data))
+        finally:
+            chunks.put(None)
+
+    def write(target, chunks):
+        for due, data in iter(chunks.get, None):
+            time.sleep(max(0, due - time.monotonic()))
+            target.sendall(data)
+        target.shutdown(socket.SHUT_RDWR)
+
+    def forward(near):
+        far = socket.create_connection(("127.0.0.1", port))
+        for source, target in (near, far), (far, near):
+            target.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            chunks = queue.SimpleQueue()
+            spawn(read, source, chunks)
+            spawn(write, target, chunks)
+
+    def accept():
+        while True:
+            spawn(forward, listener.accept()[0])
+
+    spawn(accept)
+    return listener.getsockname()[1]
+
+
+class Cluster(contextlib.AbstractContextManager):
+    def __init__(self, settings=(), round_trip=0, cores=None, memory=None):
+        self.work, self.running, self.settings = pathlib.Path(tempfile.mkdtemp(prefix="goqueue-degraded-")), {}, settings
+        ports = free_ports()
+        self.ports = {node: {listener: next(ports) for listener in LISTENERS} for node in NODES}
+        self.peers = {node: slow_proxy(own["peer"], round_trip / 2) if round_trip else own["peer"] for node, own in self.ports.items()}
+        self.groups = {node: self.limit_cpu(node, cores) for node in NODES if cores}
+        # The runtime sizes its heap as in a container with this memory limit.
+        heap = {"DOTNET_GCTotalPhysicalMemory": f"{memory:x}", "DOTNET_GCHeapHardLimit": f"{memory * 3 // 4:x}"} if memory else {}
+        self.environments = {node: os.environ | heap for node in NODES}
+
+    def __exit__(self, failure, *_):
+        self.kill(*self.running)
+        for group in self.groups.values():
+            group.rmdir()
+        if failure:
+            print(f"logs and data are in {self.work}")
+        else:
+            shutil.rmtree(self.work)
+
+    def limit_cpu(self, node, cores):
+        is_v1 = os.path.exists("/sys/fs/cgroup/cpu/cpu.cfs_quota_us")
+        group = pathlib.Path("/sys/fs/cgroup", "cpu" if is_v1 else "", f"{self.work.name}-{node}")
+        group.mkdir()
+        (group / ("cpu.cfs_quota_us" if is_v1 else "cpu.max")).write_text(str(int(cores * 100_000)))
+        return group
+
+    def start(self, *nodes):
+        """Returns the seconds until the nodes are ready."""
+        for node in nodes:
+            peers = ",".join(f"{one}=127.0.0.1:{port}" for one, port in self.peers.items())
+            command = [SERVER, "--node-id", node, "--data", self.work / node, "--peers", peers]
+            for listener, port in self.ports[node].items():
+                command += [f"--{listener}-port", str(port)]
+            for setting in (*self.settings, f"advertise.peer=127.0.0.1:{self.peers[node]}"):
+                command += ["--set", setting]
+            if self.groups:
+                command = ["sh", "-c", 'echo $$ >"$0" && exec "$@"', self.groups[node] / "cgroup.procs", *command]
+            with open(self.work / f"{node}.log", "ab") as log:
+                self.running[node] = subprocess.Popen(command, stdout=log, stderr=log, env=self.environments[node])
+        return until("the nodes are ready", lambda: all(map(self.is_ready, nodes)))
+
+    def kill(self, *nodes):
+        processes = [self.running.pop(node) for node in nodes]
+        for process in processes:
+            process.kill()
+        for process in processes:
+            process.wait()
+
+    def is_ready(self, node):
+        return self.send(node, "/ready")[0] == 200
+
+    def send(self, node, path, body=None, timeout=30):
+        """Returns the status and the body. The status is 0 if the node did not respond."""
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.ports[node]["http"], timeout=timeout)) as connection:
+            try:
+                text = None if body is None else json.dumps(body)
+                method, _, path = path.rpartition(" ")
+                connection.request(method or ("GET" if body is None else "POST"), path, text, {"content-type": "application/json"})
+                response = connection.getresponse()
+                return response.status, json.loads(response.read() or "null")
+            except (OSError, http.client.HTTPException) as failure:
+                return 0, str(failure)
+
+    def call(self, node, path, body=None, timeout=30):
+        """Retries a request after retriable errors."""
+        end = time.monotonic() + 120
+        while True:
+            status, response = self.send(node, path, body, timeout)
+            if status in (200, 201, 204):
+                return response
+            assert status in (0, 207, 429, 503, 504) and time.monotonic() < end, f"{path}: {status} {str(response)[:400]}"
+            time.sleep(0.1)
+
+    def peak_memory(self):
+        """Returns the highest resident memory of a node in MiB. Fails if a node has run out of heap."""
+        assert not [node for node in NODES if b"OutOfMemory" in (self.work / f"{node}.log").read_bytes()], "a node ran out of heap"
+        statuses = [pathlib.Path(f"/proc/{process.pid}/status").read_text() for process in self.running.values()]
+        return max(int(status.split("VmHWM:")[1].split()[0]) >> 10 for status in statuses)
