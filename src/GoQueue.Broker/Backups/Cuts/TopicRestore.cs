@@ -35,6 +35,7 @@ internal sealed class TopicRestore(
         await services.ReadMetadataAsync(cancellationToken);
         BackupSteps.ThrowIfFailed(Image.ValidateTopicName(Name));
         (StoredCut cut, TopicImage topic) = await FindAsync();
+        BackupSteps.ThrowIfFailed(cut.Manifest.Image.Level > Image.Level ? services.UpgradeRequired() : null);
         PartitionCopy[] copies = Array.FindAll(cut.Manifest.Partitions, copy => copy.Partition.Topic == topic.Id);
         SavedTopic saved = new(topic, Name, cut.Manifest.Image.NextProducerId) { Sources = cut.Manifest.Image.DeadLetterSources };
 
