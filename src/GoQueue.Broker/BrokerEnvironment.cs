@@ -131,8 +131,8 @@ public sealed record BrokerEnvironment
     internal bool MayExpireAt(UnixMillis now) =>
         IsClockVerified && now.Value - UnixMillis.From(Corrected ?? Time).Value < AgreedTime.MaxSkewMillis;
 
-    /// <summary>The current time if <see cref="MayExpireAt"/> allows it, or else zero. Use it only in comparisons.</summary>
-    internal UnixMillis ExpiryTime => UnixMillis.From(Time) is var now && MayExpireAt(now) ? now : new UnixMillis(0);
+    /// <summary>The time without a recent forward jump, or zero until the clock is verified. Use it only in comparisons.</summary>
+    internal UnixMillis ExpiryTime => IsClockVerified ? UnixMillis.From(Corrected ?? Time) : new UnixMillis(0);
 
     /// <summary>Replaces the host's clocks, so that no component of the broker reads a time that the cluster contradicts.</summary>
     internal BrokerEnvironment WithAgreedClocks() =>

@@ -29,7 +29,7 @@ internal sealed class DueClock
     public UnixMillis Read(UnixMillis wall, TimeSpan elapsed)
     {
         Jump = default;
-        long expected = lastMillis + (long)(elapsed - lastReadAt).TotalMilliseconds;
+        long expected = lastMillis + (long)elapsed.TotalMilliseconds - (long)lastReadAt.TotalMilliseconds;
         TimeSpan ahead = TimeSpan.FromMilliseconds(lastMillis > 0 ? wall.Value - expected : 0);
         bool isNew = ahead > wentBack + MaxStep;
         if (!isNew)

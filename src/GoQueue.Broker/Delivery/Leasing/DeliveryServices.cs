@@ -35,6 +35,9 @@ internal sealed class DeliveryServices(
 
     public TaskObserver Tasks => environment.Tasks;
 
+    /// <inheritdoc cref="BrokerEnvironment.ExpiryTime"/>
+    public UnixMillis ExpiryTime => environment.ExpiryTime;
+
     public MemoryBudget Memory => environment.Memory;
 
     public MetadataImage Image => metadata.Image;

@@ -352,14 +352,15 @@ internal sealed class GroupDelivery : IHeldMessages
         GroupSettings settings = services.SettingsOf(state.Group);
         TimeSpan visibility = request.Visibility
             ?? TimeSpan.FromMilliseconds(settings.VisibilityMillis ?? partition.Topic.VisibilityMillis);
+        UnixMillis expiry = services.ExpiryTime;
         Poll poll = new(
             request,
             request.Origin?.Delivery ?? services.Ids.Next(),
             visibility,
             partition.Topic.CleanupPolicy.Compacts(),
-            new DroppedMessages(state.Wall, request.RetriesBelow, partition.Demand.OverdueBelow)
+            new DroppedMessages(expiry, request.RetriesBelow, partition.Demand.OverdueBelow)
             {
-                ExpiredUpTo = DroppedMessages.RetentionEndOf(settings, partition.Topic, state.Wall),
+                ExpiredUpTo = DroppedMessages.RetentionEndOf(settings, partition.Topic, expiry),
             }
         );
         if (!TryAdmit(poll))

@@ -120,7 +120,7 @@ internal sealed class WaitingMessageReview(DeliveryState state)
         (int, string?) current = (partition.Compactions, state.Services.SettingsOf(state.Group).Filter);
         Dictionary<OffsetRange, long> known = current == version ? liveUntil : [];
         (version, liveUntil) = (current, []);
-        long now = state.Wall.Value;
+        long now = state.Services.ExpiryTime.Value;
         List<OffsetRange> due = [];
         foreach (OffsetRange run in waiting)
         {
@@ -158,7 +158,7 @@ internal sealed class WaitingMessageReview(DeliveryState state)
                     return obsolete;
                 }
 
-                expiry = Math.Min(expiry, Scan(read, from, filter, state.Wall, obsolete));
+                expiry = Math.Min(expiry, Scan(read, from, filter, state.Services.ExpiryTime, obsolete));
                 next = read.NextOffset;
             }
 
