@@ -67,6 +67,11 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
                 return null;
             }
 
+            if (known.Length > 0 && known[^1] is { IsShared: true } last && last.LastSeal == entries.Number)
+            {
+                return last.Filter; // The write is being retried.
+            }
+
             if (known.Length == 0 || known[^1].RemainingCapacity < entries.Entries.Count)
             {
                 // Half the size of all earlier filters together, which keeps both their number and unused memory small.
@@ -74,7 +79,16 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
                     Math.Max(8L * entries.Entries.Count, known.Sum(static part => part.Count) / 2),
                     out long capacity
                 );
-                known = [.. known, new Part(filter) { RemainingCapacity = capacity, FirstSeal = entries.Number }];
+                known =
+                [
+                    .. known,
+                    new Part(filter)
+                    {
+                        IsShared = true,
+                        RemainingCapacity = capacity,
+                        FirstSeal = entries.Number,
+                    },
+                ];
             }
 
             Part newest = known[^1];
@@ -163,6 +177,9 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
     private sealed class Part(KeyFilter filter)
     {
         public KeyFilter Filter => filter;
+
+        /// <summary>False for the filter of one file, which takes no further keys.</summary>
+        public bool IsShared { get; init; }
 
         public long Count { get; set; }
 
