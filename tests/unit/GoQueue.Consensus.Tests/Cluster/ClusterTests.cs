@@ -563,7 +563,7 @@ public class ClusterTests
     [Trait("Speed", "Slow")]
     public async Task A_quorum_with_a_round_trip_above_the_election_timeout_replaces_a_silent_leader()
     {
-        await using TestCluster cluster = await StartAsync();
+        await using TestCluster cluster = await StartAsync(options: new RaftOptions { RequestTimeout = TimeSpan.FromMinutes(1) });
         await cluster[1].Log.DecideAsync<MetadataOutcome.TopicCreated>(Create(1));
         TestNode first = await cluster.LeaderAsync();
 
