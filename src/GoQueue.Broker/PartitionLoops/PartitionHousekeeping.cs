@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
 using GoQueue.Replication;
 using GoQueue.Storage;
@@ -13,6 +14,7 @@ internal sealed class PartitionHousekeeping(
     PartitionBackgroundWork background,
     GroupCommit commit,
     LogStartKeeper logStart,
+    IMetadataLog metadata,
     BrokerEnvironment environment
 )
 {
@@ -44,6 +46,11 @@ internal sealed class PartitionHousekeeping(
         }
 
         commit.SealIfDue();
+        if (loop.Status is { Role: ReplicaRole.Leader, KnowsStart: true } leader)
+        {
+            commit.CommitInternalBatches(loop.Memory.SettleDeletedRetries(leader.LogStart, loop.Retention.Holds, now));
+        }
+
         if (
             loop.Status is { Role: ReplicaRole.Leader, KnowsStart: true }
             && fold.State.Transactions.ForgetDue(now, Offset.Max(loop.Status.LogStart, fold.Manifest.LocalFrom)) is { } forgotten
@@ -70,7 +77,10 @@ internal sealed class PartitionHousekeeping(
         background.Schedule();
     }
 
-    /// <summary>Recovery dates segments before the cluster has checked the clock. A slow clock would make them expire early.</summary>
+    /// <summary>
+    /// Recovery dates segments before the cluster has checked the clock, and the check can be wrong until all nodes have started. A slow
+    /// clock would make those segments expire early.
+    /// </summary>
     private void CorrectArrivals(UnixMillis now)
     {
         if (unverifiedOpenTime is not { } opened)
@@ -78,12 +88,14 @@ internal sealed class PartitionHousekeeping(
             return;
         }
 
-        unverifiedOpenTime = null;
         UnixMillis uncorrected = new(opened.Value + (long)environment.Time.GetElapsedTime(openedTimestamp).TotalMilliseconds);
-        if (now.Value - uncorrected.Value > Registration.AgreedTime.MaxSkewMillis)
+        if (now.Value - uncorrected.Value is > Registration.AgreedTime.MaxSkewMillis and long step)
         {
-            ArrivalTimes.Renew(partitionLog, new UnixMillis(opened.Value - MaxRecoveryMillis), uncorrected, now);
+            ArrivalTimes.Shift(partitionLog, new UnixMillis(opened.Value - MaxRecoveryMillis), uncorrected, step);
         }
+
+        bool isAnyAbsent = metadata.Image.Brokers.Any(static broker => !broker.MayLead);
+        unverifiedOpenTime = isAnyAbsent ? new UnixMillis(opened.Value + now.Value - uncorrected.Value) : null;
     }
 
     /// <summary>Appends the record that expires idle producers on all replicas.</summary>

@@ -133,7 +133,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         logStart = new LogStartKeeper(this, partitionLog, fold, inbox, disk, retention, commit, replication, environment);
         follower = new FollowerWriter(this, partitionLog, fold, inbox, disk, background, flusher, logStart, replication, environment);
         roles = new RoleTransitions(this, partitionLog, fold, inbox, tracer, flusher, commit, follower, replication, environment);
-        housekeeping = new PartitionHousekeeping(this, partitionLog, fold, background, commit, logStart, environment);
+        housekeeping = new PartitionHousekeeping(this, partitionLog, fold, background, commit, logStart, replication.Metadata, environment);
         Memory = new PartitionMemory(partitionLog, fold, environment.Memory, replication.Metadata);
         Memory.Update();
     }

@@ -3,6 +3,7 @@ using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;
 using GoQueue.Partitions;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Storage;
 
 namespace GoQueue.Broker.PartitionLoops;
@@ -14,6 +15,7 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
     private const int MinSealBytes = 4 << 10;
 
     private const int ProducerBytes = 200;
+    private const int RangesPerRecord = 1000;
 
     /// <summary>A nearly empty index takes no share from the others.</summary>
     private const int IndexUnit = 1 << 10;
@@ -32,6 +34,7 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
     private long cursors;
     private long producers;
     private long indexes;
+    private bool isDiskFull; // The background work retries the write.
 
     /// <summary>Whether the leader must append <see cref="PartitionState.WriteSeal"/>.</summary>
     public bool IsSealDue =>
@@ -45,9 +48,10 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
     public void Update()
     {
         PartitionState state = fold.State;
-        if (state.HasUnwritten && budget.Pending.UsedBytes > budget.Pending.MaxBytes)
+        isDiskFull &= state.HasUnwritten;
+        if (state.HasUnwritten && !isDiskFull && budget.Pending.UsedBytes > budget.Pending.MaxBytes)
         {
-            fold.TryWritePending();
+            isDiskFull = !fold.TryWritePending();
         }
 
         // A partition keeps its share while it is empty after a seal.
@@ -56,6 +60,31 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
         budget.Deliveries.Report(ref cursors, state.Cursors.UnsettledBytes);
         budget.Producers.Report(ref producers, (long)state.ProducerCount * ProducerBytes);
         budget.Indexes.Report(ref indexes, log.ActiveIndexBytes / IndexUnit * IndexUnit);
+    }
+
+    /// <summary>
+    /// Returns the records that settle the retries which retention has deleted, if the pool is nearly full. No poll would free them in an
+    /// abandoned group, or in an ordered group after a failover.
+    /// </summary>
+    public List<SharedBuffer> SettleDeletedRetries(Offset logStart, RetentionHolds holds, UnixMillis now)
+    {
+        List<SharedBuffer> records = [];
+        if (budget.Deliveries.MayGrow(budget.Deliveries.UsedBytes))
+        {
+            return records;
+        }
+
+        foreach ((GroupId group, GroupCursor cursor) in fold.State.Cursors.All)
+        {
+            Offset end = holds.HeldBy(group, includesLeased: true) is [var held, ..] ? Offset.Min(logStart, held.First) : logStart;
+            end = cursor.Leases.IsEmpty ? end : Offset.Min(end, cursor.Leases.Min.Message);
+            IEnumerable<OffsetRange> deleted = cursor
+                .Failures.TakeWhile(run => run.End <= end)
+                .Select(static run => new OffsetRange(run.First, run.End));
+            records.AddRange(deleted.Chunk(RangesPerRecord).Select(ranges => CursorRecords.Settled(group, ranges, now)));
+        }
+
+        return records;
     }
 
     public void Release()

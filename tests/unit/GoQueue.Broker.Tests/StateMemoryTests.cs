@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
@@ -135,6 +136,27 @@ public sealed class StateMemoryTests
             );
 
         static void Sweep(TestBroker broker) => broker.Leader.Deliveries.Sweep(partition => broker.LoopOf(partition).LeadingEpoch);
+    }
+
+    [Fact]
+    public async Task Retries_that_retention_has_deleted_leave_the_pool_without_a_poll()
+    {
+        MemoryBudget memory = SmallPools();
+        await using TestBroker broker = TestBroker.Open(memory: memory);
+        TopicPartition orders = await broker.CreateAsync("orders");
+        await broker.PublishAsync(orders, Batches.Keyed(Enumerable.Range(0, 40).Select(static i => $"{i}=x")));
+        Worker failing = new(broker.Groups, "failing", "orders", order: GroupOrder.Key);
+        foreach (Delivered job in await failing.PollAsync())
+        {
+            await failing.SettleAsync(Settlement.Return, [job], TimeSpan.FromMinutes(5), new string('e', 300));
+        }
+
+        PartitionLoop loop = broker.LoopOf(orders);
+        broker.Leader.Deliveries.Sweep(static _ => LeaderEpoch.None); // as in a failover
+        (await broker.Partitions.DeleteMessagesAsync(orders, new Offset(30), default)).Require();
+        await loop.MaintainAsync();
+
+        Assert.Equal(10, (await loop.InspectAsync(static state => state.Cursors.All.Single().Value.Failures.Count)).Require());
     }
 
     [Fact]
