@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace GoQueue.Threading;
 
 internal static class DotNextSignals
@@ -7,6 +9,12 @@ internal static class DotNextSignals
     public static bool IsSignal(Exception unobserved) =>
         unobserved.StackTrace is null
         && (
-            unobserved is ObjectDisposedException { ObjectName: "RaftCluster" } || unobserved.GetType().Name is "QuorumUnreachableException"
+            unobserved is ObjectDisposedException { ObjectName: "RaftCluster" }
+            || unobserved.GetType().Name is "QuorumUnreachableException"
+            || IsCancelledTransition(unobserved)
         );
+
+    // The node stopped while DotNext was changing its role.
+    private static bool IsCancelledTransition(Exception unobserved) =>
+        unobserved is UnreachableException && unobserved.GetBaseException() is OperationCanceledException;
 }

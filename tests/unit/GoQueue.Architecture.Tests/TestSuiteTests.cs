@@ -55,6 +55,20 @@ public sealed class TestSuiteTests
         Assert.Same(failure, scope.EndTest()?.InnerException);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_failed_DotNext_transition_is_a_failure_unless_the_node_is_stopping(bool isStopping)
+    {
+        TaskFailures scope = TaskFailures.BeginScope("own");
+        using DiagnosticListener broker = new("GoQueue.Tasks");
+        IOException cause = new("the term was not stored", isStopping ? new TaskCanceledException() : null);
+
+        broker.Write("task", new UnreachableException(cause.Message, cause));
+
+        Assert.Equal(isStopping, scope.EndTest() is null);
+    }
+
     private static bool ScalesWithoutTrait(string source) =>
         source.Contains("Iterations.Of", StringComparison.Ordinal)
         && CSharpSyntaxTree
