@@ -46,6 +46,9 @@ internal static class Catalogue
         new("pause-all", "simultaneous SIGSTOP of all nodes", FaultScope.AllNodes, (0.3, 8), (bed, random) =>
             new Pause(bed, random, bed.Nodes.Count)
         ),
+        new("planned-stop", "SIGTERM of one node, which stays down", FaultScope.SomeNodes, Usual, (bed, random) =>
+            new PlannedStop(bed, random)
+        ),
         new("rolling-restart", "rolling restart with SIGTERM", FaultScope.AllNodes, (15, 25), (bed, random) =>
             new RollingRestart(bed, random)
         ),
@@ -167,6 +170,13 @@ internal static class Catalogue
         },
         new("clock-jump", "the wall clock of a node jumps by minutes", FaultScope.Clocks, Usual, (bed, random) =>
             new ClockFault(bed, random, isDrift: false)
+        )
+        {
+            Needs = Needs.Clock,
+        },
+        // Lasts longer than maintenance.interval, so that retention runs.
+        new("clock-expiry", "the wall clock of a node jumps past the retention time", FaultScope.Clocks, Long, (bed, random) =>
+            new ClockFault(bed, random, isDrift: false, TimeSpan.FromDays(30))
         )
         {
             Needs = Needs.Clock,

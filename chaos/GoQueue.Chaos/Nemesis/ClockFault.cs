@@ -8,7 +8,8 @@ namespace GoQueue.Chaos.Nemesis;
 /// Makes a node's wall clock jump or drift, leaving its monotonic clock intact (<see cref="WallClock"/>). Verified through the HTTP Date
 /// header.
 /// </summary>
-internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fault
+/// <param name="jump">Null selects up to ten minutes in either direction.</param>
+internal sealed class ClockFault(TestBed bed, Random random, bool isDrift, TimeSpan? jump = null) : Fault
 {
     private const string Right = "+0 x1.0";
     private const int MaxSeconds = 600;
@@ -27,7 +28,7 @@ internal sealed class ClockFault(TestBed bed, Random random, bool isDrift) : Fau
     {
         // The node is not reserved, so other faults may hit it while its clock is skewed.
         victim = bed.Nodes[random.Next(bed.Nodes.Count)];
-        int seconds = random.Next(30, MaxSeconds) * (random.Next(2) == 0 ? 1 : -1);
+        int seconds = (int?)jump?.TotalSeconds ?? (random.Next(30, MaxSeconds) * (random.Next(2) == 0 ? 1 : -1));
         shown = isDrift ? (random.Next(2) == 0 ? "+0 x3.0" : "+0 x0.3") : string.Create(CultureInfo.InvariantCulture, $"{seconds:+0;-0}");
         Target = $"{victim.Node.Id} {shown}";
         File.WriteAllText(victim.ClockFile!, shown + "\n");
