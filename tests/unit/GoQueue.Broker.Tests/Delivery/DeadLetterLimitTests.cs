@@ -5,6 +5,7 @@ using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
@@ -164,9 +165,11 @@ public sealed class DeadLetterLimitTests
         await cluster.FenceAsync("n3");
         TopicSettingsPatch single = create.Settings with { ReplicationFactor = 1, MinInSyncReplicas = 1 };
         (await topics.CreateAsync(create with { Settings = single }, default)).Require();
-        TopicImage grown = (
-            await topics.AlterAsync("orders.dlq", new TopicSettingsPatch { ReplicationFactor = 3 }, null, default)
-        ).Require();
+        (await topics.AlterAsync("orders.dlq", new TopicSettingsPatch { ReplicationFactor = 2 }, null, default)).Require();
+
+        // Releases of format level 3 stored the new factor and assigned no replica to a stopped node.
+        TopicImage grown = topics.Describe("orders.dlq").Value;
+        await cluster.DecideAsync(new AlterTopicCommand(grown.Id, grown.Settings with { ReplicationFactor = 3 }, grown.Version));
         Assert.Null(DeadLetterSettings.Complete(cluster.Metadata.Image, topics.Describe(grown.Name).Value));
 
         await cluster["n3"].StartAsync();
