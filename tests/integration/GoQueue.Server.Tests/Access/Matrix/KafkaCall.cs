@@ -11,7 +11,7 @@ namespace GoQueue.Server.Tests.Access.Matrix;
 /// <summary>A Kafka request. Without a key it is sent without a SASL login.</summary>
 internal sealed record KafkaCall(KafkaApi Api, short Version, Action<ResponseWriter> Write, Func<byte[], short, object> Read) : Request
 {
-    /// <summary>Is sent first on the same connection; its response is ignored.</summary>
+    /// <summary>Is sent first on the same connection; its response is ignored unless another node is the leader.</summary>
     public KafkaCall? After { get; init; }
 
     /// <param name="version">Null: the newest.</param>
@@ -59,7 +59,11 @@ internal sealed record KafkaCall(KafkaApi Api, short Version, Action<ResponseWri
         byte[]? response;
         try
         {
-            _ = After is null ? null : await After.SendAsync(wire);
+            if (After is not null && await After.SendAsync(wire) is { Error: nameof(KafkaError.NotLeaderOrFollower) } redirect)
+            {
+                return redirect;
+            }
+
             byte[] body = await EncodeAsync();
             response = await wire.AskAsync((short)Api.Key, Version, to => to.Write(body));
         }
