@@ -94,6 +94,7 @@ public sealed class Http2SendingTests
         time.Advance(TimeSpan.FromSeconds(15));
         Assert.Null(connection.Failure);
         time.Advance(TimeSpan.FromSeconds(5));
+        await Eventually.TrueAsync(() => peer.Frames.Count(frame => frame is { Type: 6, Flags: 0 }) > 1, "the second ping is written");
         Assert.Equal(2, peer.Frames.Count(frame => frame is { Type: 6, Flags: 0 }));
         time.Advance(TimeSpan.FromSeconds(10));
         Assert.Contains("ping", (await Assert.ThrowsAsync<IOException>(() => call.Opened)).Message, StringComparison.Ordinal);
