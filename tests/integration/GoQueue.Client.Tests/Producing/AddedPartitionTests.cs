@@ -172,7 +172,7 @@ public sealed class AddedPartitionTests
             request.KnownPartitions < 2 ? PublishPlan.Refuse(ErrorCode.PreconditionFailed) : PublishPlan.Store;
         await using GoQueueTransaction aborted = await fixture.Client.Transactions.BeginAsync("program");
         Task publishing = aborted.PublishAsync("t", [.. Enumerable.Range(0, Keys).Select(Message)]);
-        await Testing.Eventually.TrueAsync(() => fixture.Server.Publishes == 1, "the batch is rejected");
+        await Testing.Eventually.TrueAsync(() => fixture.Server.Publishes >= 1, "a batch is rejected"); // the first message can go alone
         int calls = fixture.Server.Calls.Count;
         await Testing.Eventually.TrueAsync(() => fixture.Server.Calls.Count > calls + 2, "the client looks for the new partitions");
 
