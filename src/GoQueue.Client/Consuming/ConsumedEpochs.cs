@@ -26,13 +26,14 @@ internal sealed class ConsumedEpochs
     public int LastEpoch => entries is [.., var last] ? last.Epoch : -1;
 
     /// <summary>
-    /// Returns the history of a consumer that starts at <paramref name="position"/>. A start at the end has an epoch before the first
+    /// Returns the history of a consumer that starts at <paramref name="position"/>. A start by a lookup has an epoch before the first
     /// subscription, because the log can be truncated between the lookup and the subscription.
     /// </summary>
     public static ConsumedEpochs At(long position, Contracts.V1.GetOffsetsResponse ends) =>
         ends.HasLastEpoch && position == (ends.HasLastStableOffset ? ends.LastStableOffset : ends.HighWatermark)
             ? Empty.With(ends.LastEpoch, position - 1)
         : ends.HasHighWatermarkEpoch && position == ends.HighWatermark ? Empty.With(ends.HighWatermarkEpoch, position - 1)
+        : ends.HasOffsetForTimeEpoch && position == ends.OffsetForTime ? Empty.With(ends.OffsetForTimeEpoch, position - 1)
         : Empty;
 
     /// <summary>

@@ -3,6 +3,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Routing;
@@ -28,17 +29,12 @@ internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes part
             response.LastEpoch = offsets.LastEpoch.Value;
         }
 
-        if (offsets.LastStable < offsets.HighWatermark)
+        if (
+            offsets.LastStable < offsets.HighWatermark
+            && await EpochBeforeAsync(partition, offsets.HighWatermark, cancellationToken) is { } newest
+        )
         {
-            FetchRequest newest = new(partition, new Offset(offsets.HighWatermark.Value - 1), 1, TimeSpan.Zero)
-            {
-                MayReadUncommitted = true,
-            };
-            using FetchResult read = await partitions.FetchAsync(newest, cancellationToken);
-            if (read is { IsOk: true, LastEpoch.Value: >= 0 })
-            {
-                response.HighWatermarkEpoch = read.LastEpoch.Value;
-            }
+            response.HighWatermarkEpoch = newest;
         }
 
         if (request.HasTimeMs)
@@ -50,6 +46,11 @@ internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes part
             if (!found.IsNone)
             {
                 response.OffsetForTime = found.Value;
+            }
+
+            if (found > offsets.LogStart && await EpochBeforeAsync(partition, found, cancellationToken) is { } epoch)
+            {
+                response.OffsetForTimeEpoch = epoch;
             }
         }
 
@@ -89,5 +90,13 @@ internal sealed class OffsetService(ITopicRequests topics, IPartitionRoutes part
                 cancellationToken
             )
         ).OrThrowRpc(partitions, partition);
+    }
+
+    private async ValueTask<int?> EpochBeforeAsync(TopicPartition partition, Offset offset, CancellationToken cancellationToken)
+    {
+        FetchRequest previous = new(partition, new Offset(offset.Value - 1), 1, TimeSpan.Zero) { MayReadUncommitted = true };
+        using FetchResult read = await partitions.FetchAsync(previous, cancellationToken);
+        bool isCompacted = read.Slices is [var first, ..] && new RecordBatchHeader(first.Span).BaseOffset >= offset;
+        return read is { IsOk: true, LastEpoch.Value: >= 0 } && !isCompacted ? read.LastEpoch.Value : null;
     }
 }

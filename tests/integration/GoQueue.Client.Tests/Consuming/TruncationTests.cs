@@ -131,16 +131,22 @@ public sealed class TruncationTests
     [InlineData("time")]
     [InlineData("reset")]
     [InlineData("uncommitted")]
+    [InlineData("time of a message")]
     public async Task E7_a_truncation_between_the_lookup_of_the_end_and_the_subscription_is_reported(string start)
     {
         await using ClientFixture fixture = await ClientFixture.StartAsync(systemTime: true);
         ScriptedPartition stored = Stored(fixture, (1, "a"), (1, "b"));
         stored.OpenTransactionAt = start == "uncommitted" ? 1 : null;
+        if (start == "time of a message")
+        {
+            stored.AppendRaw(Batch("c", time: 2));
+        }
+
         fixture.Server.OnCall = method =>
         {
-            if (method == "Subscribe" && fixture.Server.SubscribeRequests.LastOrDefault()?.Offset == 2 && stored.End.Value == 2)
+            if (method == "Subscribe" && fixture.Server.SubscribeRequests.LastOrDefault()?.Offset == 2 && stored.Losses == 1)
             {
-                LoseUncleanly(stored, 1, (2, "x"), (2, "y"));
+                LoseUncleanly(stored, (int)stored.End.Value - 1, (2, "x"), (2, "y"));
             }
 
             return ErrorCode.None;
@@ -155,6 +161,7 @@ public sealed class TruncationTests
                 {
                     "latest" or "uncommitted" => StartPosition.Latest,
                     "time" => StartPosition.AtTime(DateTimeOffset.UnixEpoch.AddDays(1)),
+                    "time of a message" => StartPosition.AtTime(DateTimeOffset.UnixEpoch.AddMilliseconds(2)),
                     _ => StartPosition.AtOffset(100),
                 },
             }
@@ -301,11 +308,11 @@ public sealed class TruncationTests
     private static void LoseUncleanly(ScriptedPartition stored, int newest, params (int Epoch, string Value)[] instead) =>
         stored.LoseUncleanly(newest, [.. instead.Select(message => (message.Epoch, Batch(message.Value)))]);
 
-    private static byte[] Batch(string value)
+    private static byte[] Batch(string value, long time = 1)
     {
         using RecordBatchBuilder builder = new();
         builder.Reset();
-        Assert.True(builder.TryAppend(new UnixMillis(1), [], true, Encoding.UTF8.GetBytes(value), false, default, 1 << 20));
+        Assert.True(builder.TryAppend(new UnixMillis(time), [], true, Encoding.UTF8.GetBytes(value), false, default, 1 << 20));
         using SharedBuffer built = builder.Build();
         return built.Span.ToArray();
     }

@@ -4,6 +4,7 @@ using System.Net;
 using Google.Protobuf;
 using GoQueue.Contracts.V1;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
@@ -289,6 +290,10 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
                 if (asked.HasTimeMs && partition.OffsetForTime(asked.TimeMs) is { } at)
                 {
                     offsets.OffsetForTime = at;
+                    if (at > partition.Start.Value)
+                    {
+                        offsets.OffsetForTimeEpoch = new RecordBatchHeader(partition.Read(at - 1, 1).Bytes).LeaderEpoch.Value;
+                    }
                 }
 
                 return offsets;
