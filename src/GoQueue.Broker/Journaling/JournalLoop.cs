@@ -68,6 +68,9 @@ internal sealed class JournalLoop : ITurn, ITurnScheduler, IDisposable
         JournalOptions sizes = options.Journal with
         {
             BufferBytes = Math.Min(options.Journal.BufferBytes, environment.Memory.MaxBytes / 4),
+
+            // The index of a replay takes up to three quarters of the size of a journal of small batches.
+            MaxBytes = Math.Min(options.Journal.MaxBytes, Math.Max(environment.Memory.MaxBytes, 1 << 20)),
         };
         Journal = new SharedJournal(data, partitions, sizes, environment.Disk, environment.NewId)
         {

@@ -17,7 +17,7 @@ internal static class JournalOptionCatalog
         "512MiB",
         "1MiB",
         "16GiB",
-        "Maximum disk space of the journal, which bounds the replay after a crash. Files are created as needed."
+        "Maximum disk space of the journal, which bounds the replay after a crash. It never exceeds the memory budget."
     );
 
     public static readonly Option<long> Buffer = OptionKinds.Bytes(
