@@ -10,6 +10,7 @@ import sys
 import time
 
 from cluster import NODES, Cluster, until
+from fleet import Fleet
 
 
 def drain(cluster, group, settings, count):
@@ -123,6 +124,26 @@ def is_held_back(cluster):
     return any(partition.get("throttledBy") == "memory" for partition in cluster.call("n1", "/v1/groups/g")["partitions"])
 
 
+def reconnects(count="5000"):
+    """The workers connect together, and again after a crash of all nodes. Each time, they then drain 6,000 jobs."""
+    with Cluster(memory=512 << 20) as cluster:
+        cluster.start(*NODES)
+        cluster.call("n1", "/v1/topics", {"name": "t", "partitions": 6})
+        times, peaks = [], []
+        with Fleet([cluster.ports[node]["http"] for node in NODES], int(count)) as fleet:
+            for batches in range(6), range(6, 12):
+                if peaks:
+                    cluster.kill(*NODES)
+                    cluster.start(*NODES)
+                times.append(until("all workers are served", lambda: len(fleet.connected) == int(count)))
+                assert all(map(cluster.is_ready, NODES)), "a node is no longer ready"
+                in_parallel(lambda number: publish_batch(cluster, number, 6), batches)
+                until("all jobs are delivered", lambda: len(fleet.finished) == batches.stop * 1000)
+                until("the lag is zero", lambda: not any(one["lag"] for one in cluster.call("n1", "/v1/groups/g")["partitions"]))
+                peaks.append(cluster.peak_memory())
+        return f"{count} workers were served after {times[0]:.0f} s, and {times[1]:.0f} s after a restart; at most {max(peaks)} MiB"
+
+
 def wrong_clock():
     """A node restarts with a clock that is two days ahead, and then two days behind."""
     (library,) = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
@@ -154,6 +175,6 @@ def wrong_clock():
 
 if __name__ == "__main__":
     quorum = [f"{name}:{engine}" for name in ("fast_link", "slow_link", "little_cpu") for engine in ("dotnext", "builtin")]
-    for scenario in sys.argv[1:] or [*quorum, "wrong_clock", "message_ids", "retries"]:
+    for scenario in sys.argv[1:] or [*quorum, "wrong_clock", "message_ids", "retries", "reconnects"]:
         name, *arguments = scenario.split(":")
         print(f"{scenario}: {globals()[name](*arguments)}", flush=True)
