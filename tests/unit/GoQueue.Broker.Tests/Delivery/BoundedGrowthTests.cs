@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Metadata.Backups;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Testing;
@@ -55,6 +56,40 @@ public sealed class BoundedGrowthTests
         PollRequest late = new("late", ["orders"], 1, 1000, TimeSpan.Zero, null);
         Assert.Equal(ErrorCode.QuotaExceeded, (await broker.Groups.PollAsync(late, CancellationToken.None)).Error.Code);
         Assert.Single(await new Worker(broker.Groups, "g0", "orders").PollAsync());
+    }
+
+    [Fact]
+    public async Task Deleted_topics_and_groups_leave_only_topic_ids_in_the_metadata()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        List<int> sizes = [];
+        for (int round = 0; round < 5; round++)
+        {
+            string name = $"churn-{round}";
+            await broker.PublishAsync(await broker.CreateAsync(name), Batches.Of("poison"));
+            await broker.GroupAdmin.DeclareAsync(new() { Topics = [name] }, name: name);
+            Worker worker = new(broker.Groups, name, name);
+            Assert.Equal([ErrorCode.None], await worker.SettleAsync(Settlement.Reject, await worker.PollAsync()));
+            GroupImage group = broker.Metadata.Image.FindGroup(name).Value;
+            (await broker.Metadata.ProposeAsync(new DeleteGroupCommand(group.Id, group.Version), default)).Require();
+            foreach (string topic in new[] { name, $"{name}.dlq" })
+            {
+                (await broker.Metadata.ProposeAsync(new DeleteTopicCommand(broker.Topics.Describe(topic).Require().Id), default)).Require();
+            }
+
+            await Eventually.TrueAsync(
+                () =>
+                {
+                    broker.Time.Advance(TimeSpan.FromSeconds(10));
+                    return !broker.Metadata.Image.Transactions.Idle.Any();
+                },
+                "the transactional id of the dead letter expires"
+            );
+            sizes.Add(BackupEntries.Encode(broker.Metadata.Image).Length);
+        }
+
+        // Only the ids of the two topics remain. The metadata keeps the last 10,000 of these.
+        Assert.All(sizes.Skip(1).Zip(sizes), static pair => Assert.Equal(2 * 24, pair.First - pair.Second));
     }
 
     [Fact]
