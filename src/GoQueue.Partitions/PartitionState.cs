@@ -92,6 +92,9 @@ public sealed class PartitionState
     /// <inheritdoc cref="PendingSeals.UnwrittenBytes"/>
     public long UnwrittenBytes => MessageIds.UnwrittenBytes + Schedule.Entries.UnwrittenBytes;
 
+    /// <summary>An estimate of the memory that <see cref="WriteMerge"/> reduces.</summary>
+    public long RangeBytes => (Cursors.HiddenRanges + Lanes.Ranges) * 48L;
+
     /// <inheritdoc cref="PendingSeals.SealCount"/>
     public long SealCount => MessageIds.SealCount + Schedule.Entries.SealCount;
 
@@ -222,6 +225,14 @@ public sealed class PartitionState
     public SharedBuffer WriteSeal(UnixMillis now) =>
         StateRecord.Write(
             MessageIds.UnsealedBytes >= Schedule.Entries.UnsealedBytes ? StateRecordTypes.IdsSealed : StateRecordTypes.ScheduleSealed,
+            now,
+            [0]
+        );
+
+    /// <summary>Like <see cref="WriteSeal"/>, for the record that merges the older ranges of state records or of priorities.</summary>
+    public SharedBuffer WriteMerge(UnixMillis now) =>
+        StateRecord.Write(
+            Cursors.HiddenRanges >= Lanes.Ranges ? StateRecordTypes.HiddenRangesMerged : StateRecordTypes.LaneRangesMerged,
             now,
             [0]
         );

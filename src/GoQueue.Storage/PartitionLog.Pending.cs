@@ -15,7 +15,7 @@ public sealed partial class PartitionLog
     /// <param name="isSearched">
     /// True if the files serve point lookups that mostly miss. They then get a filter that rules out absent keys.
     /// </param>
-    public PendingFiles OpenPending(short part, bool isSearched) => new(directory, part, isSearched);
+    public PendingFiles OpenPending(short part, bool isSearched) => new(directory, part, isSearched, options.Memory.Filters);
 
     /// <summary>The oldest snapshot that a restart or a truncation may load; none when there is none.</summary>
     public Offset OldestState => StateFiles.Oldest(directory);

@@ -15,11 +15,6 @@ internal sealed class JobResolver(TimeProvider time)
     /// <summary>The router retries the request, which then finds the message at its new offset.</summary>
     public static readonly Error BecameDue = new(ErrorCode.OffsetNotAvailable, "a delayed message became due during the request; retry");
 
-    // A longer window begins earlier than the search has.
-    private readonly PrunedMap<(PartitionLoop Partition, LeaderEpoch Epoch, long Window), MessageIdSearch> searches = new(
-        static (key, _) => key.Partition.LeadingEpoch != key.Epoch || key.Partition.Topic.DeduplicationWindowMillis != key.Window
-    );
-
     /// <summary>Describes the jobs at sorted, distinct offsets.</summary>
     public delegate Task<Result<DescribedJobs>> Describer(List<Offset> offsets);
 
@@ -111,10 +106,12 @@ internal sealed class JobResolver(TimeProvider time)
     )
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
-        MessageIdSearch search = searches.GetOrAdd(
-            (partition, leadership, partition.Topic.DeduplicationWindowMillis),
-            static (key, clock) => new MessageIdSearch(key.Partition, clock),
-            time
+
+        // A longer window begins earlier than the search has.
+        MessageIdSearch search = partition.Memory.Queries.Get(
+            default,
+            (leadership, partition.Topic.DeduplicationWindowMillis),
+            share => new MessageIdSearch(partition, time, share)
         );
         Error incomplete = await search.AdvanceAsync();
         List<Offset>[] candidates = Candidates();

@@ -12,11 +12,13 @@ namespace GoQueue.Broker.Jobs;
 /// and redrives, and delayed messages that have become due. The search reads the log only on request, and each batch once per leader epoch.
 /// Thread-safe.
 /// </summary>
-internal sealed class MessageIdSearch(PartitionLoop partition, TimeProvider time)
+internal sealed class MessageIdSearch(PartitionLoop partition, TimeProvider time, StateShare share)
 {
     /// <summary>About 10 MB for a partition.</summary>
     private const int MaxEntries = 250_000;
 
+    private const int MinEntries = 256;
+    private const int EntryBytes = 32;
     private const int ReadBytes = 1 << 20;
     private const int MaxReads = 32;
 
@@ -60,7 +62,7 @@ internal sealed class MessageIdSearch(PartitionLoop partition, TimeProvider time
                 ? default
                 : new Error(
                     ErrorCode.PreconditionFailed,
-                    $"the broker searches only the last {MaxEntries} ids of transactions, Kafka producers, redrives and delayed messages in a "
+                    $"the broker searches only the last {entries.Count} ids of transactions, Kafka producers, redrives and delayed messages in a "
                         + "partition, and this id is not among them: name the job by its position"
                 );
         }
@@ -124,9 +126,17 @@ internal sealed class MessageIdSearch(PartitionLoop partition, TimeProvider time
                 entries.Dequeue();
             }
 
+            if (entries.Count < entries.Capacity / 4)
+            {
+                entries.TrimExcess();
+            }
+
+            share.Report((long)entries.Capacity * EntryBytes);
             return next = Offset.Max(next, start);
         }
     }
+
+    private bool MayDouble() => share.Report(2L * entries.Capacity * EntryBytes);
 
     private void Add(FetchResult read)
     {
@@ -151,7 +161,7 @@ internal sealed class MessageIdSearch(PartitionLoop partition, TimeProvider time
 
             foreach (Entry entry in found.Where(entry => entry.Offset >= next)) // a concurrent request may have added the others
             {
-                if (entries.Count == MaxEntries)
+                if (entries.Count == MaxEntries || (entries.Count == entries.Capacity && entries.Count >= MinEntries && !MayDouble()))
                 {
                     completeFrom = entries.Dequeue().Offset.Next;
                 }

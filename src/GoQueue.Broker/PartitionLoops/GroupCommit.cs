@@ -69,16 +69,21 @@ internal sealed class GroupCommit(
         {
             MarkIds(taken[takenNext]);
             CommitGroup();
-            SealIfDue();
+            ShrinkStateIfDue();
         }
     }
 
-    /// <summary>Makes all replicas move entries to a file if they exceed this partition's share of the memory.</summary>
-    public void SealIfDue()
+    /// <summary>Makes all replicas move entries to a file, or merge old ranges, if they exceed this partition's share of the memory.</summary>
+    public void ShrinkStateIfDue()
     {
         if (loop.Memory.IsSealDue && loop.Status.Role == ReplicaRole.Leader && !loop.HasFailed)
         {
             CommitInternalBatches(fold.State.WriteSeal(UnixMillis.From(environment.Time)));
+        }
+
+        if (loop.Memory.IsMergeDue && loop.Status.Role == ReplicaRole.Leader && !loop.HasFailed)
+        {
+            CommitInternalBatches(fold.State.WriteMerge(UnixMillis.From(environment.Time)));
         }
     }
 

@@ -10,7 +10,12 @@ namespace GoQueue.Broker.PartitionLoops;
 /// the retention of an exclusive group's messages. The leader copies the leased batches to memory before the data is removed. Like the
 /// leases, the copies do not survive a leader change. Thread-safe.
 /// </summary>
-internal sealed class LeasedBatches(PartitionLog log, ITurnScheduler readers, Func<Offset, ValueTask<Result<byte[]?>>> readEvicted)
+internal sealed class LeasedBatches(
+    PartitionLog log,
+    StatePool pool,
+    ITurnScheduler readers,
+    Func<Offset, ValueTask<Result<byte[]?>>> readEvicted
+)
 {
     /// <summary>No more batches are copied once the partition's copies reach this size.</summary>
     private const long MaxBytes = 64 << 20;
@@ -18,6 +23,8 @@ internal sealed class LeasedBatches(PartitionLog log, ITurnScheduler readers, Fu
     private readonly Lock gate = new();
     private readonly HashSet<Func<IEnumerable<OffsetRange>>> holders = []; // guarded by gate
     private volatile Copy[] copies = []; // sorted by offset; replaced only on the partition loop
+
+    public StateShare Share { get; } = new(pool);
 
     /// <summary>Registers a function that returns messages that may have to be dead-lettered.</summary>
     public void AddHolder(Func<IEnumerable<OffsetRange>> holder)
@@ -45,7 +52,7 @@ internal sealed class LeasedBatches(PartitionLog log, ITurnScheduler readers, Fu
         foreach (OffsetRange range in HeldRanges())
         {
             next = Offset.Max(next, range.First);
-            while (next < Offset.Min(range.End, below) && bytes < MaxBytes)
+            while (Share.Report(bytes) && next < Offset.Min(range.End, below) && bytes < MaxBytes)
             {
                 Copy? copy = Find(next);
                 if (copy is null && ReadLog(next, log.EndOffset) is { IsOk: true, Value: { } read })
@@ -85,6 +92,7 @@ internal sealed class LeasedBatches(PartitionLog log, ITurnScheduler readers, Fu
         }
 
         copies = Array.FindAll(copies, static copy => copy.IdleChecks < 2);
+        Share.Report(copies.Sum(static copy => (long)copy.Batch.Length));
     }
 
     /// <summary>

@@ -35,7 +35,7 @@ internal sealed partial class LogMaintenance(
     public int Compactions { get; private set; }
 
     public LeasedBatches Leased { get; } =
-        new(log, environment.Readers, message =>
+        new(log, environment.Memory.Deliveries, environment.Readers, message =>
             new TieredFetches(partition, fold.Tier, environment).ReadBatchAsync(message, replica.Status.LogStart)
         );
 

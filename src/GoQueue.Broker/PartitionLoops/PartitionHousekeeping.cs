@@ -37,6 +37,7 @@ internal sealed class PartitionHousekeeping(
         partitionLog.CheckLength(); // writes also check loop, but an idle partition has none
         fold.DropIncoming(loop.Status.HighWatermark);
         loop.Leased.Trim();
+        loop.Memory.Queries.Trim();
         logStart.ApplyRetention(now, mayExpire);
         if (mayExpire)
         {
@@ -45,7 +46,7 @@ internal sealed class PartitionHousekeeping(
             ForgetIds(now);
         }
 
-        commit.SealIfDue();
+        commit.ShrinkStateIfDue();
         if (loop.Status is { Role: ReplicaRole.Leader, KnowsStart: true } leader)
         {
             commit.CommitInternalBatches(loop.Memory.SettleDeletedRetries(leader.LogStart, loop.Retention.Holds, now));

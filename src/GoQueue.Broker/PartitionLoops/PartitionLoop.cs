@@ -134,7 +134,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         follower = new FollowerWriter(this, partitionLog, fold, inbox, disk, background, flusher, logStart, replication, environment);
         roles = new RoleTransitions(this, partitionLog, fold, inbox, tracer, flusher, commit, follower, replication, environment);
         housekeeping = new PartitionHousekeeping(this, partitionLog, fold, background, commit, logStart, replication.Metadata, environment);
-        Memory = new PartitionMemory(partitionLog, fold, environment.Memory, replication.Metadata);
+        Memory = new PartitionMemory(partitionLog, fold, environment.Memory, replication.Metadata, time);
         Memory.Update();
     }
 
@@ -788,6 +788,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             Synchronized.Stop(Status.View, $"partition {Partition} is closed");
             Listeners.LeadershipEnded(permanently: true);
             Memory.Release();
+            Leased.Share.Release();
             fold.Files.Dispose();
             commit.Deduplicator.Dispose();
             partitionLog.Dispose();

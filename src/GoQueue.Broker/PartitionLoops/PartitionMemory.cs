@@ -9,10 +9,13 @@ using GoQueue.Storage;
 namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>Keeps a replica's state within the pools of the memory budget (docs/adr/0090). Used only on the partition loop.</summary>
-internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, MemoryBudget budget, IMetadataLog metadata)
+internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, MemoryBudget budget, IMetadataLog metadata, TimeProvider time)
 {
     /// <summary>A smaller file would save little more than its own description.</summary>
     private const int MinSealBytes = 4 << 10;
+
+    /// <summary>With fewer ranges, the records that merge them would be a large part of the log.</summary>
+    private const int MinMergeBytes = 3 << 10;
 
     private const int ProducerBytes = 200;
     private const int RangesPerRecord = 1000;
@@ -30,9 +33,16 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
         "the node's memory for producers is exhausted; reuse producers, or retry after idle ones have expired"
     );
 
+    private static readonly Error TooManyTransactions = new(
+        ErrorCode.Overloaded,
+        "the node's memory for transactions is exhausted; use smaller transactions, or let retention delete the aborted ones"
+    );
+
     private long pending;
     private long cursors;
     private long producers;
+    private long transactions;
+    private long ranges;
     private long indexes;
     private bool isDiskFull; // The background work retries the write.
 
@@ -41,6 +51,15 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
         fold.State.UnsealedBytes is > MinSealBytes and long bytes
         && (bytes > budget.Pending.FairShare || !budget.Pending.MayGrow(bytes))
         && metadata.Image.Level >= FormatLevel.Four;
+
+    /// <summary>Whether the leader must append <see cref="PartitionState.WriteMerge"/>.</summary>
+    public bool IsMergeDue =>
+        fold.State.RangeBytes is > MinMergeBytes and long bytes
+        && !budget.Ranges.MayGrow(bytes)
+        && metadata.Image.Level >= FormatLevel.Four;
+
+    /// <summary>Thread-safe.</summary>
+    public QueryIndexes Queries { get; } = new(budget.Queries, time);
 
     public bool AdmitsProducers => budget.Producers.MayGrow(producers);
 
@@ -59,6 +78,8 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
         budget.Pending.Report(ref pending, state.UnsealedBytes + state.UnwrittenBytes + (isInUse ? 1 : 0));
         budget.Deliveries.Report(ref cursors, state.Cursors.UnsettledBytes);
         budget.Producers.Report(ref producers, (long)state.ProducerCount * ProducerBytes);
+        budget.Producers.Report(ref transactions, state.Transactions.SizeBytes);
+        budget.Ranges.Report(ref ranges, state.RangeBytes + state.Cursors.SettledBytes);
         budget.Indexes.Report(ref indexes, log.ActiveIndexBytes / IndexUnit * IndexUnit);
     }
 
@@ -92,7 +113,10 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
         budget.Pending.Report(ref pending, 0);
         budget.Deliveries.Report(ref cursors, 0);
         budget.Producers.Report(ref producers, 0);
+        budget.Producers.Report(ref transactions, 0);
+        budget.Ranges.Report(ref ranges, 0);
         budget.Indexes.Report(ref indexes, 0);
+        Queries.Close();
     }
 
     /// <summary>Returns null if there is memory for the state that a batch of messages adds.</summary>
@@ -103,6 +127,12 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
         {
             budget.OnStateShortage?.Invoke();
             return TooManyProducers;
+        }
+
+        if (header.IsTransactional && !budget.Producers.MayGrow(transactions))
+        {
+            budget.OnStateShortage?.Invoke();
+            return TooManyTransactions;
         }
 
         bool addsEntries = header.IsControl || operation.Ids is { HasAny: true };

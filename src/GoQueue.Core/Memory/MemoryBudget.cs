@@ -51,14 +51,30 @@ public sealed class MemoryBudget(long maxBytes, Func<long> buffers)
     /// <summary>The messages that are leased, or wait for a retry or for their key.</summary>
     public StatePool Deliveries { get; init; } = new(maxBytes / 2);
 
-    /// <summary>The sequence numbers of idempotent producers.</summary>
+    /// <summary>The sequence numbers of idempotent producers, and the open and aborted transactions.</summary>
     public StatePool Producers { get; init; } = new(maxBytes / 2);
 
     /// <summary>The indexes of active segments.</summary>
     public StatePool Indexes { get; init; } = new(maxBytes / 8);
 
+    /// <summary>The offset ranges of state records, of priorities, and of acknowledgements ahead of a backlog.</summary>
+    public StatePool Ranges { get; init; } = new(maxBytes / 8);
+
+    /// <summary>The indexes that leaders build for lag queries and job ids.</summary>
+    public StatePool Queries { get; init; } = new(maxBytes / 16);
+
+    /// <summary>The Bloom filters of the message ids in files. They are outside the heap.</summary>
+    public StatePool Filters { get; init; } = new(maxBytes / 4);
+
     /// <summary>The bytes in all state pools.</summary>
-    public long StateBytes => Pending.UsedBytes + Deliveries.UsedBytes + Producers.UsedBytes + Indexes.UsedBytes;
+    public long StateBytes =>
+        Pending.UsedBytes
+        + Deliveries.UsedBytes
+        + Producers.UsedBytes
+        + Indexes.UsedBytes
+        + Ranges.UsedBytes
+        + Queries.UsedBytes
+        + Filters.UsedBytes;
 
     /// <summary>State never takes the last third, because reads and acknowledgements need buffers to free it.</summary>
     private long ChargedBytes => HeldBytes + Math.Min(StateBytes, maxBytes / 3 * 2);

@@ -27,6 +27,11 @@ public sealed class CursorPart : IStatePart
     /// <inheritdoc cref="GroupCursor.UnsettledBytes"/>
     public long UnsettledBytes { get; private set; }
 
+    /// <inheritdoc cref="GroupCursor.SettledBytes"/>
+    public long SettledBytes { get; private set; }
+
+    internal int HiddenRanges => hidden.Stretches.Count;
+
     short IStatePart.Section => 2;
 
     short IStatePart.SectionVersion => CursorSection.Version;
@@ -141,7 +146,8 @@ public sealed class CursorPart : IStatePart
                 or StateRecordTypes.RatesSpent
                 or StateRecordTypes.FilterChanged
                 or StateRecordTypes.MessagesDeferred
-                or StateRecordTypes.DelayedSkipped;
+                or StateRecordTypes.DelayedSkipped
+                or StateRecordTypes.HiddenRangesMerged;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
@@ -158,6 +164,12 @@ public sealed class CursorPart : IStatePart
 
     bool IStatePart.TryApply(in StateRecord record)
     {
+        if (record.Type == StateRecordTypes.HiddenRangesMerged)
+        {
+            hidden.Coarsen();
+            return true;
+        }
+
         FieldReader from = new(record.Value);
         GroupId group = new(from.ReadGuid());
         cursors.TryGetValue(group, out GroupCursor? known);
@@ -182,7 +194,7 @@ public sealed class CursorPart : IStatePart
             return false;
         }
 
-        UnsettledBytes += (changed?.UnsettledBytes ?? 0) - (known?.UnsettledBytes ?? 0);
+        CountBytes(known, changed);
         if (changed is not null)
         {
             cursors[group] = changed;
@@ -212,7 +224,14 @@ public sealed class CursorPart : IStatePart
         bool isValid = CursorSection.TryRead(version, section, hidden, cursors);
         purging = cursors.Where(static one => one.Value.Purge is not null).ToImmutableSortedDictionary();
         UnsettledBytes = cursors.Values.Sum(static cursor => cursor.UnsettledBytes);
+        SettledBytes = cursors.Values.Sum(static cursor => cursor.SettledBytes);
         return isValid;
+    }
+
+    private void CountBytes(GroupCursor? before, GroupCursor? after)
+    {
+        UnsettledBytes += (after?.UnsettledBytes ?? 0) - (before?.UnsettledBytes ?? 0);
+        SettledBytes += (after?.SettledBytes ?? 0) - (before?.SettledBytes ?? 0);
     }
 
     /// <summary>The leader delivers a purged delayed message in a batch of its own, so the id of the last message decides.</summary>
@@ -228,7 +247,7 @@ public sealed class CursorPart : IStatePart
                     settled = settled with { Outcomes = settled.Outcomes.With(new(batch.First, batch.End, OutcomeKind.Cancelled)) };
                 }
 
-                UnsettledBytes += settled.UnsettledBytes - cursors[group].UnsettledBytes;
+                CountBytes(cursors[group], settled);
                 cursors[group] = Unskip(settled, id);
                 purging = purging.SetItem(group, cursors[group]);
             }

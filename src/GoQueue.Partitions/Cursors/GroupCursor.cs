@@ -38,6 +38,9 @@ public sealed record GroupCursor
     /// </summary>
     public long UnsettledBytes => (Failed.Count * 320L) + (FailureCounts.ErrorLength * 3) + (Leases.Count * 128L);
 
+    /// <summary>An estimate of the memory of the settled ranges that <see cref="UnsettledBytes"/> does not include.</summary>
+    public long SettledBytes => Math.Max(0, Ahead.Count - Failed.Count) * 60L;
+
     /// <summary>The durable leases of unsettled messages, sorted.</summary>
     public ImmutableSortedSet<DurableLease> Leases { get; internal init; } = DurableLeaseSet.Empty;
 

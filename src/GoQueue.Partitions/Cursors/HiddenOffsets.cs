@@ -94,6 +94,7 @@ internal sealed class HiddenOffsets
         }
 
         stretches.RemoveRange(kept + 1, count - kept - 1);
+        stretches.Capacity = Math.Min(stretches.Capacity, stretches.Count + (2 * CoarseParts));
     }
 
     /// <summary>Returns the end of the exact range that contains the offset, or the offset itself.</summary>
@@ -153,12 +154,11 @@ internal sealed class HiddenOffsets
         if (stretches.Count > MaxStretches)
         {
             Coarsen();
-            stretches.Capacity = MaxStretches + 1; // the last range has doubled it
         }
     }
 
     /// <summary>Merges the older half of the ranges in pairs.</summary>
-    private void Coarsen()
+    public void Coarsen()
     {
         int half = stretches.Count / 2 & ~1;
         for (int i = 0; i < half / 2; i++)
@@ -167,6 +167,7 @@ internal sealed class HiddenOffsets
         }
 
         stretches.RemoveRange(half / 2, half - (half / 2));
+        stretches.Capacity = (half * 2) + 4; // about the size before the merge
     }
 
     private static Stretch Join(in Stretch one, in Stretch next) => one with { End = next.End, Count = one.Count + next.Count };

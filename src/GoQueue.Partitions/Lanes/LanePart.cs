@@ -32,6 +32,8 @@ public sealed class LanePart : IStatePart
     /// <summary>Whether any message has had a priority or a fairness key.</summary>
     public bool IsUsed => isUsed;
 
+    internal int Ranges => stretches.Count;
+
     short IStatePart.Section => 6;
 
     short IStatePart.SectionVersion => 1;
@@ -114,7 +116,7 @@ public sealed class LanePart : IStatePart
         return count;
     }
 
-    bool IStatePart.Takes(short recordType) => false;
+    bool IStatePart.Takes(short recordType) => recordType == StateRecordTypes.LaneRangesMerged;
 
     void IStatePart.Apply(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
@@ -129,7 +131,15 @@ public sealed class LanePart : IStatePart
         }
     }
 
-    bool IStatePart.TryApply(in StateRecord record) => false;
+    bool IStatePart.TryApply(in StateRecord record)
+    {
+        lock (gate)
+        {
+            Coarsen(record.Offset, Math.Max(8, stretches.Count));
+        }
+
+        return true;
+    }
 
     Action<IBufferWriter<byte>> IStatePart.Freeze()
     {
@@ -199,8 +209,7 @@ public sealed class LanePart : IStatePart
         stretches.Add(added);
         if (stretches.Count > MaxStretches)
         {
-            Coarsen(header.NextOffset);
-            stretches.Capacity = MaxStretches + 1; // the last range has doubled it
+            Coarsen(header.NextOffset, MaxStretches);
         }
 
         UpdateUsed();
@@ -219,9 +228,10 @@ public sealed class LanePart : IStatePart
     /// Merges adjacent ranges that are short relative to their distance from the log end. Recent ranges stay exact, and no range covers a
     /// large part of any backlog.
     /// </summary>
-    private void Coarsen(Offset end)
+    /// <param name="limit">At most half as many ranges remain.</param>
+    private void Coarsen(Offset end, int limit)
     {
-        for (int parts = MaxStretches / 8; stretches.Count > MaxStretches / 2; parts /= 2)
+        for (int parts = limit / 8; parts > 0 && stretches.Count > limit / 2; parts /= 2)
         {
             int kept = 0;
             for (int i = 1; i < stretches.Count; i++)
@@ -241,6 +251,8 @@ public sealed class LanePart : IStatePart
 
             stretches.RemoveRange(kept + 1, stretches.Count - kept - 1);
         }
+
+        stretches.Capacity = limit + 1;
     }
 
     /// <summary>Returns the index of the last range that starts at or before the offset, or -1.</summary>

@@ -37,4 +37,8 @@ internal static class StateRecordTypes
     public const short MessagesDeferred = 162;
     public const short DelayedSkipped = 163;
     public const short ScheduleChanged = 164;
+    public const short HiddenRangesMerged = 165;
+    public const short LaneRangesMerged = 166;
+
+    public static bool IsOfLevelFour(short type) => type is ScheduleSealed or IdsSealed or HiddenRangesMerged or LaneRangesMerged;
 }

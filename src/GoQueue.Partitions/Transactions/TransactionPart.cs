@@ -37,6 +37,7 @@ public sealed class TransactionPart : IStatePart
     private volatile StableOffsets stable = StableOffsets.All;
     private Offset firstOpen = Offset.None; // the lowest of firsts
     private Offset changedAt = Offset.Zero; // the offset at which firstOpen last changed
+    private long openIds;
 
     internal TransactionPart() { }
 
@@ -53,6 +54,9 @@ public sealed class TransactionPart : IStatePart
     /// The aborted transactions, sorted by marker offset. Thread-safe, and complete up to any previously read high watermark.
     /// </summary>
     public ImmutableList<AbortedTransaction> Aborted => aborted;
+
+    /// <summary>An estimate of the memory of the aborted transactions, and of the message ids in open ones.</summary>
+    public long SizeBytes => (aborted.Count * 72L) + (openIds * 100);
 
     /// <summary>The last stable offsets. Thread-safe.</summary>
     public StableOffsets Stable => stable;
@@ -172,9 +176,10 @@ public sealed class TransactionPart : IStatePart
             known = known with { First = header.BaseOffset };
         }
 
+        openIds -= known.Ids?.Count ?? 0;
         lock (gate)
         {
-            open[header.ProducerId] = known with
+            open[header.ProducerId] = known = known with
             {
                 Epoch = header.ProducerEpoch,
                 Messages = Add(known.Messages, new OffsetRange(header.BaseOffset, header.NextOffset)),
@@ -182,6 +187,7 @@ public sealed class TransactionPart : IStatePart
             };
         }
 
+        openIds += known.Ids?.Count ?? 0;
         Changed(header.BaseOffset.Next);
     }
 
@@ -256,6 +262,7 @@ public sealed class TransactionPart : IStatePart
         }
 
         aborted = ended;
+        openIds = open.Values.Sum(static transaction => transaction.Ids?.Count ?? 0);
         firsts.UnionWith(
             open.Values.Where(static transaction => !transaction.First.IsNone).Select(static transaction => transaction.First)
         );
@@ -382,6 +389,7 @@ public sealed class TransactionPart : IStatePart
             open.Remove(record.Producer);
         }
 
+        openIds -= transaction.Ids?.Count ?? 0;
         firsts.Remove(transaction.First);
         Changed(record.Offset.Next);
         if (record.Type == ControlRecordKey.CommitMarker)

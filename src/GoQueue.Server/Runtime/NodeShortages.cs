@@ -51,7 +51,7 @@ internal sealed class NodeShortages
                 "this node rejected connections because it reached http.max-connections or its limit of open files: raise the limits, or "
                     + "have clients share connections",
             Shortage.State =>
-                "this node holds back a group's new messages or rejects publishes, because retries, leases, producers or message ids "
+                "this node holds back a group's new messages or rejects publishes, because retries, leases, producers, transactions or ids "
                     + "fill their share of its memory: repair failing consumers, reuse producers, or give the node more memory",
             Shortage.TenantConnections =>
                 "this node rejected connections of a tenant that reached its share of http.max-connections, or closed unauthenticated "

@@ -31,7 +31,7 @@ internal sealed unsafe class KeyFilter : IDisposable
     public const int KeysPerPage = PageBytes * 8 / 32;
 
     private const int WordsPerBlock = 8;
-    private const int BitsPerKey = 24;
+    public const int BitsPerKey = 24;
     private const int MaxBytes = 1 << 30;
     private const int PageBytes = 2 << 20;
 
@@ -115,7 +115,7 @@ internal sealed unsafe class KeyFilter : IDisposable
 
     public void Add(ReadOnlySpan<long> hashes)
     {
-        for (int i = 0; i < hashes.Length; i++)
+        for (int i = 0; i < hashes.Length && length > 0; i++)
         {
             if (i + PrefetchedKeys < hashes.Length)
             {

@@ -39,12 +39,12 @@ public sealed class PendingFiles : IDisposable
     private bool isClosed; // Guarded by tidying.
     private long lastSeal;
 
-    internal PendingFiles(LogFolder directory, short part, bool isSearched)
+    internal PendingFiles(LogFolder directory, short part, bool isSearched, StatePool filterPool)
     {
         this.directory = directory;
         this.isSearched = isSearched;
         this.part = part;
-        filters = new PendingFilters(() => files!);
+        filters = new PendingFilters(() => files!, filterPool);
         files = Find();
         list = new PendingList(directory, part);
         lost = [.. list.Load().Where(listed => !Array.Exists(files, file => file.Name.Covers(listed)))];
@@ -340,6 +340,7 @@ public sealed class PendingFiles : IDisposable
     /// <summary>Abandons any merge in progress. Existing files remain.</summary>
     public void Dispose()
     {
+        filters.Share.Release();
         lock (listing)
         {
             isListClosed = true;

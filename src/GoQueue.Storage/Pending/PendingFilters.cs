@@ -7,13 +7,15 @@ namespace GoQueue.Storage.Pending;
 /// <summary>
 /// Bloom filters over a component's pending files; a lookup costs one memory access per filter. Unmerged files are many and small, so new
 /// keys go into shared filters of growing size, which merges do not affect. Filters are loaded on the first lookup, so followers never hold
-/// them in memory.
+/// them in memory. While the pool is full, further files get an empty filter, so that every lookup reads them.
 /// </summary>
 /// <param name="files">Returns the current files.</param>
-internal sealed class PendingFilters(Func<PendingFile[]> files)
+internal sealed class PendingFilters(Func<PendingFile[]> files, StatePool pool)
 {
     private readonly Lock gate = new(); // Guards changes.
     private volatile Part[]? parts; // Null until the first lookup.
+
+    public StateShare Share { get; } = new(pool);
 
     /// <summary>Returns false if no file can contain a key with this second number. Thread-safe.</summary>
     /// <exception cref="DamagedPendingException">A filter is corrupt. Thrown once; afterwards that file matches every key.</exception>
@@ -75,10 +77,11 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
             if (known.Length == 0 || known[^1].RemainingCapacity < entries.Entries.Count)
             {
                 // Half the size of all earlier filters together, which keeps both their number and unused memory small.
-                KeyFilter filter = KeyFilter.Shared(
-                    Math.Max(8L * entries.Entries.Count, known.Sum(static part => part.Count) / 2),
-                    out long capacity
-                );
+                long capacity = 8L * entries.Entries.Count;
+                long keys = Math.Max(capacity, known.Sum(static part => part.Count) / 2);
+                KeyFilter filter = Share.Report(SizeOf(known) + (keys * sizeof(uint)))
+                    ? KeyFilter.Shared(keys, out capacity)
+                    : KeyFilter.Read([]);
                 known =
                 [
                     .. known,
@@ -95,7 +98,7 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
             newest.RemainingCapacity -= entries.Entries.Count;
             newest.Count += entries.Entries.Count;
             newest.LastSeal = entries.Number;
-            parts = known;
+            Use(known);
             return newest.Filter;
         }
     }
@@ -118,7 +121,7 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
     {
         lock (gate)
         {
-            parts = parts is { } known ? Array.FindAll(known, part => part.LastSeal >= firstSeal) : null;
+            Use(parts is { } known ? Array.FindAll(known, part => part.LastSeal >= firstSeal) : null);
         }
     }
 
@@ -127,8 +130,16 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
     {
         lock (gate)
         {
-            parts = null;
+            Use(null);
         }
+    }
+
+    private static long SizeOf(Part[] some) => some.Sum(static part => (long)part.Filter.SizeBytes);
+
+    private void Use(Part[]? changed)
+    {
+        parts = changed;
+        Share.Report(SizeOf(changed ?? []));
     }
 
     private Part[] Read()
@@ -140,10 +151,15 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
             {
                 try
                 {
+                    long bytes = 0;
                     parts =
                     [
                         .. files()
-                            .Select(file => new Part(ReadFilter(file, ref damage))
+                            .Select(file => new Part(
+                                Share.Report(bytes += file.Count * KeyFilter.BitsPerKey / 8)
+                                    ? ReadFilter(file, ref damage)
+                                    : KeyFilter.Everything
+                            )
                             {
                                 Count = file.Count,
                                 FirstSeal = file.Name.First,
@@ -157,6 +173,7 @@ internal sealed class PendingFilters(Func<PendingFile[]> files)
                 }
             }
 
+            Share.Report(SizeOf(parts));
             return damage is null ? parts : throw damage;
         }
     }

@@ -8,6 +8,7 @@ using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
+using GoQueue.Partitions.Transactions;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
 
@@ -24,6 +25,9 @@ public sealed class StateMemoryTests
             Deliveries = new(PoolBytes),
             Producers = new(PoolBytes),
             Indexes = new(PoolBytes),
+            Ranges = new(4 << 10),
+            Queries = new(1 << 10),
+            Filters = new(8 << 10),
         };
 
     [Fact]
@@ -46,6 +50,7 @@ public sealed class StateMemoryTests
         await using (TestBroker restarted = TestBroker.Open(killed.Disk, memory: memory))
         {
             await CheckAsync(restarted);
+            Assert.InRange(memory.Filters.UsedBytes, 1, 9 << 10); // Filters for all ids would take 24 KiB.
         }
 
         Assert.Equal(0, memory.StateBytes);
@@ -173,6 +178,74 @@ public sealed class StateMemoryTests
         Assert.InRange(results.IndexOf(ErrorCode.Overloaded), 140, PoolBytes / 200);
         Assert.True((await broker.PublishAsync(orders, Batches.From(new ProducerId(1), 0, 1, "x"))).IsOk);
         Assert.True((await broker.PublishAsync(await broker.CreateAsync("other"), Batches.From(new ProducerId(200), 0, 0, "x"))).IsOk);
+    }
+
+    [Fact]
+    public async Task Aborted_transactions_that_fill_the_pool_stop_only_further_transactions()
+    {
+        await using TestBroker broker = TestBroker.Open(memory: new(1 << 30, static () => 0) { Producers = new(2 << 10) });
+        TopicPartition orders = await broker.CreateAsync("orders");
+        PartitionLoop loop = broker.LoopOf(orders);
+        List<ErrorCode> results = [];
+        for (short epoch = 0; epoch < 40; epoch++)
+        {
+            results.Add((await broker.PublishRegisteredAsync(orders, Batches.Within(new(new ProducerId(7), epoch), 0, "x"))).Error.Code);
+            SharedBuffer abort = TransactionRecords.Marker(new ProducerId(7), (short)(epoch + 1), false, Batches.Time);
+            Assert.True((await loop.AppendStateAsync(abort, loop.LeadingEpoch)).IsOk);
+        }
+
+        Assert.InRange(results.IndexOf(ErrorCode.Overloaded), 20, 28);
+        Assert.True((await broker.PublishAsync(orders, Batches.Of("x"))).IsOk);
+    }
+
+    [Fact]
+    public async Task Merged_ranges_fit_their_pool_and_a_lagging_group_still_receives_everything()
+    {
+        MemoryBudget memory = SmallPools();
+        TestBroker killed = TestBroker.Open(memory: memory);
+        TopicPartition orders = await killed.CreateAsync("orders");
+        await new Worker(killed.Groups, "billing", "orders").PollAsync();
+        Worker quick = new(killed.Groups, "quick", "orders");
+        for (int i = 0; i < 200; i++)
+        {
+            await killed.PublishAsync(orders, Batches.Of(i % 2 == 0 ? PriorityLane.Low : PriorityLane.High, $"{i}"));
+            await quick.AckAsync(await quick.PollAsync());
+        }
+
+        Assert.InRange(memory.Ranges.UsedBytes, 1, memory.Ranges.MaxBytes);
+        killed.Disk.Crash(CrashMode.DropUnflushed);
+        await using TestBroker broker = TestBroker.Open(killed.Disk, memory: SmallPools());
+        Assert.InRange(broker.LoopOf(orders).State.RangeBytes, 1, memory.Ranges.MaxBytes);
+        Worker lagging = new(broker.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> all = await lagging.PollAsync(max: 1000);
+        Assert.Equal(200, all.DistinctBy(static job => job.Value).Count());
+        await lagging.AckAsync(all);
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                broker.Time.Advance(TimeSpan.FromSeconds(1));
+                return (await broker.Groups.PositionOfAsync()).Lag == 0;
+            },
+            "the lag is zero"
+        );
+    }
+
+    [Fact]
+    public async Task A_full_pool_makes_the_lag_of_a_filter_an_estimate_until_unused_indexes_are_dropped()
+    {
+        MemoryBudget memory = SmallPools();
+        await using TestBroker broker = TestBroker.Open(memory: memory);
+        TopicPartition orders = await broker.CreateAsync("orders");
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Filter = "!has(headers.skip)" });
+        await broker.PublishAsync(orders, Batches.Of([.. Enumerable.Repeat("x", 5000)]));
+        Assert.False((await broker.Groups.PositionOfAsync()).IsLagEstimate);
+        await broker.PublishAsync(orders, Batches.Of("x"));
+        Assert.True(await broker.Groups.PositionOfAsync() is { Lag: 5001, IsLagEstimate: true });
+
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        broker.Time.Advance(TimeSpan.FromMinutes(11));
+        await broker.LoopOf(orders).MaintainAsync();
+        Assert.Equal(0, memory.Queries.UsedBytes);
     }
 
     [Fact]

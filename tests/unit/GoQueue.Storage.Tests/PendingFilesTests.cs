@@ -158,7 +158,12 @@ public sealed class PendingFilesTests
         }
 
         Assert.Equal(["1=value"], Read(Open(disk), PendingKey.Lowest, PendingKey.Highest));
-        PendingFiles other = new(new LogFolder(disk.Root, new LogIdentity(Guid.NewGuid(), 0)), Part, isSearched: false);
+        PendingFiles other = new(
+            new LogFolder(disk.Root, new LogIdentity(Guid.NewGuid(), 0)),
+            Part,
+            isSearched: false,
+            MemoryBudget.Unlimited.Filters
+        );
         Assert.Throws<DamagedPendingException>(() => Read(other, PendingKey.Lowest, PendingKey.Highest));
     }
 
@@ -512,7 +517,7 @@ public sealed class PendingFilesTests
         seals == 0 ? [] : [$"{seals}=next", .. Enumerable.Range(1, seals).Select(seal => $"{1000 + seal}=stays")];
 
     private static PendingFiles Open(VirtualDisk disk, bool isSearched = false) =>
-        new(new LogFolder(disk.Root, Batches.Log), Part, isSearched);
+        new(new LogFolder(disk.Root, Batches.Log), Part, isSearched, MemoryBudget.Unlimited.Filters);
 
     private static void TidyAll(PendingFiles files, long seals, Func<PendingKey, bool> isGone)
     {

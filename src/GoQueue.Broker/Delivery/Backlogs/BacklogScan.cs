@@ -1,10 +1,14 @@
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Groups.Filters;
+using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Backlogs;
@@ -13,7 +17,7 @@ namespace GoQueue.Broker.Delivery.Backlogs;
 /// Finds the messages in a group's backlog that match its filter and that compaction has kept, to count its lag. Each message is evaluated
 /// once, in the background and only while the lag is being queried. Thread-safe.
 /// </summary>
-internal sealed class BacklogScan(GroupId group, GroupFilter? filter, GroupView partition, DeliveryServices services)
+internal sealed class BacklogScan(GroupId group, GroupFilter? filter, GroupView partition, DeliveryServices services, StateShare share)
 {
     /// <summary>One query starts a scan of at most 4 GiB.</summary>
     private const int MaxReads = 4096;
@@ -28,8 +32,23 @@ internal sealed class BacklogScan(GroupId group, GroupFilter? filter, GroupView 
 
     public string? Filter => filter?.Text;
 
-    /// <summary>The scan is outdated once compaction has removed further records.</summary>
-    public int Compactions { get; } = partition.Compactions;
+    /// <summary>Returns null if the group has no filter and the topic is not compacted.</summary>
+    public static BacklogScan? Of(PartitionLoop partition, GroupId group, DeliveryServices services)
+    {
+        string? filter = FilterScope.FilterOf(services.Image, group, partition.Partition.Topic);
+        if (filter is null && !(partition.Topic.CleanupPolicy.Compacts() && services.Image.Level >= FormatLevel.Two))
+        {
+            return null;
+        }
+
+        return partition.Memory.Queries.Get(group, (partition.LeadingEpoch, filter, partition.Compactions), share => new BacklogScan(
+            group,
+            filter is null ? null : GroupFilter.Parse(filter).Value,
+            new GroupView(partition, group, services),
+            services,
+            share
+        ));
+    }
 
     /// <summary>Counts the matching messages that are neither settled nor excluded. Waits briefly for the scan to reach the end.</summary>
     /// <returns>The counts by lane, the first counted message, and the offset up to which the counts are known.</returns>
@@ -120,7 +139,8 @@ internal sealed class BacklogScan(GroupId group, GroupFilter? filter, GroupView 
     {
         lock (gate)
         {
-            return next < end && !matches.IsFull && (Filter is null || services.SettingsOf(group).Filter == Filter) ? next : null;
+            bool hasMemory = share.Report(matches.SizeBytes) && !matches.IsFull;
+            return next < end && hasMemory && (Filter is null || services.SettingsOf(group).Filter == Filter) ? next : null;
         }
     }
 

@@ -20,13 +20,6 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
 {
     private const int MaxConcurrentQueries = 64;
 
-    private readonly PrunedMap<(TopicPartition Partition, LeaderEpoch Epoch, GroupId Group), ExpiryIndex> indexes = new(
-        (key, index) =>
-            !metadata.Image.TryGetGroup(key.Group, out _)
-            || !metadata.Image.TryGetPartition(key.Partition, out PartitionImage? image)
-            || image.LeaderEpoch != key.Epoch
-    );
-
     /// <summary>Removes the expired messages from the lag of a group's partitions, and adds the counts of lost messages.</summary>
     public static async ValueTask<IReadOnlyList<GroupPartition>> CompleteAsync(
         IPartitionRoutes routes,
@@ -80,7 +73,7 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
             return OperationReply.Refused(ErrorCode.NotLeader, $"this node is not the leader of partition {partition.Partition}");
         }
 
-        BacklogScan? scan = deliveries.Scans.Of(partition, group);
+        BacklogScan? scan = deliveries.ScanOf(partition, group);
         bool receivesExpired = metadata.Image.Offsets.Find(group, partition.Partition) is not null && scan?.Filter is null;
         if (receivesExpired && scan is null)
         {
@@ -99,10 +92,9 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
         }
 
         (GroupCursor position, Offset first) = found.Value;
-        (TopicPartition, LeaderEpoch, GroupId) key = (partition.Partition, partition.LeadingEpoch, group);
         if (first >= end)
         {
-            indexes.Remove(key);
+            partition.Memory.Queries.Remove<ExpiryIndex>(group);
         }
 
         // Expired messages that the dead-letter topic rejects stay unsettled and hold retention back, so they are lag.
@@ -111,8 +103,8 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
         OffsetRange[] expired =
             first >= end || receivesExpired || keepsExpired
                 ? []
-                : await indexes
-                    .GetOrAdd(key, static (_, _) => new ExpiryIndex(), 0)
+                : await partition
+                    .Memory.Queries.Get(group, partition.LeadingEpoch, static share => new ExpiryIndex(share))
                     .FindExpiredAsync(partition, first, UnixMillis.From(time));
         Backlog backlog = new(expired.Sum(position.CountUnsettledOffsets), position.Lost, UnixMillis.None)
         {

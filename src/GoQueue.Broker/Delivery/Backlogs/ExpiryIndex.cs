@@ -9,12 +9,13 @@ namespace GoQueue.Broker.Delivery.Backlogs;
 /// The expiry times of the messages with a TTL in one group's backlog. Each query extends the index by a bounded scan, which ends early
 /// where messages have no TTL. Messages beyond the scan count as not expired. Thread-safe.
 /// </summary>
-internal sealed class ExpiryIndex
+internal sealed class ExpiryIndex(StateShare share)
 {
     private const int ReadBytes = 256 << 10;
     private const int MaxReads = 256;
+    private const int RunBytes = 24;
 
-    /// <summary>Bounds the memory, at 24 bytes per run. Adjacent runs merge when they have expired.</summary>
+    /// <summary>Bounds the time of a query. Adjacent runs merge when they have expired.</summary>
     private const int MaxRuns = 16_384;
 
     private volatile Scan scanned = new(Offset.Zero, Offset.Zero, []);
@@ -31,7 +32,7 @@ internal sealed class ExpiryIndex
 
         Offset next = Offset.Max(known.End, from);
         bool hasTtl = next < partition.LogStart || !partition.Tiered.IsRemote(next); // a lag query downloads no messages
-        for (int reads = 0; hasTtl && reads < MaxReads && runs.Count < MaxRuns && next < partition.StableEnd; reads++)
+        for (int reads = 0; MayExtend(runs) && hasTtl && reads < MaxReads && next < partition.StableEnd; reads++)
         {
             using FetchResult read = await partition.FetchAsync(
                 new FetchRequest(partition.Partition, next, ReadBytes, TimeSpan.Zero),
@@ -44,6 +45,8 @@ internal sealed class ExpiryIndex
         scanned = new Scan(from, next, [.. runs]);
         return [.. runs.Where(run => run.ExpiresAt <= now.Value).Select(static run => new OffsetRange(run.First, run.End))];
     }
+
+    private bool MayExtend(List<Run> runs) => share.Report((long)runs.Count * RunBytes) && runs.Count < MaxRuns;
 
     private static bool AddRead(List<Run> runs, FetchResult read, Offset from, UnixMillis now)
     {

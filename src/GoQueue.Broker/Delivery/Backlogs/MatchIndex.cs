@@ -21,6 +21,8 @@ internal sealed class MatchIndex
         [],
     ];
 
+    public long SizeBytes => lanes.Sum(static pages => pages.Count) * ((PageOffsets / 8L) + 56);
+
     public bool IsFull => lanes.Sum(static pages => pages.Count) >= MaxPages;
 
     public void Add(Offset message, PriorityLane lane)

@@ -50,6 +50,11 @@ internal sealed class LaneQueues
     /// </summary>
     public bool IsFarAhead { get; set; }
 
+    /// <summary>While set, only empty lanes look ahead.</summary>
+    public bool LacksMemory { get; set; }
+
+    public long SizeBytes => lanes.Sum(static lane => (lane.Runs * 100L) + (lane.KeyCount * 350L));
+
     public LaneBacklog Of(PriorityLane lane) => lanes[(int)lane];
 
     /// <summary>Advances each lane to its next candidate offset and returns the lowest.</summary>
@@ -151,8 +156,8 @@ internal sealed class LaneQueues
         }
     }
 
-    private static bool WantsMore(LaneBacklog lane) =>
-        lane.Runs < (lane.IsShared ? MaxFairnessRuns : MaxRuns) && lane.KeyCount < MaxFairnessKeys;
+    private bool WantsMore(LaneBacklog lane) =>
+        LacksMemory ? lane.IsEmpty : lane.Runs < (lane.IsShared ? MaxFairnessRuns : MaxRuns) && lane.KeyCount < MaxFairnessKeys;
 
     private FoundRun TakeNext(int messages, long bytes, in LaneShares shares, TimeSpan now, LaneBacklog? preferred)
     {

@@ -25,7 +25,7 @@ internal static class LaneTable
     public static async ValueTask<OperationReply> DescribeAsync(
         ILeaderPartition partition,
         OffsetRegistry offsets,
-        BacklogScans scans,
+        Func<GroupId, BacklogScan?> scanOf,
         Func<GroupId, GroupDelivery?> deliveryOf
     )
     {
@@ -62,7 +62,7 @@ internal static class LaneTable
                 }
             }
 
-            await ApplyFilterAsync(scans.Of(partition, group), cursor, new OffsetRange(Offset.Max(start, cursor.Start), end), unsettled);
+            await ApplyFilterAsync(scanOf(group), cursor, new OffsetRange(Offset.Max(start, cursor.Start), end), unsettled);
             GroupDelivery? delivery = deliveryOf(group);
             stats.Add(
                 (

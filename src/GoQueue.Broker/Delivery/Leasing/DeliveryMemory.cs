@@ -25,8 +25,10 @@ internal sealed class DeliveryMemory(DeliveryState state)
                 return;
             }
 
-            pool.Report(ref reported, state.Leases.SizeBytes);
-            if (pool.MayGrow(pool.UsedBytes))
+            pool.Report(ref reported, state.Leases.SizeBytes + (state.Lanes?.SizeBytes ?? 0));
+            bool isNearlyFull = !pool.MayGrow(pool.UsedBytes);
+            state.Lanes?.LacksMemory = isNearlyFull;
+            if (!isNearlyFull)
             {
                 Pause(false);
                 return;

@@ -104,8 +104,11 @@ internal sealed class DeliveryOperations(DeliveryTable deliveries, DeliveryServi
                 : call.RejectAsync()
         );
         operations.Add(OperationKind.DescribeLanes, call =>
-            LaneTable.DescribeAsync(call.Partition, services.Offsets, deliveries.Scans, group =>
-                deliveries.Find(call.Partition.Partition, group)
+            LaneTable.DescribeAsync(
+                call.Partition,
+                services.Offsets,
+                group => deliveries.ScanOf(call.Partition, group),
+                group => deliveries.Find(call.Partition.Partition, group)
             )
         );
     }

@@ -42,7 +42,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
     /// <summary>Messages that wait for a per-key limit.</summary>
     public long Parked => deliveries.Values.Sum(static delivery => delivery.Keys?.Parked ?? 0);
 
-    public BacklogScans Scans { get; } = new(services);
+    public BacklogScan? ScanOf(PartitionLoop partition, GroupId group) => BacklogScan.Of(partition, group, services);
 
     public AwaitedBacklogs Awaited { get; } = new();
 

@@ -19,6 +19,9 @@ internal sealed class LaneSelector(DeliveryState state, GroupReader reader, Leas
     /// </summary>
     private const int MaxSettledAhead = 100_000;
 
+    /// <summary>The limit while the memory for ranges is full.</summary>
+    private const int MinSettledAhead = 100;
+
     /// <summary>Bytes per look-ahead read.</summary>
     private const int LookAheadBytes = 256 << 10;
 
@@ -256,15 +259,19 @@ internal sealed class LaneSelector(DeliveryState state, GroupReader reader, Leas
 
     private async Task MeasureAsync()
     {
-        Result<int> pieces = await partition.InspectAsync(stored =>
-            stored.Cursors.TryGet(state.Group, out GroupCursor? cursor) ? cursor.Settled.Count : 0
+        Result<bool> isFarAhead = await partition.InspectAsync(stored =>
+            stored.Cursors.TryGet(state.Group, out GroupCursor? cursor)
+            && (
+                cursor.Settled.Count > MaxSettledAhead
+                || (cursor.Settled.Count > MinSettledAhead && !services.Memory.Ranges.MayGrow(cursor.SettledBytes))
+            )
         );
         lock (gate)
         {
             isMeasuring = false;
             if (state.Lanes is not null)
             {
-                state.Lanes.IsFarAhead = pieces.IsOk && pieces.Value > MaxSettledAhead;
+                state.Lanes.IsFarAhead = isFarAhead is { IsOk: true, Value: true };
             }
         }
     }

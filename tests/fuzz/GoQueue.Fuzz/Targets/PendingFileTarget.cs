@@ -63,7 +63,7 @@ internal sealed class PendingFileTarget : IFuzzTarget
 
         try
         {
-            using PendingFiles files = new(new LogFolder(disk.Root, SeedLog.Identity), 3, isSearched: true);
+            using PendingFiles files = new(new LogFolder(disk.Root, SeedLog.Identity), 3, isSearched: true, MemoryBudget.Unlimited.Filters);
             PendingKey last = PendingKey.Lowest;
             files.Read(PendingKey.Lowest, PendingKey.Highest, entries =>
             {
@@ -89,7 +89,7 @@ internal sealed class PendingFileTarget : IFuzzTarget
     private static byte[] Seed(int count)
     {
         VirtualDisk disk = new();
-        using PendingFiles files = new(new LogFolder(disk.Root, SeedLog.Identity), 3, isSearched: true);
+        using PendingFiles files = new(new LogFolder(disk.Root, SeedLog.Identity), 3, isSearched: true, MemoryBudget.Unlimited.Filters);
         files.Write(
             new SealedEntries(
                 1,

@@ -169,9 +169,16 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
             Agreed = Agreed,
             IsMachineBusy = shape.IsMachineBusy,
 
-            // A tiny pool makes a short run move message ids and delayed messages to files.
+            // Tiny pools make a short run move entries to files, merge ranges and omit Bloom filters.
             Memory =
-                launch.Process.Loop.Seed % 3 == 2 ? new(long.MaxValue, static () => 0) { Pending = new(8 << 10) } : MemoryBudget.Unlimited,
+                launch.Process.Loop.Seed % 3 == 2
+                    ? new(long.MaxValue, static () => 0)
+                    {
+                        Pending = new(8 << 10),
+                        Ranges = new(8 << 10),
+                        Filters = new(2 << 10),
+                    }
+                    : MemoryBudget.Unlimited,
             ObjectStore = shape.ObjectStore,
             Backup = shape.Backup,
         };
