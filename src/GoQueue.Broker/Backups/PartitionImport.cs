@@ -42,6 +42,9 @@ internal sealed class PartitionImport(
     private PendingFileDescription described;
     private PartitionLog? log;
 
+    /// <summary>Set while older nodes may have to read the log.</summary>
+    public bool IsBelowLevelFour { get; init; }
+
     /// <summary>The number of bytes received.</summary>
     public long Position { get; private set; }
 
@@ -189,6 +192,10 @@ internal sealed class PartitionImport(
             Require(header.TotalSize >= RecordBatchLayout.HeaderSize && header.TotalSize <= rest.Length, "a batch is truncated");
             Require(RecordBatchValidator.ValidateStored(rest[..(int)header.TotalSize]) is null, "a batch is corrupt");
             Require(header.BaseOffset >= next && header.BaseOffset - next < int.MaxValue, "the batches are out of order");
+            Require(
+                !IsBelowLevelFour || !RestoreRecords.NeedsLevelFour(rest[..(int)header.TotalSize]),
+                "it needs format level 4; finalize the upgrade of this cluster first"
+            );
             AdvanceEpoch(header.LeaderEpoch);
             if (options.Cut is { IsDetached: true } detached)
             {

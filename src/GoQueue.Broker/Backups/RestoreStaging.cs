@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
@@ -132,7 +133,11 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
         PartitionLog.Delete(directory, partition + CompleteSuffix);
         PartitionLog.Delete(directory, partition + UploadSuffix);
         ILogDirectory own = directory.Subdirectory(partition + UploadSuffix);
-        uploads.Add(new Upload(partition, checksum, new PartitionImport(partition, own, options, environment.Time, environment.Logger)));
+        PartitionImport import = new(partition, own, options, environment.Time, environment.Logger)
+        {
+            IsBelowLevelFour = metadata.Image.Level < FormatLevel.Four,
+        };
+        uploads.Add(new Upload(partition, checksum, import));
         return 0L;
     }
 

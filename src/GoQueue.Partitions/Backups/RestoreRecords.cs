@@ -1,6 +1,7 @@
 using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Core.Records;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Parts;
 using GoQueue.Partitions.Producers;
@@ -15,6 +16,23 @@ namespace GoQueue.Partitions.Backups;
 /// </summary>
 public static class RestoreRecords
 {
+    /// <summary>Returns whether replicas below format level 4 would derive a different state from a stored batch.</summary>
+    public static bool NeedsLevelFour(ReadOnlySpan<byte> batch)
+    {
+        using RecordBatchReader reader = new RecordBatchHeader(batch).IsControl
+            ? RecordBatchReader.Open(batch, RecordReadLimits.Default, out _)
+            : default;
+        foreach (Record record in reader)
+        {
+            if (ControlRecordKey.TryRead(record.Key, out ControlRecordKey key) && StateRecordTypes.IsOfLevelFour(key.Type))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Returns one batch per record, in a deterministic order. The caller owns the buffers.</summary>
     /// <param name="state">The state at the end of the restored log.</param>
     /// <param name="cursors">The <see cref="SavedCursor"/> of each group, with its id in the new cluster.</param>

@@ -4,6 +4,8 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.MessageIds;
 using GoQueue.Testing;
@@ -37,6 +39,23 @@ public sealed class RestoreTests
             ["a", "c"],
             (await new Worker(broker.Groups, "old-billing", "old-orders").PollAsync()).Select(static one => one.Value)
         );
+    }
+
+    [Fact]
+    public async Task A_log_of_format_level_4_is_restored_only_after_the_upgrade_is_finalized()
+    {
+        await using TestBroker source = TestBroker.Open(memory: StateMemoryTests.SmallPools());
+        await using TestBroker target = TestBroker.Open();
+        Ok(await target.Metadata.ProposeAsync(new FormClusterCommand("test") { Level = FormatLevel.Three }, default));
+        await source.PublishAsync(
+            await source.CreateAsync("orders"),
+            Batches.WithIds([.. Enumerable.Range(0, 2000).Select(static i => $"{i}=x")])
+        );
+        TestBackup backup = await CreateAsync(source.Api);
+
+        Assert.Contains("finalize the upgrade", (await backup.RestoreAsync(target.Api)).Error.Detail, StringComparison.Ordinal);
+        Ok(await target.Metadata.ProposeAsync(new RaiseLevelCommand(FormatLevel.Four), default));
+        Assert.True(Ok(await backup.RestoreAsync(target.Api)));
     }
 
     [Fact]
