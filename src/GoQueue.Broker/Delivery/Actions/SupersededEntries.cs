@@ -21,8 +21,10 @@ internal sealed class SupersededEntries
         }
 
         messages.Add(message);
-        counts[message] = counts.GetValueOrDefault(message) + 1;
+        counts[message] = CountOf(message) + 1;
     }
+
+    public int CountOf(Offset message) => counts.GetValueOrDefault(message);
 
     /// <param name="end">Exclusive, and greater than <paramref name="first"/>.</param>
     public bool Overlaps(Offset first, Offset end) =>

@@ -16,6 +16,8 @@ internal sealed class FairnessKeyQueue(uint key, long served)
 
     public Offset First => runs.Peek().First;
 
+    public IEnumerable<FoundRun> Queued => runs.UnorderedItems.Select(static one => one.Element);
+
     public void Add(in FoundRun run) => runs.Enqueue(run, run.First);
 
     /// <param name="bytes">The first message always fits.</param>

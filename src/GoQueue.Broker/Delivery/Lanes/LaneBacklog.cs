@@ -29,6 +29,8 @@ internal sealed class LaneBacklog
     /// <summary>The lowest queued offset across all keys. The backlog must not be empty.</summary>
     public Offset Oldest => keyQueues.Values.Min(static queue => queue.First);
 
+    public IEnumerable<FoundRun> Queued => keyQueues.Values.SelectMany(static queue => queue.Queued);
+
     public void Add(uint key, in FoundRun run)
     {
         if (!keyQueues.TryGetValue(key, out FairnessKeyQueue? queue))

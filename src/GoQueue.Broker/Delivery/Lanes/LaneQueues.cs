@@ -55,6 +55,8 @@ internal sealed class LaneQueues
 
     public long SizeBytes => lanes.Sum(static lane => (lane.Runs * 100L) + (lane.KeyCount * 350L));
 
+    public IEnumerable<FoundRun> Queued => lanes.SelectMany(static lane => lane.Queued);
+
     public LaneBacklog Of(PriorityLane lane) => lanes[(int)lane];
 
     /// <summary>Advances each lane to its next candidate offset and returns the lowest.</summary>

@@ -102,7 +102,11 @@ internal sealed class DeliveryState
         new(run.First, run.End, failures, UnixMillis.None) { Error = Services.Image.Level >= FormatLevel.Three ? error : null };
 
     /// <summary>Wakes waiting polls. The caller holds <see cref="Gate"/>.</summary>
-    public void Wake() => Changed?.Invoke();
+    public void Wake()
+    {
+        Invariant.Check(Gate.IsHeldByCurrentThread, "the caller holds the gate");
+        Changed?.Invoke();
+    }
 
     /// <summary>Records that a client has a delivery, whose expiry then counts as a failure. The caller holds <see cref="Gate"/>.</summary>
     public void Confirm(long delivery)

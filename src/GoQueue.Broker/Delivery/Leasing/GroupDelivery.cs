@@ -87,6 +87,11 @@ internal sealed class GroupDelivery : IHeldMessages
         state.ReadyLanes = watch.ReadyLanes;
     }
 
+    public DeliveryState State => state;
+
+    /// <summary>For the simulator's audit. Not thread-safe.</summary>
+    public bool IsBusy => running.Count > 0 || Settler.Settling.Concat(Ender.Moving).Any();
+
     public LeaseSettler Settler { get; }
 
     public LateReceipts Late { get; }

@@ -98,6 +98,15 @@ internal sealed partial class GroupLeases
     public IEnumerable<OffsetRange> Leased() =>
         deliveries.Values.SelectMany(static parts => parts, static (_, lease) => new OffsetRange(lease.First, lease.End));
 
+    /// <summary>Returns the messages that wait for a poll, a backoff or their key.</summary>
+    public IEnumerable<MessageRun> Waiting() =>
+        [
+            .. ready.UnorderedItems.Select(static one => one.Element),
+            .. suspects.UnorderedItems.Select(static one => one.Element),
+            .. Backoffs.UnorderedItems.Select(static one => one.Element),
+            .. keyStates.Values.SelectMany(static key => key.Blocked),
+        ];
+
     /// <summary>Returns the messages that await dead-lettering.</summary>
     public IEnumerable<OffsetRange> Rejected() =>
         rejected.UnorderedItems.Select(static one => new OffsetRange(one.Element.First, one.Element.End));

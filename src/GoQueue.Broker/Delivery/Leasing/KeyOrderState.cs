@@ -16,6 +16,8 @@ internal sealed class KeyOrderState
 
     public bool HasBlocked => blocked?.Count > 0;
 
+    public IEnumerable<MessageRun> Blocked => blocked?.UnorderedItems.Select(static one => one.Element.Message) ?? [];
+
     public void Hold(in MessageRun message, TimeSpan until) => (blocked ??= new()).Enqueue((message, until), message.First);
 
     /// <summary>Peeks at the blocked message with the lowest offset.</summary>

@@ -6,4 +6,6 @@ namespace GoQueue.Broker.Delivery.Leasing;
 internal readonly record struct MessageRun(Offset First, int Count, DeliveryAttempts History)
 {
     public Offset End => First + Count;
+
+    public OffsetRange Range => new(First, End);
 }

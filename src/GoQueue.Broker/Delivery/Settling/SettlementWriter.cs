@@ -48,6 +48,10 @@ internal sealed class SettlementWriter(
         }
     }
 
+    /// <summary>For the simulator's audit. Not thread-safe.</summary>
+    public bool MayHaveSkipped(Offset message) =>
+        writing > 0 || closed is not null || skipped.Exists(range => range.First <= message && message < range.End);
+
     /// <summary>Settles the skipped offsets in the background.</summary>
     public void Flush()
     {

@@ -21,6 +21,7 @@ internal static class AllScenarios
         BrokerScenarios.Lingering,
         BrokerScenarios.Queues,
         BrokerScenarios.Limits,
+        BrokerScenarios.Settling,
         BrokerScenarios.Jobs,
         BrokerScenarios.Streams,
         BrokerScenarios.Journal,

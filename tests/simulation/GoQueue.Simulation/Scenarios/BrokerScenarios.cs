@@ -108,6 +108,25 @@ internal static class BrokerScenarios
     );
 
     /// <inheritdoc cref="Queues"/>
+    public static readonly Scenario Settling = new(
+        "settling",
+        "three whole brokers, a native and an SQS queue with late receipts, snoozes and actions on single jobs",
+        (seed, options, built) =>
+            Run(
+                "settling",
+                3,
+                seed,
+                options with
+                {
+                    Steps = 2 * options.Steps,
+                },
+                built,
+                mix => mix with { ClockJump = false, RepeatedRequests = false },
+                static run => run.UseSettling()
+            )
+    );
+
+    /// <inheritdoc cref="Queues"/>
     public static readonly Scenario Jobs = new(
         "jobs",
         "three whole brokers, workers that wait in long polls for jobs with one attempt",

@@ -124,7 +124,9 @@ internal sealed class ClusterRun
         loop.AfterStep = _ => observer.AfterStep();
         if (!options.IsJudgedByHistoryAlone)
         {
+            DeliveryAudit audit = new(hosts);
             loop.AfterStep += checker.AfterStep;
+            loop.AfterStep += _ => audit.AfterStep();
             loop.AfterStep += groups == GroupLoad.Exclusive ? _ => world.Members.Look() : null;
             loop.Dying = checker.Dying;
         }
@@ -222,6 +224,17 @@ internal sealed class ClusterRun
     }
 
     /// <inheritdoc cref="UseDeclaredQueues"/>
+    public void UseSettling()
+    {
+        clients.AddRange(
+            new SettlingClient(world, FirstQueueClient, isSqs: false),
+            new SettlingClient(world, FirstQueueClient + 1, isSqs: true)
+        );
+        clients.RemoveAll(static client => client is ProducerClient or ConsumerClient);
+        nemesis.HasRests = true;
+    }
+
+    /// <inheritdoc cref="UseDeclaredQueues"/>
     public void UseJobQueue()
     {
         clients.Add(new JobClient(world, FirstQueueClient));
@@ -287,6 +300,9 @@ internal sealed class ClusterRun
         );
         settled += string.Concat(
             clients.OfType<StoreFaults>().Select(static one => $" {one.Store.Puts} uploads and {one.Store.Reads} downloads,")
+        );
+        settled += string.Concat(
+            clients.OfType<SettlingClient>().SelectMany(static one => one.Counts, static (_, count) => $" {count.Value} {count.Key},")
         );
         return $"{hosts.Count} nodes,{settled}{ended}{(delayed > 0 ? $" {delayed} messages for later, {clients.OfType<RecurringClient>().Sum(client => client.Runs)} runs of schedules," : "")}{(removals > 0 ? $" {removals} removed and replaced," : "")}{(hasCleaning ? " logs are cleaned," : "")} {world.Operations} operations, {acknowledgedUnderFaults} of {world.Histories.Sum(history => history.Acknowledged)} acknowledged under faults, "
             + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {badDisk}{mix}";

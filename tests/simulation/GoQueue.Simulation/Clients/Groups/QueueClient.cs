@@ -19,7 +19,7 @@ internal abstract class QueueClient(ClientWorld world, int number, string name) 
 {
     protected static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    public int Acknowledged { get; private set; }
+    public int Acknowledged { get; protected set; }
 
     protected Error LastError { get; private set; }
 

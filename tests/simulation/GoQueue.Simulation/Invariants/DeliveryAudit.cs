@@ -1,0 +1,79 @@
+using GoQueue.Broker;
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Partitions.Cursors;
+using GoQueue.Simulation.Hosts;
+using GoQueue.Simulation.World;
+
+namespace GoQueue.Simulation.Invariants;
+
+/// <summary>Checks that a leader keeps each scanned, unsettled message exactly once: leased, waiting, parked, in a lane or in transition.</summary>
+internal sealed class DeliveryAudit(IReadOnlyList<SimulatedHost> hosts)
+{
+    private const int StepsPerAudit = 16;
+
+    private long steps;
+
+    public void AfterStep()
+    {
+        foreach (SimulatedHost host in ++steps % StepsPerAudit == 0 ? hosts : [])
+        {
+            if (host is { IsUp: true, Program: ClusterBroker { Broker: { } broker } })
+            {
+                Check(broker);
+            }
+        }
+    }
+
+    private static void Check(BrokerNode broker)
+    {
+        foreach (PartitionLoop partition in broker.Replicas)
+        {
+            foreach ((GroupId group, GroupCursor cursor) in partition.State.Cursors.All)
+            {
+                // A running poll holds the messages that it is reading.
+                if (
+                    broker.Services.Leader.Deliveries.Find(partition.Partition, group) is { IsBusy: false, Before.Count: 0 } delivery
+                    && delivery.Leadership == partition.LeadingEpoch
+                )
+                {
+                    lock (delivery.State.Gate)
+                    {
+                        Check(partition, cursor, delivery);
+                    }
+                }
+            }
+        }
+    }
+
+    private static void Check(PartitionLoop partition, GroupCursor cursor, GroupDelivery delivery)
+    {
+        DeliveryState state = delivery.State;
+        ILookup<long, string> holders = Label("leased", state.Leases.Leased())
+            .Concat(Label("waiting", state.Leases.Waiting().Select(static run => run.Range)))
+            .Concat(Label("parked", state.Leases.Keys?.AllParked() ?? []))
+            .Concat(Label("in a lane", state.Lanes?.Queued.Select(static found => found.Run.Range) ?? []))
+            .Concat(Label("in transition", delivery.Ending()))
+            .ToLookup(static one => one.Message, static one => one.Holder);
+        CursorPart cursors = partition.State.Cursors;
+        Offset end = partition.StableEnd;
+        for (Offset message = partition.LogStart; (message = cursors.FirstUnsettled(cursor, message, end)) < end; message = message.Next)
+        {
+            int count = holders[message.Value].Count() - (state.Marks?.Superseded.CountOf(message) ?? 0);
+            bool mayBeAbsent =
+                message >= state.Leases.Next
+                || cursors.IsApproximate(message)
+                || state.Settlements.MayHaveSkipped(message)
+                || state.Marks?.IsCancelling(message) is true;
+            SimulationFailure.Unless(
+                count == 1 || (count == 0 && mayBeAbsent),
+                count > 1 ? "Q5" : "Q8",
+                $"the leader of {partition.Partition} keeps message {message} {count} times: {string.Join(", ", holders[message.Value])}"
+            );
+        }
+    }
+
+    private static IEnumerable<(long Message, string Holder)> Label(string holder, IEnumerable<OffsetRange> ranges) =>
+        ranges.SelectMany(static range => Enumerable.Range(0, (int)range.Count), (range, i) => (range.First.Value + i, holder));
+}
