@@ -1,5 +1,6 @@
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Positions;
 using GoQueue.Core;
 using GoQueue.Metadata;

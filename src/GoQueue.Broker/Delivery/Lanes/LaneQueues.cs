@@ -1,5 +1,5 @@
-using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions.Lanes;

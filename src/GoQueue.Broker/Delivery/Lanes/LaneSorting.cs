@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions.Lanes;

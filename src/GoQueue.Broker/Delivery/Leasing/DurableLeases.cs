@@ -1,5 +1,6 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Records;

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;

@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery.Leasing;

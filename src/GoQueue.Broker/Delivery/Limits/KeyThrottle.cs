@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;

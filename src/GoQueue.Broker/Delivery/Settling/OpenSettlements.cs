@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;

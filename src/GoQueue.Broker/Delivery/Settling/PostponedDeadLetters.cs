@@ -1,5 +1,6 @@
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Partitions.Cursors;
 

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Tests.Delivery;

@@ -1,7 +1,7 @@
 using GoQueue.Core;
 using GoQueue.Metadata.Topics;
 
-namespace GoQueue.Broker.Delivery.Settling;
+namespace GoQueue.Broker.Policies;
 
 /// <summary>
 /// Computes the redelivery backoff from the topic's settings and the failure count. Jitter spreads out messages that failed together.

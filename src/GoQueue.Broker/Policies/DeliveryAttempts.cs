@@ -1,6 +1,6 @@
 using GoQueue.Core.Records;
 
-namespace GoQueue.Broker.Delivery.Leasing;
+namespace GoQueue.Broker.Policies;
 
 /// <param name="Deliveries">The delivery count known to this leader; never less than the failure count.</param>
 /// <param name="Failures">The number of nacks and lease expiries. Survives a leader change.</param>
@@ -20,7 +20,7 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <summary>The priority lane of the delivery. A run never spans lanes.</summary>
     public PriorityLane Lane { get; init; }
 
-    /// <summary>Whether the next attempt is the last and must be isolated; see <see cref="PoisonIsolation"/>.</summary>
+    /// <summary>Whether the next attempt is the last and must be isolated from other messages.</summary>
     public bool IsSuspect { get; init; }
 
     /// <summary>Whether a consumer has snoozed the messages. Retention then treats them like failed ones.</summary>
@@ -33,7 +33,7 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     public bool IsDeferred => Failures > 0 || WasSnoozed;
 
     /// <summary>Returns the failure count at which redelivery stops.</summary>
-    /// <param name="ofGroup">See <see cref="DeliveryServices.MaxFailuresOf"/>. A message cannot restrict an unlimited count.</param>
+    /// <param name="ofGroup">The group's limit. A message cannot restrict an unlimited count.</param>
     public int MaxFailures(int ofGroup) => Limit > 0 && ofGroup < int.MaxValue ? Limit : ofGroup;
 
     public DeliveryAttempts Delivered() => this with { Deliveries = Deliveries + 1 };
