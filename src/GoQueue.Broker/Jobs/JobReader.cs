@@ -24,7 +24,7 @@ internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliverySer
         ? GroupFilter.Parse(text).Value
         : null;
 
-    private readonly int maxFailures = services.MaxFailuresOf(log, group);
+    private readonly int maxFailures = new GroupView(log, group, services).Policy.MaxFailures;
 
     private readonly UnixMillis now = UnixMillis.From(services.Time);
 

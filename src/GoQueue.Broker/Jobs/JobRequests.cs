@@ -2,12 +2,12 @@ using System.Text;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Backlogs;
-using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
@@ -37,7 +37,7 @@ internal sealed class JobRequests(
     private delegate T? Parser<T>(ReadOnlySpan<byte> body)
         where T : struct;
 
-    public string DeadLetterTopicOf(string group, string topic) => DeadLetters.TargetOf(metadata.Image, topic, group);
+    public string DeadLetterTopicOf(string group, string topic) => DeliveryPolicy.DeadLetterTopicOf(metadata.Image, topic, group);
 
     public async ValueTask<Result<IReadOnlyList<TopicImage>>> FindTopicsAsync(
         string group,

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Positions;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
@@ -235,12 +236,6 @@ internal sealed class LeaderRetention(
             );
     }
 
-    /// <summary>Returns whether retention waits for a group's failed messages in a topic, so that they can be dead-lettered.</summary>
-    public static bool ProtectsRetries(GroupImage group, TopicImage topic) =>
-        group is { Protocol: null, Settings: null or { Queue: null } }
-        && !DeadLetterTopic.IsDeadLetterTopic(topic.Name)
-        && (group.Settings ?? GroupSettings.Empty).DeadLettersIn(topic.Settings);
-
     /// <summary>Returns the first unsettled offset of a range that is not held, or the end of the range.</summary>
     private static Offset FirstUnheld(GroupBacklog backlog, OffsetRange range, OffsetRange[] held)
     {
@@ -270,7 +265,7 @@ internal sealed class LeaderRetention(
             {
                 bool isKept = topic.KeepUnsettled && !HasLeft(reader, options);
                 Offset retry = new GroupBacklog(fold.State, reader.Cursor).FirstRetry(status.PromisedStart, expired);
-                if (!isKept && retry < expired && reader.Group is { } group && ProtectsRetries(group, image))
+                if (!isKept && retry < expired && reader.Group is { } group && DeliveryPolicy.ProtectsRetries(group, image))
                 {
                     first = Offset.Min(first, retry);
                     retrying.Add(group.Id);
@@ -302,7 +297,7 @@ internal sealed class LeaderRetention(
         Offset first = range.End;
         foreach ((GroupImage? group, GroupCursor cursor, _) in readers.Find(fold.State, log.EndOffset))
         {
-            if (group is null || IsKafkaConsumer(group) || !ProtectsRetries(group, image))
+            if (group is null || IsKafkaConsumer(group) || !DeliveryPolicy.ProtectsRetries(group, image))
             {
                 continue;
             }
@@ -357,7 +352,11 @@ internal sealed class LeaderRetention(
         List<GroupId> shared = [];
         foreach (TopicReader reader in readers.Find(fold.State, log.EndOffset))
         {
-            if (reader.Group is not { } group || !ProtectsRetries(group, image) || (topic.KeepUnsettled && !HasLeft(reader, options)))
+            if (
+                reader.Group is not { } group
+                || !DeliveryPolicy.ProtectsRetries(group, image)
+                || (topic.KeepUnsettled && !HasLeft(reader, options))
+            )
             {
                 continue;
             }
@@ -434,7 +433,7 @@ internal sealed class LeaderRetention(
             bool dropsExpired =
                 !IsKafkaConsumer(group)
                 && metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic)
-                && !(topic.Settings.DeadLetterExpired && ProtectsRetries(group, topic));
+                && !(topic.Settings.DeadLetterExpired && DeliveryPolicy.ProtectsRetries(group, topic));
             Offset reached = range.End;
             long unwanted =
                 losses.Count < MaxExaminedGroups

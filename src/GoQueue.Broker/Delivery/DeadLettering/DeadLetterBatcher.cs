@@ -1,5 +1,6 @@
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -39,7 +40,7 @@ internal sealed class DeadLetterBatcher(
     {
         Move mine = new(source, topic, messages, new(TaskCreationOptions.RunContinuationsAsynchronously))
         {
-            Target = DeadLetters.TargetOf(metadata.Image, topic.Name, messages.Group),
+            Target = DeliveryPolicy.DeadLetterTopicOf(metadata.Image, topic.Name, messages.Group),
         };
         bool isFirst;
         lock (gate)

@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Topics;
@@ -11,7 +12,6 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;
-using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Threading;
@@ -50,7 +50,7 @@ internal sealed class DeadLetters(
 
         // A message that remains only in memory does not wait for the quota, because a leader change would lose it.
         if (
-            metadata.Image.TryGetTopic(TargetOf(metadata.Image, topic.Name, messages.Group), out TopicImage? target)
+            metadata.Image.TryGetTopic(DeliveryPolicy.DeadLetterTopicOf(metadata.Image, topic.Name, messages.Group), out TopicImage? target)
             && OverQuota?.CheckDeadLetters(target.Id) is { } exceeded
             && !source.Leased.HasCopyIn(new OffsetRange(messages.Run.First, messages.Run.End))
         )
@@ -166,19 +166,6 @@ internal sealed class DeadLetters(
 
         return default;
     }
-
-    /// <summary>
-    /// Returns the name of the dead-letter topic that a group uses for a topic. Under ACLs, the group's own one receives only the topics
-    /// for which its declaration was authorized, because any consumer can poll another topic in the group.
-    /// </summary>
-    internal static string TargetOf(MetadataImage image, string topic, string group) =>
-        image.TryGetGroup(group, out GroupImage? found)
-        && found.Settings?.DeadLetterTopic is { } own
-        && own != topic
-        && (found.Settings.Topics.Count == 0 || image.Access.RuleCount == 0 || found.Declares(topic))
-        && TenantName.Of(own) == TenantName.Of(topic)
-            ? own
-            : DeadLetterTopic.Of(topic);
 
     internal static TopicPartition PartitionFor(TopicPartition source, TopicImage target) =>
         new(target.Id, new PartitionIndex(source.Partition.Value % target.Partitions.Count));

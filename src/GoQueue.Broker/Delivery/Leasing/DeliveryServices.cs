@@ -107,48 +107,6 @@ internal sealed class DeliveryServices(
     public ValueTask<Error?> LearnAsync(GroupId group) =>
         metadata.Image.TryGetGroup(group, out _) ? default : environment.CatchUpAsync(CancellationToken.None);
 
-    /// <summary>Returns the redelivery delay from the group's retry schedule, or else from the topic's backoff.</summary>
-    /// <param name="failures">1 or more.</param>
-    public TimeSpan BackoffOf(TopicSettings topic, GroupId group, int failures, Offset message) =>
-        SettingsOf(group).RetryScheduleMillis is { Count: > 0 } schedule
-            ? TimeSpan.FromMilliseconds(schedule[Math.Min(failures, schedule.Count) - 1])
-            : RetryBackoff.After(topic, failures, message);
-
-    /// <summary>
-    /// Returns the failure count at which redelivery stops. Unlimited in dead-letter topics, which have no further destination, and in
-    /// an SQS queue that has no attempt limit or whose dead-letter queue is deleted.
-    /// </summary>
-    public int MaxFailuresOf(ILeaderPartition partition, GroupId group)
-    {
-        MetadataImage image = metadata.Image;
-        GroupSettings settings = SettingsOf(group);
-        bool isUnlimited =
-            (image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic) && DeadLetterTopic.IsDeadLetterTopic(topic.Name))
-            || settings is { Queue: not null, MaxAttempts: null }
-            || (
-                settings is { Queue: not null, DeadLetterTopic: { } target }
-                && !DeadLetterTopic.IsDeadLetterTopic(target)
-                && !QueueSettings.Exists(image, target)
-            );
-        return isUnlimited ? int.MaxValue : settings.MaxAttemptsIn(partition.Topic);
-    }
-
-    /// <summary>Like <see cref="MaxFailuresOf"/>, for <see cref="PoisonIsolation"/>. An SQS queue grants no additional attempt.</summary>
-    public int IsolationLimitOf(ILeaderPartition partition, GroupId group) =>
-        SettingsOf(group).Queue is null ? MaxFailuresOf(partition, group) : int.MaxValue;
-
-    /// <summary>
-    /// Returns whether a group copies its failed messages to a dead-letter topic. A group that subscribes to a pattern would otherwise
-    /// create one topic after another. A message that is rejected at the second level stays pending there.
-    /// </summary>
-    public bool DeadLettersIn(ILeaderPartition partition, GroupId group) =>
-        SettingsOf(group).DeadLettersIn(partition.Topic)
-        && !(
-            metadata.Image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic)
-            && DeadLetterTopic.IsSecondLevel(topic.Name)
-            && DeadLettering.DeadLetters.TargetOf(metadata.Image, topic.Name, NameOf(group)) == DeadLetterTopic.Of(topic.Name)
-        );
-
     /// <summary>Returns the settled ranges above the committed offset that a new leader starts with.</summary>
     public IReadOnlyList<OffsetRange> SettledOf(GroupCursor cursor) =>
         options.Has(DeliberateBugs.ForgetSettledMessages) ? [] : cursor.Settled;
@@ -171,7 +129,7 @@ internal sealed class DeliveryServices(
         {
             Log.LettersRefused(
                 environment.Logger,
-                DeadLettering.DeadLetters.TargetOf(metadata.Image, topic.Name, group),
+                DeliveryPolicy.DeadLetterTopicOf(metadata.Image, topic.Name, group),
                 group,
                 topic.Name,
                 partition.Partition,

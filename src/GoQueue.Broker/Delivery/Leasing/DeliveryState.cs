@@ -3,11 +3,9 @@ using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Settling;
 using GoQueue.Broker.Delivery.Visibility;
-using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
-using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Threading;
 
@@ -90,12 +88,9 @@ internal sealed class DeliveryState
             new(Group, Leases, Partition, Leadership, Services, Gate, Wake, () => ReadyLanes?.Invoke() ?? 0, Tasks)
         );
 
-    /// <summary>Returns whether retention has deleted leased messages, so that they can still be dead-lettered but not retried.</summary>
-    public bool HasOutlivedRetention(in MessageRun run) =>
-        run.End <= Partition.LogStart
-        && Services.Image.TryGetGroup(Group, out GroupImage? image)
-        && Services.Image.TryGetTopic(Partition.Partition.Topic, out TopicImage? topic)
-        && LeaderRetention.ProtectsRetries(image, topic);
+    /// <inheritdoc cref="DeliveryPolicy.AfterFailure"/>
+    public string? AfterFailure(in MessageRun run, FailureCause cause) =>
+        Partition.Policy.AfterFailure(run.History, cause, run.End <= Partition.LogStart);
 
     /// <summary>Returns what the cursor stores about failed messages. Below format level 3, that excludes the error.</summary>
     public FailedMessages FailureOf(in MessageRun run, int failures, string? error) =>

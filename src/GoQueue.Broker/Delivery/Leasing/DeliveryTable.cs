@@ -3,6 +3,7 @@ using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
@@ -314,7 +315,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             // Open transactions may settle leased messages, so the leases are restored by the reload that follows them.
             DurableLease[] leased = known.Value.Before.Length == 0 ? services.LeasesOf(place) : [];
             Dictionary<Offset, int>? limits = leased.Length > 0 ? await DurableLeases.ReadLimitsAsync(partition, leased) : null;
-            int isolatedFrom = services.Poison.IsolatedFrom(services.IsolationLimitOf(partition, group));
+            int isolatedFrom = services.Poison.IsolatedFrom(new GroupView(partition, group, services).Policy.IsolationLimit);
             return (
                 GroupPosition.Load(place, services.SettledOf(place), leased, now, wall, isOrdered, isolatedFrom, limits),
                 place,

@@ -65,7 +65,7 @@ internal sealed class GroupDelivery : IHeldMessages
         this.leases = leases;
         this.partition = new GroupView(partition, group, services);
         this.services = services;
-        leases.KeepsFollowers = () => services.SettingsOf(group).Queue is not null;
+        leases.KeepsFollowers = () => this.partition.Policy.KeepsFollowers;
         state = new DeliveryState(group, leases, this.partition, leadership, services);
         gate = state.Gate;
         reader = new GroupReader(group, this.partition, services);
@@ -365,7 +365,7 @@ internal sealed class GroupDelivery : IHeldMessages
             partition.Topic.CleanupPolicy.Compacts(),
             new DroppedMessages(expiry, request.RetriesBelow, partition.Demand.OverdueBelow)
             {
-                ExpiredUpTo = DroppedMessages.RetentionEndOf(settings, partition.Topic, expiry),
+                ExpiredUpTo = partition.Policy.RetentionEndAt(expiry),
             }
         );
         if (!TryAdmit(poll))

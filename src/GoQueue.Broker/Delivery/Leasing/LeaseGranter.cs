@@ -127,7 +127,7 @@ internal sealed class LeaseGranter(DeliveryState state)
         TimeSpan now = state.Now;
         MessageRun leased = default;
         int room = CapacityFor(poll);
-        long delay = leases.IsOrdered && known is null ? services.SettingsOf(state.Group).Queue?.DelayMillis ?? 0 : 0;
+        long delay = leases.IsOrdered && known is null ? state.Partition.Policy.DelayMillis : 0;
         foreach (BufferSlice slice in slices)
         {
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))

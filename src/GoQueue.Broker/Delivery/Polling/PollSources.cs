@@ -1,6 +1,7 @@
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
@@ -70,7 +71,7 @@ internal sealed record PollSources(
         }
 
         MetadataImage image = services.Image;
-        int limit = found.Settings?.Queue is null ? membership.MaxInFlight : QueueSettings.MaxInFlight;
+        int limit = DeliveryPolicy.MaxInFlight(found, membership.MaxInFlight);
         return new PollSources(image, found, 0, [.. PartitionsIn(image, request)], limit).Checked();
     }
 

@@ -4,6 +4,7 @@ using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
@@ -156,7 +157,7 @@ internal sealed class LeaseSettler(
                     continue;
                 }
                 int others = services.Consumers.CountOf(state.Group, lease.Consumer);
-                int maxFailures = lease.History.MaxFailures(services.IsolationLimitOf(partition, state.Group));
+                int maxFailures = lease.History.MaxFailures(partition.Policy.IsolationLimit);
                 foreach (MessageRun run in WithoutCancelled(new MessageRun(lease.First, lease.Count, lease.History), cancelled ??= []))
                 {
                     (failed ??= []).Add(
@@ -259,9 +260,8 @@ internal sealed class LeaseSettler(
         }
 
         // Handle retriable and terminal messages separately, each with its own outcome.
-        int maxFailures = services.MaxFailuresOf(partition, state.Group);
         List<SettlingMessages> over =
-            operation.Settlement == Settlement.Return ? taken.FindAll(one => IsLastAttempt(one.Run, maxFailures))
+            operation.Settlement == Settlement.Return ? taken.FindAll(one => AfterNack(one.Run) is not null)
             : operation.Settlement is Settlement.Reject or Settlement.Expire ? taken
             : [];
         List<SettlingMessages> again = operation.Settlement == Settlement.Return ? [.. taken.Except(over)] : [];
@@ -297,11 +297,8 @@ internal sealed class LeaseSettler(
         }
 
         string reason = operation.Reason
-            ?? (
-                operation.Settlement == Settlement.Reject ? "rejected"
-                : over.Exists(one => one.Run.History.Failures + 1 < one.Run.History.MaxFailures(maxFailures)) ? MessageEnder.RetentionReason
-                : "returned too often"
-            );
+            ?? (operation.Settlement == Settlement.Return && over.Count > 0 ? AfterNack(over[0].Run) : null)
+            ?? "rejected";
         if (operation.Settlement == Settlement.Expire)
         {
             reason = "expired";
@@ -444,7 +441,7 @@ internal sealed class LeaseSettler(
 
     private async ValueTask<Error> ReturnAsync(List<MessageRun> failed, SettleOperation operation)
     {
-        TimeSpan rest = operation.Delay ?? services.BackoffOf(partition.Topic, state.Group, failed[0].History.Failures, failed[0].First);
+        TimeSpan rest = operation.Delay ?? partition.Policy.BackoffOf(failed[0].History.Failures, failed[0].First);
         Receipt[] followers = durable.KeptFollowersOf(failed);
         PublishReceipt noted = await RecordFailuresAsync(failed, rest, operation.Reason, followers);
         state.GiveBack(failed, state.Now + rest);
@@ -454,7 +451,7 @@ internal sealed class LeaseSettler(
     /// <summary>Postpones messages as if their delivery had not happened. A message that retention has deleted cannot wait.</summary>
     private async Task SnoozeAsync(SettleOperation operation, List<SettlingMessages> taken, SettleOutcome[] outcomes)
     {
-        List<SettlingMessages> deleted = taken.FindAll(one => state.HasOutlivedRetention(one.Run));
+        List<SettlingMessages> deleted = taken.FindAll(one => state.AfterFailure(one.Run, FailureCause.Snooze) is not null);
         List<SettlingMessages> kept = [.. taken.Except(deleted)];
         if (kept.Count > 0)
         {
@@ -481,7 +478,7 @@ internal sealed class LeaseSettler(
 
         foreach (SettlingMessages one in deleted)
         {
-            Error error = await ender.EndAsync(one.Run, operation.GroupName, MessageEnder.RetentionReason, Settlement.Reject);
+            Error error = await ender.EndAsync(one.Run, operation.GroupName, DeliveryPolicy.RetentionReason, Settlement.Reject);
             Error gone = new(ErrorCode.OffsetOutOfRange, $"retention has deleted message {one.Run.First}, so it was dead-lettered instead");
             SettlingMessages.RecordResult(outcomes, [one], error.Code == ErrorCode.None ? gone : error);
         }
@@ -549,10 +546,7 @@ internal sealed class LeaseSettler(
             throw new PlantedException();
         }
 
-        int maxFailures = services.MaxFailuresOf(partition, state.Group);
-        List<MessageRun> again = failed.FindAll(run =>
-            (run.History.Failures < run.History.MaxFailures(maxFailures) || run.History.IsSuspect) && !state.HasOutlivedRetention(run)
-        );
+        List<MessageRun> again = failed.FindAll(run => state.AfterFailure(run, FailureCause.LeaseExpiry) is null);
         if (again.Count > 0)
         {
             Receipt[] followers = durable.KeptFollowersOf(again);
@@ -587,6 +581,5 @@ internal sealed class LeaseSettler(
         }
     }
 
-    private bool IsLastAttempt(in MessageRun run, int maxFailures) =>
-        run.History.Failures + 1 >= run.History.MaxFailures(maxFailures) || state.HasOutlivedRetention(run);
+    private string? AfterNack(in MessageRun run) => state.AfterFailure(run with { History = run.History.Failed() }, FailureCause.Nack);
 }

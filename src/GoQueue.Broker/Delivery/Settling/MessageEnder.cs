@@ -23,9 +23,6 @@ internal sealed class MessageEnder(
     DeliveryActivity activity
 )
 {
-    /// <summary>The reason of a failed message that retention removes before its next attempt.</summary>
-    public const string RetentionReason = "retention ended before the next attempt";
-
     /// <summary>The reason of a message whose lease retention has stopped waiting for.</summary>
     public const string RevocationReason = "retention ended during the lease";
 
@@ -70,7 +67,9 @@ internal sealed class MessageEnder(
     public async Task DropAsync(DroppedMessages dropped)
     {
         string name = services.NameOf(state.Group);
-        List<Task> ending = dropped.Retired.ConvertAll<Task>(run => EndAsync(run, name, RetentionReason, Settlement.Reject).AsTask());
+        List<Task> ending = dropped.Retired.ConvertAll<Task>(run =>
+            EndAsync(run, name, DeliveryPolicy.RetentionReason, Settlement.Reject).AsTask()
+        );
         dropped.Expired.ForEach(run => state.Tracer.Failed(TraceStep.Expired, run));
         if (DeadLetters(Settlement.Expire))
         {
@@ -209,7 +208,7 @@ internal sealed class MessageEnder(
     }
 
     private bool DeadLetters(Settlement end) =>
-        services.DeadLettersIn(partition, state.Group) && (end != Settlement.Expire || partition.Topic.DeadLetterExpired);
+        partition.Policy.DeadLetters && (end != Settlement.Expire || partition.Topic.DeadLetterExpired);
 
     private async ValueTask RequeueAsync(List<MessageRun> runs, TimeSpan rest)
     {
@@ -220,7 +219,7 @@ internal sealed class MessageEnder(
     private async ValueTask<Error> MoveAsync(MessageRun run, string groupName, string reason, Settlement end)
     {
         TimeSpan rest = RetryBackoff.AfterLast(partition.Topic, Math.Max(1, run.History.FailureCount), run.First);
-        if (end == Settlement.Return && services.SettingsOf(state.Group).Queue is null && !circuitBreaker.TryAcquire(run.Count))
+        if (end == Settlement.Return && partition.Policy.HasCircuitBreaker && !circuitBreaker.TryAcquire(run.Count))
         {
             await postponed.AddAsync(run, reason, rest);
             return default;

@@ -22,7 +22,6 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
     private readonly Lock gate = state.Gate;
     private readonly GroupLeases leases = state.Leases;
     private readonly GroupView partition = state.Partition;
-    private readonly DeliveryServices services = state.Services;
     private readonly List<Undecided> undecided = []; // guarded by gate
 
     /// <summary>The messages that wait for a transaction. The caller holds the gate.</summary>
@@ -158,7 +157,7 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
         TimeSpan rest =
             operation.Settlement == Settlement.Reject
                 ? TimeSpan.Zero
-                : operation.Delay ?? services.BackoffOf(partition.Topic, state.Group, runs[0].History.Failures + 1, runs[0].First);
+                : operation.Delay ?? partition.Policy.BackoffOf(runs[0].History.Failures + 1, runs[0].First);
         List<FailedMessages> failed = runs.ConvertAll(run => state.FailureOf(run, run.History.Failures + 1 + more, operation.Reason));
         SettlingMessages.RecordResult(
             outcomes,
@@ -221,13 +220,9 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
                     History = isRejected ? run.History with { Failures = failure.Failures } : run.History.Failed(),
                 };
                 state.Tracer.Failed(isRejected ? TraceStep.Rejected : TraceStep.Nacked, run, one.Reason);
-                if (
-                    isRejected
-                    || failed.History.Failures >= run.History.MaxFailures(services.MaxFailuresOf(partition, state.Group))
-                    || state.HasOutlivedRetention(run)
-                )
+                if (state.AfterFailure(failed, isRejected ? FailureCause.Rejection : FailureCause.Nack) is { } reason)
                 {
-                    over.Add((failed, one.Reason ?? (isRejected ? "rejected" : "returned too often"), isRejected));
+                    over.Add((failed, one.Reason ?? reason, isRejected));
                     continue;
                 }
 

@@ -2,6 +2,7 @@ using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
@@ -62,7 +63,7 @@ internal sealed class SettleRouter(GroupMembership membership, IPartitionRoutes 
         )
         {
             Progress = request.Progress,
-            AcceptsLateReceipts = request.AcceptsLateReceipts && group.Settings?.Queue is not null,
+            AcceptsLateReceipts = request.AcceptsLateReceipts && DeliveryPolicy.AcceptsLateReceipts(group),
         };
 
         // Not cancellable: the caller would not know the outcome.

@@ -2,8 +2,6 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Delivery.Visibility;
 
@@ -31,14 +29,6 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
 
     /// <summary>Messages with this timestamp or an earlier one count as expired; null for none.</summary>
     public UnixMillis? ExpiredUpTo { get; init; }
-
-    /// <summary>An SQS queue applies its retention period exactly, provided that the timestamps are arrival times.</summary>
-    public static UnixMillis? RetentionEndOf(GroupSettings group, TopicSettings topic, UnixMillis now) =>
-        group.Queue is not null
-        && topic is { TimestampType: TimestampType.Append, RetentionMillis: >= 0, KeepUnsettled: false }
-        && topic.CleanupPolicy.Deletes()
-            ? new UnixMillis(now.Value - topic.RetentionMillis)
-            : null;
 
     /// <summary>Finds the expired messages in the batches that overlap a range.</summary>
     public void Scan(ReadOnlySpan<byte> batches, Offset from, Offset upTo)

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Positions;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
-using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Groups.Filters;
 using GoQueue.Metadata.Tenants;
@@ -26,6 +26,9 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
     public TopicPartition Partition => partition.Partition;
 
     public TopicSettings Topic => partition.Topic;
+
+    public DeliveryPolicy Policy =>
+        field is { } known && known.IsCurrent(services.Image, Topic) ? known : field = new(services.Image, group, Partition.Topic, Topic);
 
     public LeaderEpoch LeadingEpoch => partition.LeadingEpoch;
 

@@ -1,0 +1,126 @@
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Policies;
+
+/// <summary>The rules by which one group receives one topic. Only this type knows how an SQS queue differs (ADR 0088). Immutable.</summary>
+internal sealed class DeliveryPolicy
+{
+    /// <summary>The reason of a failed message that retention removes before its next attempt.</summary>
+    public const string RetentionReason = "retention ended before the next attempt";
+
+    private readonly long version;
+    private readonly GroupSettings settings;
+    private readonly TopicSettings topic;
+    private readonly bool protectsRetries;
+
+    /// <param name="topic">The settings that the partition has applied.</param>
+    public DeliveryPolicy(MetadataImage image, GroupId groupId, TopicId topicId, TopicSettings topic)
+    {
+        GroupImage? group = image.TryGetGroup(groupId, out GroupImage? found) ? found : null;
+        string name = image.TryGetTopic(topicId, out TopicImage? source) ? source.Name : string.Empty;
+        (version, settings, this.topic) = (image.Version, group?.Settings ?? GroupSettings.Empty, topic);
+        protectsRetries = group is not null && source is not null && ProtectsRetries(group, source);
+        bool lacksTarget =
+            IsSqs
+            && settings.DeadLetterTopic is { } target
+            && !DeadLetterTopic.IsDeadLetterTopic(target)
+            && !QueueSettings.Exists(image, target);
+        bool isUnlimited = DeadLetterTopic.IsDeadLetterTopic(name) || lacksTarget || (IsSqs && settings.MaxAttempts is null);
+        MaxFailures = isUnlimited ? int.MaxValue : settings.MaxAttemptsIn(topic);
+        DeadLetters =
+            settings.DeadLettersIn(topic)
+            && !(
+                DeadLetterTopic.IsSecondLevel(name)
+                && DeadLetterTopicOf(image, name, group?.Name ?? string.Empty) == DeadLetterTopic.Of(name)
+            );
+    }
+
+    /// <summary>
+    /// The failure count at which redelivery stops. Unlimited in dead-letter topics, which have no further destination, and in an SQS
+    /// queue that has no attempt limit or whose dead-letter queue is deleted.
+    /// </summary>
+    public int MaxFailures { get; }
+
+    /// <summary>Like <see cref="MaxFailures"/>, for the isolation of poison messages. An SQS queue grants no additional attempt.</summary>
+    public int IsolationLimit => IsSqs ? int.MaxValue : MaxFailures;
+
+    /// <summary>
+    /// Whether failed messages are copied to a dead-letter topic. There is no third level, because a group that subscribes to a pattern
+    /// would create one topic after another. A message that is rejected at the second level stays pending there.
+    /// </summary>
+    public bool DeadLetters { get; }
+
+    /// <summary>Whether dead-lettering is suspended while every delivery fails.</summary>
+    public bool HasCircuitBreaker => !IsSqs;
+
+    /// <summary>Whether a returned message waits for the later leases of its key instead of revoking them.</summary>
+    public bool KeepsFollowers => IsSqs;
+
+    /// <summary>How long an ordered group holds each message back after its timestamp.</summary>
+    public int DelayMillis => settings.Queue?.DelayMillis ?? 0;
+
+    private bool IsSqs => settings.Queue is not null;
+
+    /// <summary>Returns the number of messages that one consumer can hold.</summary>
+    public static int MaxInFlight(GroupImage group, int ofBroker) => group.Settings?.Queue is null ? ofBroker : QueueSettings.MaxInFlight;
+
+    /// <summary>Returns whether receipts can stay usable after their leases have ended.</summary>
+    public static bool AcceptsLateReceipts(GroupImage group) => group.Settings?.Queue is not null;
+
+    /// <summary>Returns whether retention waits for a group's failed messages in a topic, so that they can be dead-lettered.</summary>
+    public static bool ProtectsRetries(GroupImage group, TopicImage topic) =>
+        group is { Protocol: null, Settings: null or { Queue: null } }
+        && !DeadLetterTopic.IsDeadLetterTopic(topic.Name)
+        && (group.Settings ?? GroupSettings.Empty).DeadLettersIn(topic.Settings);
+
+    /// <summary>
+    /// Returns the name of the dead-letter topic that a group uses for a topic. Under ACLs, the group's own one receives only the topics
+    /// for which its declaration was authorized, because any consumer can poll another topic in the group.
+    /// </summary>
+    public static string DeadLetterTopicOf(MetadataImage image, string topic, string group) =>
+        image.TryGetGroup(group, out GroupImage? found)
+        && found.Settings?.DeadLetterTopic is { } own
+        && own != topic
+        && (found.Settings.Topics.Count == 0 || image.Access.RuleCount == 0 || found.Declares(topic))
+        && TenantName.Of(own) == TenantName.Of(topic)
+            ? own
+            : DeadLetterTopic.Of(topic);
+
+    public bool IsCurrent(MetadataImage image, TopicSettings applied) => image.Version == version && ReferenceEquals(applied, topic);
+
+    /// <summary>Chooses between a retry and a dead letter. Returns null for a retry, or else the default reason of the dead letter.</summary>
+    /// <param name="history">Includes this failure.</param>
+    /// <param name="isDeleted">Whether retention has deleted the message during its lease.</param>
+    public string? AfterFailure(in DeliveryAttempts history, FailureCause cause, bool isDeleted)
+    {
+        bool isExhausted = history.Failures >= history.MaxFailures(MaxFailures) && !history.IsSuspect;
+        bool hasOutlivedRetention = isDeleted && protectsRetries;
+        return cause switch
+        {
+            FailureCause.Rejection => "rejected",
+            FailureCause.Ttl => "expired",
+            FailureCause.LeaseExpiry when isExhausted || hasOutlivedRetention => "not settled in time",
+            FailureCause.Nack when isExhausted => "returned too often",
+            _ => hasOutlivedRetention ? RetentionReason : null,
+        };
+    }
+
+    /// <summary>Returns the redelivery delay from the group's retry schedule, or else from the topic's backoff.</summary>
+    /// <param name="failures">1 or more.</param>
+    public TimeSpan BackoffOf(int failures, Offset message) =>
+        settings.RetryScheduleMillis is { Count: > 0 } schedule
+            ? TimeSpan.FromMilliseconds(schedule[Math.Min(failures, schedule.Count) - 1])
+            : RetryBackoff.After(topic, failures, message);
+
+    /// <summary>Returns the newest expired timestamp. An SQS queue applies its retention period exactly, if timestamps are arrival times.</summary>
+    public UnixMillis? RetentionEndAt(UnixMillis now) =>
+        IsSqs
+        && topic is { TimestampType: TimestampType.Append, RetentionMillis: >= 0, KeepUnsettled: false }
+        && topic.CleanupPolicy.Deletes()
+            ? new UnixMillis(now.Value - topic.RetentionMillis)
+            : null;
+}
