@@ -1,7 +1,6 @@
 using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Delivery.Leasing;
-using GoQueue.Broker.Delivery.Settling;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
@@ -21,10 +20,6 @@ namespace GoQueue.Broker.Delivery.Actions;
 /// </summary>
 internal sealed class JobControl
 {
-    private const int MaxWaits = 400;
-
-    private static readonly TimeSpan WaitInterval = TimeSpan.FromMilliseconds(5);
-
     private static readonly Error Busy = new(ErrorCode.OffsetNotAvailable, "another request is changing the jobs; retry");
     private static readonly Error Reloaded = new(ErrorCode.OutcomeUnknown, "the group's state was reloaded during the action; retry");
 
@@ -32,25 +27,14 @@ internal sealed class JobControl
     private readonly Lock gate;
     private readonly GroupView partition;
     private readonly DeliveryServices services;
-    private readonly LeaseSettler settler;
-    private readonly MessageEnder ender;
-    private readonly OpenSettlements open;
     private readonly DeliveryActivity activity;
-    private readonly Dictionary<Offset, ProducerIdentity> moving = []; // claimed until their transaction ends; guarded by gate
     private Task resolving = Task.CompletedTask; // used only by ticks
     private bool isAbandoned; // guarded by gate
 
     /// <param name="loaded">The cursor from which the delivery was loaded.</param>
-    public JobControl(
-        DeliveryState state,
-        GroupCursor loaded,
-        LeaseSettler settler,
-        MessageEnder ender,
-        OpenSettlements open,
-        DeliveryActivity activity
-    )
+    public JobControl(DeliveryState state, GroupCursor loaded, DeliveryActivity activity)
     {
-        (this.state, this.settler, this.ender, this.open, this.activity) = (state, settler, ender, open, activity);
+        (this.state, this.activity) = (state, activity);
         (gate, partition, services) = (state.Gate, state.Partition, state.Services);
         foreach (FailedMessages run in loaded.FailureCounts.Cancelled > 0 ? loaded.Failures : [])
         {
@@ -62,7 +46,7 @@ internal sealed class JobControl
     }
 
     /// <summary>The caller holds the gate.</summary>
-    private JobMarks Marks => state.Marks ??= new JobMarks();
+    private JobMarks Marks => state.Marks ??= new JobMarks(state.Pending);
 
     /// <summary>Combines the leases with a cursor. Takes time in proportion to the leases and, if requested, the parked messages.</summary>
     /// <param name="unrestored">See <see cref="UnrestoredJobs"/>.</param>
@@ -76,7 +60,7 @@ internal sealed class JobControl
             running =
             [
                 .. state.Leases.Within(Offset.Zero, DeliveryState.NeverReached).Select(ToRunning),
-                .. open.Withheld.Select(Withheld),
+                .. state.Pending.RangesOf(ChangeKinds.InTransaction).Select(Withheld),
                 .. unrestored,
             ];
             parked = hasParked && state.Leases.Keys is { } keys ? [.. keys.AllParked()] : [];
@@ -111,7 +95,8 @@ internal sealed class JobControl
             return new Error(ErrorCode.NotEnoughReplicas, tooFew);
         }
 
-        if (!await WaitUntilAsync(() => Marks.TryClaim(messages)))
+        PendingChange claim = new(ChangeKinds.Claimed, MessageRun.Of(messages));
+        if (!await AwaitAsync(() => TryClaim(claim)))
         {
             return Busy;
         }
@@ -120,17 +105,14 @@ internal sealed class JobControl
         {
             Dictionary<Offset, string?> results = [];
             List<MessageRun> stopped = [];
-            Error error = await WaitUntilAsync(() => TryDecideRunning(command, messages, unrestored, results, stopped))
-                ? await ChangeAsync(command, messages, results, stopped)
+            Error error = await AwaitAsync(() => TryDecideRunning(command, messages, unrestored, results, stopped))
+                ? await ChangeAsync(claim, command, messages, results, stopped)
                 : Busy;
             return error.Code == ErrorCode.None ? results : error;
         }
         finally
         {
-            lock (gate)
-            {
-                Marks.Unclaim(messages.Where(message => !moving.ContainsKey(message)));
-            }
+            await ReleaseAsync(claim);
         }
     }
 
@@ -146,9 +128,6 @@ internal sealed class JobControl
 
     /// <summary>Fails the actions in progress, which the delivery's successor may have missed. The caller holds the gate.</summary>
     public void Abandon() => isAbandoned = true;
-
-    private static bool Overlaps(IEnumerable<OffsetRange> ranges, List<Offset> sorted) =>
-        ranges.Any(range => sorted.BinarySearch(range.First) is var at && (at >= 0 || (~at < sorted.Count && sorted[~at] < range.End)));
 
     private static List<OffsetRange> RangesOf(IEnumerable<Offset> messages) =>
         [.. messages.Select(static message => new OffsetRange(message, message.Next))];
@@ -166,31 +145,12 @@ internal sealed class JobControl
             )
         );
 
-    /// <param name="isDone">Called under the gate.</param>
-    private async Task<bool> WaitUntilAsync(Func<bool> isDone)
-    {
-        for (int waits = 0; waits < MaxWaits; waits++)
-        {
-            lock (gate)
-            {
-                if (isDone())
-                {
-                    return true;
-                }
-            }
-
-            await Task.Delay(WaitInterval, services.Time, CancellationToken.None);
-        }
-
-        return false;
-    }
-
     /// <summary>
     /// Decides the running jobs, unless one of the others is being settled. A claimed job is not leased again, so the cursor then has
     /// the final state of the others. The caller holds the gate.
     /// </summary>
     /// <param name="stopped">Receives the running jobs that are cancelled, now or by an earlier request.</param>
-    private bool TryDecideRunning(
+    private Task? TryDecideRunning(
         JobCommand command,
         IReadOnlyList<Offset> messages,
         RunningJobs[] unrestored,
@@ -199,10 +159,10 @@ internal sealed class JobControl
     )
     {
         JobSnapshot now = Snapshot(GroupCursor.At(Offset.Zero), hasParked: false, unrestored);
-        List<Offset> resting = [.. messages.Where(message => now.RunningAt(message) is null).Order()];
-        if (Overlaps(settler.Settling.Concat(ender.Moving), resting))
+        List<MessageRun> resting = MessageRun.Of(messages.Where(message => now.RunningAt(message) is null));
+        if (state.Pending.Overlaps(ChangeKinds.Appending, resting) is { } busy)
         {
-            return false;
+            return busy;
         }
 
         foreach (Offset message in messages.Where(message => now.RunningAt(message) is not null))
@@ -220,10 +180,11 @@ internal sealed class JobControl
             }
         }
 
-        return true;
+        return null;
     }
 
     private async Task<Error> ChangeAsync(
+        PendingChange claim,
         JobCommand command,
         IReadOnlyList<Offset> messages,
         Dictionary<Offset, string?> results,
@@ -249,7 +210,7 @@ internal sealed class JobControl
         error = command.Action switch
         {
             JobAction.Retry => await RetryAsync(chosen, read.Cursor),
-            JobAction.DeadLetter => await DeadLetterAsync(command, chosen),
+            JobAction.DeadLetter => await DeadLetterAsync(claim, command, chosen),
             _ => await CancelAsync(command, chosen, stopped, read.Cursor),
         };
 
@@ -308,27 +269,32 @@ internal sealed class JobControl
         return error;
     }
 
-    private async Task<Error> DeadLetterAsync(JobCommand command, List<Job> jobs)
+    private async Task<Error> DeadLetterAsync(PendingChange claim, JobCommand command, List<Job> jobs)
     {
         Error[] errors = new Error[jobs.Count];
-        await TaskWaiting.AllAsync(jobs.Select(async (job, i) => errors[i] = await DeadLetterAsync(command, job)));
+        await TaskWaiting.AllAsync(jobs.Select(async (job, i) => errors[i] = await DeadLetterAsync(claim, command, job)));
 
         // The response to a commit can arrive before its marker.
-        for (int waits = 0; waits < MaxWaits; waits++)
+        long started = services.Time.GetTimestamp();
+        for (
+            TimeSpan left = PendingChanges.MaxWait;
+            left.TotalMilliseconds >= 1;
+            left = PendingChanges.MaxWait - services.Time.GetElapsedTime(started)
+        )
         {
             Offset committed = partition.HighWatermark;
-            if (await EndMovesAsync())
+            if (await IsOpenAsync(claim) is not { IsOk: true, Value: true } || partition.LeadingEpoch != state.Leadership)
             {
                 break;
             }
 
-            await partition.WaitForCommitAsync(committed, WaitInterval, CancellationToken.None);
+            await partition.WaitForCommitAsync(committed, left, CancellationToken.None);
         }
 
         return Array.Find(errors, static error => error.Code != ErrorCode.None);
     }
 
-    private async Task<Error> DeadLetterAsync(JobCommand command, Job job)
+    private async Task<Error> DeadLetterAsync(PendingChange claim, JobCommand command, Job job)
     {
         string reason = job.Error is null ? command.Reason! : $"{command.Reason}; last error: {job.Error}";
         MessageRun run = RunOf(job);
@@ -348,7 +314,7 @@ internal sealed class JobControl
             Error stored = await AppendAsync(TransactionRecords.Enlisted(transaction.Id, transaction.Epoch, settled));
             lock (gate)
             {
-                moving[job.Offset] = transaction; // after the append, so that the partition state knows the transaction
+                claim.Transactions = [.. claim.Transactions.Union([transaction])];
 
                 // A successor that was loaded before the append does not know the claim, and may have leased the job.
                 return isAbandoned && stored.Code == ErrorCode.None ? Reloaded : stored;
@@ -381,7 +347,6 @@ internal sealed class JobControl
                 }
             }
 
-            Marks.Unclaim(messages.Where(message => !moving.ContainsKey(message)));
             if (hasAny)
             {
                 state.Leases.EndBackoffs(ended);
@@ -394,13 +359,15 @@ internal sealed class JobControl
     private async Task ResolveAsync()
     {
         Offset[] ended;
+        PendingChange[] claims;
         lock (gate)
         {
             JobSnapshot? now = Marks.Cancelling.Count > 0 ? Snapshot(GroupCursor.At(Offset.Zero), hasParked: false, []) : null;
+            claims = [.. state.Pending.Of(ChangeKinds.Claimed).Where(static claim => claim.IsStored)];
             ended = [.. Marks.Cancelling.Where(message => now!.RunningAt(message) is null)];
         }
 
-        await EndMovesAsync();
+        await TaskWaiting.AllAsync(claims.Select(ReleaseAsync));
         if (ended.Length == 0 || await ReadCursorAsync() is not { IsOk: true, Value.Cursor: var cursor })
         {
             return;
@@ -420,46 +387,57 @@ internal sealed class JobControl
         }
     }
 
-    /// <summary>Releases the claims of the jobs whose transactions have ended. Returns false while one is open.</summary>
-    private async Task<bool> EndMovesAsync()
-    {
-        KeyValuePair<Offset, ProducerIdentity>[] known;
-        lock (gate)
-        {
-            known = [.. moving];
-        }
-
-        if (known.Length == 0)
-        {
-            return true;
-        }
-
-        Result<Offset[]> ended = await partition.InspectAsync(stored =>
-            known.Where(one => !stored.Transactions.IsOpen(one.Value.Id, one.Value.Epoch)).Select(static one => one.Key).ToArray()
-        );
-        if (!ended.IsOk || ended.Value.Length == 0 || (await AdoptAsync()).Code != ErrorCode.None)
-        {
-            return !ended.IsOk || partition.LeadingEpoch != state.Leadership;
-        }
-
-        lock (gate)
-        {
-            ObsoleteOffsets settled = new();
-            foreach (Offset message in ended.Value.Order().Where(moving.Remove))
+    private Task<bool> AwaitAsync(Func<Task?> attempt) =>
+        PendingChanges.AwaitAsync(
+            () =>
             {
-                Marks.Unclaim([message]);
-                settled.Add(message, Marks.AreSettled(message, message.Next) ? message.Next : message);
+                lock (gate)
+                {
+                    return attempt();
+                }
+            },
+            PendingChanges.MaxWait,
+            services.Time
+        );
+
+    private Task? TryClaim(PendingChange claim)
+    {
+        state.Marks = Marks;
+        Task? busy = state.Pending.Overlaps(ChangeKinds.Claimed, claim.Runs);
+        if (busy is null)
+        {
+            state.Pending.Begin(claim);
+        }
+
+        return busy;
+    }
+
+    /// <summary>Ends a claim once polls can see the outcome of its transactions. Until then, each tick tries again.</summary>
+    private async Task ReleaseAsync(PendingChange claim)
+    {
+        bool hasEnded =
+            claim.Transactions.Length == 0
+            || (await IsOpenAsync(claim) is { IsOk: true, Value: false } && (await AdoptAsync()).Code == ErrorCode.None);
+        lock (gate)
+        {
+            claim.IsStored = true;
+            if (hasEnded)
+            {
+                state.Pending.End(claim);
             }
 
-            if (state.Leases.IsOrdered)
+            if (hasEnded && state.Leases.IsOrdered)
             {
+                ObsoleteOffsets settled = new();
+                claim.Runs.ForEach(run => settled.Add(run.First, Marks.AreSettled(run.First, run.End) ? run.End : run.First));
                 state.Leases.EndBackoffs(settled);
                 state.Wake();
             }
         }
-
-        return ended.Value.Length == known.Length;
     }
+
+    private Task<Result<bool>> IsOpenAsync(PendingChange claim) =>
+        partition.InspectAsync(stored => Array.Exists(claim.Transactions, one => stored.Transactions.IsOpen(one.Id, one.Epoch)));
 
     /// <summary>Lets polls see the current settlements, once they are committed.</summary>
     private async Task<Error> AdoptAsync()

@@ -15,12 +15,11 @@ namespace GoQueue.Broker.Delivery.Actions;
 /// settled      by the committed cursor                 a poll ends it and releases its key
 /// </code>
 /// </remarks>
-internal sealed class JobMarks
+internal sealed class JobMarks(PendingChanges pending)
 {
     /// <summary>How long a poll postpones a marked job.</summary>
     public static readonly TimeSpan Recheck = TimeSpan.FromMilliseconds(100);
 
-    private readonly SortedSet<Offset> claimed = [];
     private readonly SortedSet<Offset> cancelling = [];
     private GroupCursor? committed;
     private Offset committedAt = Offset.None;
@@ -29,7 +28,7 @@ internal sealed class JobMarks
 
     public SupersededEntries Superseded { get; } = new();
 
-    public bool IsMarked(Offset message) => claimed.Contains(message) || cancelling.Contains(message);
+    public bool IsMarked(Offset message) => pending.IsClaimed(new OffsetRange(message, message.Next)) || cancelling.Contains(message);
 
     public bool IsCancelling(Offset message) => cancelling.Contains(message);
 
@@ -37,7 +36,7 @@ internal sealed class JobMarks
     public bool Affects(Offset first, Offset end) =>
         first < end
         && (
-            Within(claimed, first, end).Count > 0
+            pending.IsClaimed(new OffsetRange(first, end))
             || Within(cancelling, first, end).Count > 0
             || Superseded.Overlaps(first, end)
             || committed?.CountUnsettledOffsets(new OffsetRange(first, end)) < end - first
@@ -48,20 +47,6 @@ internal sealed class JobMarks
     /// <summary>Returns the cancelled messages of a run in order, or null if there are none.</summary>
     public Offset[]? CancellingIn(in MessageRun run) =>
         cancelling.Count > 0 && Within(cancelling, run.First, run.End).ToArray() is { Length: > 0 } found ? found : null;
-
-    /// <summary>Claims all of the messages, or none if another action has one.</summary>
-    public bool TryClaim(IReadOnlyCollection<Offset> messages)
-    {
-        if (claimed.Overlaps(messages))
-        {
-            return false;
-        }
-
-        claimed.UnionWith(messages);
-        return true;
-    }
-
-    public void Unclaim(IEnumerable<Offset> messages) => claimed.ExceptWith(messages);
 
     /// <summary>Returns false if the message was already cancelled.</summary>
     public bool Cancel(Offset message) => cancelling.Add(message);

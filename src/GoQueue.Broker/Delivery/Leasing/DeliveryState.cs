@@ -21,6 +21,7 @@ internal sealed class DeliveryState
 
     public DeliveryState(GroupId group, GroupLeases leases, GroupView partition, LeaderEpoch leadership, DeliveryServices services)
     {
+        Pending = new PendingChanges(Gate);
         Group = group;
         Leases = leases;
         Partition = partition;
@@ -65,6 +66,8 @@ internal sealed class DeliveryState
 
     /// <summary>Null until an operator acts on a job. Guarded by <see cref="Gate"/>.</summary>
     public JobMarks? Marks { get; set; }
+
+    public PendingChanges Pending { get; }
 
     public DeliveryUsage Usage { get; } = new();
 

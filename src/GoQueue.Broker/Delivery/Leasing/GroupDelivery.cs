@@ -79,8 +79,8 @@ internal sealed class GroupDelivery : IHeldMessages
         DeliveryActivity activity = new(services.Activity, group, partition.Partition.Topic);
         Ender = new MessageEnder(state, durable, open, postponed, activity);
         Settler = new LeaseSettler(state, durable, open, Ender, activity);
-        Late = new LateReceipts(state, Settler, Ender, open);
-        Jobs = new JobControl(state, loaded, Settler, Ender, open, activity);
+        Late = new LateReceipts(state, Settler);
+        Jobs = new JobControl(state, loaded, activity);
         watch = new ReadinessWatch(state, open, Advance);
         memory = new DeliveryMemory(state);
         state.Changed = watch.Update;
@@ -90,7 +90,7 @@ internal sealed class GroupDelivery : IHeldMessages
     public DeliveryState State => state;
 
     /// <summary>For the simulator's audit. Not thread-safe.</summary>
-    public bool IsBusy => running.Count > 0 || Settler.Settling.Concat(Ender.Moving).Any();
+    public bool IsBusy => running.Count > 0 || state.Pending.Of(ChangeKinds.Appending).Any();
 
     public LeaseSettler Settler { get; }
 
@@ -282,7 +282,7 @@ internal sealed class GroupDelivery : IHeldMessages
     {
         lock (gate)
         {
-            return [.. leases.Rejected(), .. open.Withheld, .. Settler.Failing];
+            return [.. leases.Rejected(), .. state.Pending.RangesOf(ChangeKinds.InTransaction | ChangeKinds.Failing)];
         }
     }
 

@@ -20,12 +20,9 @@ namespace GoQueue.Broker.Delivery.Settling;
 /// waiting to retry   leases it again under the old receipt, then settles    LeaseExpired
 /// </code>
 /// </remarks>
-internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler, MessageEnder ender, OpenSettlements open)
+internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler)
 {
     private const int MaxRounds = 3;
-    private const int MaxWaits = 400;
-
-    private static readonly TimeSpan WaitInterval = TimeSpan.FromMilliseconds(5);
 
     /// <summary>The duration of a lease that is about to be settled. It elapses only if the settlement fails.</summary>
     private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(5);
@@ -35,7 +32,7 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler, Me
     private readonly GroupLeases leases = state.Leases;
 
     /// <summary>The caller holds the gate.</summary>
-    private JobMarks Marks => state.Marks ??= new JobMarks();
+    private JobMarks Marks => state.Marks ??= new JobMarks(state.Pending);
 
     /// <param name="operation">Each receipt covers one message.</param>
     public async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(SettleOperation operation)
@@ -68,7 +65,8 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler, Me
     {
         Offset[] messages = [.. late.Select(i => operation.Receipts[i].First).Distinct()];
         Dictionary<Offset, (long Delivery, TimeSpan ExpiresAt)> holders = [];
-        if (!await ClaimAsync(messages, holders))
+        PendingChange claim = new(ChangeKinds.Claimed, MessageRun.Of(messages));
+        if (!await PendingChanges.AwaitAsync(() => TryClaim(claim, messages, holders), PendingChanges.MaxWait, state.Services.Time))
         {
             late.ForEach(i => outcomes[i] = Failure(Busy));
             return [];
@@ -96,7 +94,7 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler, Me
         {
             lock (state.Gate)
             {
-                Marks.Unclaim(messages);
+                state.Pending.End(claim);
             }
         }
 
@@ -116,31 +114,27 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler, Me
     /// Waits until no request is settling the messages, and keeps polls from leasing them. The cursor then has the final state of those
     /// that have no holder.
     /// </summary>
-    private async Task<bool> ClaimAsync(Offset[] messages, Dictionary<Offset, (long Delivery, TimeSpan ExpiresAt)> holders)
+    private Task? TryClaim(PendingChange claim, Offset[] messages, Dictionary<Offset, (long Delivery, TimeSpan ExpiresAt)> holders)
     {
-        for (int waits = 0; waits < MaxWaits; waits++)
+        lock (state.Gate)
         {
-            lock (state.Gate)
+            if (state.Pending.Overlaps(~ChangeKinds.None, claim.Runs) is { } busy)
             {
-                IEnumerable<OffsetRange> busy = settler.Settling.Concat(ender.Moving).Concat(open.Withheld);
-                if (!busy.Any(range => Array.Exists(messages, one => range.First <= one && one < range.End)) && Marks.TryClaim(messages))
-                {
-                    foreach (Lease lease in leases.Within(messages.Min(), messages.Max().Next))
-                    {
-                        foreach (Offset message in messages.Where(one => lease.First <= one && one < lease.End))
-                        {
-                            holders[message] = (lease.Delivery, lease.ExpiresAt);
-                        }
-                    }
+                return busy;
+            }
 
-                    return true;
+            state.Marks = Marks;
+            state.Pending.Begin(claim);
+            foreach (Lease lease in leases.Within(messages.Min(), messages.Max().Next))
+            {
+                foreach (Offset message in messages.Where(one => lease.First <= one && one < lease.End))
+                {
+                    holders[message] = (lease.Delivery, lease.ExpiresAt);
                 }
             }
 
-            await Task.Delay(WaitInterval, state.Services.Time, CancellationToken.None);
+            return null;
         }
-
-        return false;
     }
 
     private async Task<Result<GroupCursor>> ReadCommittedCursorAsync()

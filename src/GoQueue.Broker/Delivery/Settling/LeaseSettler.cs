@@ -29,10 +29,6 @@ internal sealed class LeaseSettler(
     private readonly GroupLeases leases = state.Leases;
     private readonly GroupView partition = state.Partition;
     private readonly DeliveryServices services = state.Services;
-    private readonly HashSet<List<MessageRun>> failing = []; // guarded by gate
-
-    // The requests in progress, each with a signal once another request waits for it. Guarded by gate.
-    private readonly Dictionary<SettleOperation, TaskCompletionSource?> settling = new(ReferenceEqualityComparer.Instance);
     private int expiring; // running tasks that handle expired leases; guarded by gate
 
     public bool IsExpiring
@@ -47,43 +43,32 @@ internal sealed class LeaseSettler(
     }
 
     /// <summary>
-    /// The messages that have left their leases, until their failure or dead letter is stored. The caller holds the gate.
-    /// </summary>
-    public IEnumerable<OffsetRange> Failing =>
-        failing.SelectMany(static runs => runs, static (_, run) => new OffsetRange(run.First, run.End));
-
-    /// <summary>The messages of the requests in progress, and those that are <see cref="Failing"/>. The caller holds the gate.</summary>
-    public IEnumerable<OffsetRange> Settling =>
-        settling
-            .Keys.SelectMany(
-                static one => one.Receipts,
-                static (_, receipt) => new OffsetRange(receipt.First, receipt.First + receipt.Count)
-            )
-            .Concat(Failing);
-
-    /// <summary>
     /// Settles messages and returns one outcome per receipt. If settlement fails, the message stays leased or is redelivered.
     /// </summary>
     /// <param name="transaction">Null settles immediately.</param>
     public async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(SettleOperation operation, ProducerIdentity? transaction)
     {
-        List<MessageRun>? failed = operation.Settlement is Settlement.Return or Settlement.Reject or Settlement.Expire or Settlement.Snooze
-            ? []
-            : null;
+        ChangeKinds kind = operation.Settlement switch
+        {
+            Settlement.Acknowledge => ChangeKinds.Acknowledging,
+            Settlement.Extend or Settlement.Withdraw => ChangeKinds.Renewing,
+            _ => ChangeKinds.Failing,
+        };
+        PendingChange request = new(kind, []) { Receipts = operation.Receipts };
+        lock (gate)
+        {
+            state.Pending.Begin(request);
+        }
+
         try
         {
-            return await SettleAsync(operation, transaction, failed);
+            return await SettleAsync(operation, transaction, request.Runs);
         }
         finally
         {
             lock (gate)
             {
-                settling.Remove(operation, out TaskCompletionSource? ended);
-                ended?.SetResult();
-                if (failed is not null)
-                {
-                    failing.Remove(failed);
-                }
+                state.Pending.End(request);
             }
         }
     }
@@ -93,8 +78,13 @@ internal sealed class LeaseSettler(
     {
         lock (gate)
         {
-            SettleOperation[] found = [.. settling.Keys.Where(one => one.Receipts.Any(receipt => deliveries.Contains(receipt.Delivery)))];
-            return Array.ConvertAll(found, one => (settling[one] ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task);
+            return
+            [
+                .. state
+                    .Pending.Of(ChangeKinds.Appending)
+                    .Where(one => one.Receipts.Any(receipt => deliveries.Contains(receipt.Delivery)))
+                    .Select(PendingChanges.WhenEnded),
+            ];
         }
     }
 
@@ -107,6 +97,7 @@ internal sealed class LeaseSettler(
         }
 
         List<MessageRun> revoked = [];
+        PendingChange change = new(ChangeKinds.Failing, revoked);
         lock (gate)
         {
             // A lease without an expiry belongs to a poll in progress.
@@ -130,17 +121,18 @@ internal sealed class LeaseSettler(
                 return;
             }
 
-            failing.Add(revoked);
+            state.Pending.Begin(change);
         }
 
         state.Limiter?.Update();
-        state.Tasks.Observe(AfterRevocationAsync(revoked), "ending revoked leases");
+        state.Tasks.Observe(AfterRevocationAsync(change), "ending revoked leases");
     }
 
     /// <summary>Revokes expired leases. The expiry of a lease that a client has received counts as a failure.</summary>
     public void Expire()
     {
         List<MessageRun>? failed = null;
+        PendingChange? change = null;
         List<MessageRun>? lost = null;
         List<MessageRun>? cancelled = null;
         List<(int Index, string Consumer, bool WasSuspect)>? alone = null; // suspects if their consumers also had leases on other nodes
@@ -182,7 +174,7 @@ internal sealed class LeaseSettler(
             if (failed is not null)
             {
                 expiring++;
-                failing.Add(failed);
+                change = state.Pending.Begin(new(ChangeKinds.Failing, failed));
             }
         }
 
@@ -203,15 +195,14 @@ internal sealed class LeaseSettler(
             services.Metrics.Expired(failed.Sum(run => run.Count));
             failed.ForEach(run => state.Tracer.Failed(TraceStep.TimedOut, run));
             state.Limiter?.Update();
-            state.Tasks.Observe(AfterExpiryAsync(failed, alone ?? []), "ending expired leases");
+            state.Tasks.Observe(AfterExpiryAsync(change!, failed, alone ?? []), "ending expired leases");
         }
     }
 
-    /// <param name="failed">Receives the messages while they are <see cref="Failing"/>; null if the operation fails no message.</param>
     private async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(
         SettleOperation operation,
         ProducerIdentity? transaction,
-        List<MessageRun>? failed
+        List<MessageRun> changing
     )
     {
         SettleOutcome[] outcomes = new SettleOutcome[operation.Receipts.Count];
@@ -223,7 +214,7 @@ internal sealed class LeaseSettler(
         }
 
         List<SettlingMessages> taken = SettlingMessages.Joined(
-            Take(operation, outcomes, failed, transaction is not null, out List<MessageRun>? cancelled)
+            Take(operation, outcomes, changing, transaction is not null, out List<MessageRun>? cancelled)
         );
         if (cancelled is { Count: > 0 })
         {
@@ -335,7 +326,7 @@ internal sealed class LeaseSettler(
     private List<SettlingMessages> Take(
         SettleOperation operation,
         SettleOutcome[] outcomes,
-        List<MessageRun>? failed,
+        List<MessageRun> changing,
         bool isTransactional,
         out List<MessageRun>? cancelled
     )
@@ -347,7 +338,6 @@ internal sealed class LeaseSettler(
         TimeSpan now = state.Now;
         lock (gate)
         {
-            settling.TryAdd(operation, null);
             for (int i = 0; i < operation.Receipts.Count; i++)
             {
                 Receipt receipt = operation.Receipts[i];
@@ -365,6 +355,7 @@ internal sealed class LeaseSettler(
                 }
 
                 state.Confirm(receipt.Delivery);
+                changing.Add(run);
                 activity.Settled(consumer, operation.Settlement, run.Count, now);
                 if (operation.Settlement is Settlement.Withdraw or Settlement.Expire)
                 {
@@ -398,13 +389,11 @@ internal sealed class LeaseSettler(
                     foreach (MessageRun other in others)
                     {
                         taken.Add(new SettlingMessages(other, [i]));
-                        failed?.Add(other);
                     }
                 }
                 else if (operation.Settlement != Settlement.Extend)
                 {
                     taken.Add(new SettlingMessages(run, [i]));
-                    failed?.Add(run);
                 }
                 else if (operation.Delay is not { Ticks: > 0 } visibility)
                 {
@@ -427,11 +416,6 @@ internal sealed class LeaseSettler(
             if (withdrawn is not null)
             {
                 state.Withdraw(withdrawn);
-            }
-
-            if (failed is not null)
-            {
-                failing.Add(failed);
             }
         }
 
@@ -523,7 +507,11 @@ internal sealed class LeaseSettler(
     }
 
     /// <summary>Requeues or dead-letters expired messages. Never throws; if a write fails, the messages are redelivered.</summary>
-    private async Task AfterExpiryAsync(List<MessageRun> failed, List<(int Index, string Consumer, bool WasSuspect)> alone)
+    private async Task AfterExpiryAsync(
+        PendingChange change,
+        List<MessageRun> failed,
+        List<(int Index, string Consumer, bool WasSuspect)> alone
+    )
     {
         await TaskWaiting.AllAsync(
             alone.Select(async one =>
@@ -563,12 +551,13 @@ internal sealed class LeaseSettler(
         lock (gate)
         {
             expiring--;
-            failing.Remove(failed);
+            state.Pending.End(change);
         }
     }
 
-    private async Task AfterRevocationAsync(List<MessageRun> revoked)
+    private async Task AfterRevocationAsync(PendingChange change)
     {
+        List<MessageRun> revoked = change.Runs;
         string group = services.NameOf(state.Group);
         await TaskWaiting.AllAsync(
             revoked
@@ -577,7 +566,7 @@ internal sealed class LeaseSettler(
         );
         lock (gate)
         {
-            failing.Remove(revoked);
+            state.Pending.End(change);
         }
     }
 

@@ -31,7 +31,6 @@ internal sealed class MessageEnder(
     private readonly GroupView partition = state.Partition;
     private readonly DeliveryServices services = state.Services;
     private readonly DeadLetterCircuitBreaker circuitBreaker = new();
-    private readonly HashSet<OffsetRange> moving = []; // guarded by gate
     private readonly DeadLetterBackoff deadLetterBackoff = new(); // guarded by gate
 
     /// <summary>The message that the dead-letter topic last rejected, and the error.</summary>
@@ -48,9 +47,6 @@ internal sealed class MessageEnder(
 
     /// <summary>Whether retention may end the backoff of failed messages to dead-letter them. The caller holds the gate.</summary>
     public bool MayRetire => !deadLetterBackoff.HasFailedRecently(state.Now);
-
-    /// <summary>The messages that are being dead-lettered or discarded. The caller holds the gate.</summary>
-    public IEnumerable<OffsetRange> Moving => moving;
 
     private bool StoresOutcomes => services.Image.Level >= FormatLevel.Three;
 
@@ -108,10 +104,10 @@ internal sealed class MessageEnder(
             revoked = durable.ReleaseAsync([run]);
         }
 
-        OffsetRange range = new(run.First, run.End);
+        PendingChange move = new(ChangeKinds.DeadLettering, [run]);
         lock (gate)
         {
-            moving.Add(range);
+            state.Pending.Begin(move);
         }
 
         try
@@ -124,7 +120,7 @@ internal sealed class MessageEnder(
         {
             lock (gate)
             {
-                moving.Remove(range);
+                state.Pending.End(move);
             }
         }
     }

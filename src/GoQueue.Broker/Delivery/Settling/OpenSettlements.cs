@@ -22,26 +22,22 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
     private readonly Lock gate = state.Gate;
     private readonly GroupLeases leases = state.Leases;
     private readonly GroupView partition = state.Partition;
-    private readonly List<Undecided> undecided = []; // guarded by gate
-
-    /// <summary>The messages that wait for a transaction. The caller holds the gate.</summary>
-    public IEnumerable<OffsetRange> Withheld =>
-        undecided.SelectMany(static one => one.Runs, static (_, run) => new OffsetRange(run.First, run.End));
 
     /// <summary>
     /// Returns whether a previous owner's transactional commit is pending; the new owner must resume from its outcome (docs/rules.md T8).
     /// The caller holds <c>gate</c>.
     /// </summary>
-    public bool MustAwaitDecision() => undecided.Exists(one => one.Position is { } position && position.Epoch != leases.Epoch);
+    public bool MustAwaitDecision() =>
+        state.Pending.Of(ChangeKinds.InTransaction).Any(one => one.Position is { } position && position.Epoch != leases.Epoch);
 
     /// <summary>Applies the outcomes of transactions that have ended according to the partition state.</summary>
     /// <returns>The messages that must be dead-lettered.</returns>
     public async Task<List<(MessageRun Run, string Reason, bool IsAsked)>> DecideAsync()
     {
-        Undecided[] known;
+        PendingChange[] known;
         lock (gate)
         {
-            known = [.. undecided.Where(static one => one.IsStored)];
+            known = [.. state.Pending.Of(ChangeKinds.InTransaction).Where(static one => one.IsStored)];
         }
 
         if (known.Length == 0)
@@ -51,7 +47,7 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
 
         Result<(bool[] IsOpen, GroupCursor? Cursor)> seen = await partition.InspectAsync(stored =>
             (
-                known.Select(one => stored.Transactions.IsOpen(one.Transaction.Id, one.Transaction.Epoch)).ToArray(),
+                known.Select(one => stored.Transactions.IsOpen(one.Transactions[0].Id, one.Transactions[0].Epoch)).ToArray(),
                 stored.Cursors.TryGet(state.Group, out GroupCursor? cursor) ? cursor : null
             )
         );
@@ -62,13 +58,14 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
 
         List<(MessageRun Run, string Reason, bool IsAsked)> over = [];
         List<MessageRun> ended = [];
-        List<(MessageRun Run, Undecided Move)> notMoved = [];
+        List<(MessageRun Run, PendingChange Move)> notMoved = [];
         lock (gate)
         {
             for (int i = 0; i < known.Length; i++)
             {
-                if (!seen.Value.IsOpen[i] && undecided.Remove(known[i]))
+                if (!seen.Value.IsOpen[i] && known[i].Kind != ChangeKinds.None)
                 {
+                    state.Pending.End(known[i]);
                     Decide(known[i], seen.Value.Cursor, over, notMoved);
                     ended.AddRange(known[i].Runs.Where(run => seen.Value.Cursor?.IsSettled(run.First) is false));
                 }
@@ -101,10 +98,17 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
         Action? deadLettered = null
     )
     {
-        Undecided one = new(transaction, runs, position, reason, rest) { DeadLettered = deadLettered };
+        PendingChange one = new(ChangeKinds.InTransaction, runs)
+        {
+            Transactions = [transaction],
+            Position = position,
+            Reason = reason,
+            Backoff = rest,
+            DeadLettered = deadLettered,
+        };
         lock (gate)
         {
-            undecided.Add(one); // before the append, because the transaction may end immediately
+            state.Pending.Begin(one); // before the append, because the transaction may end immediately
         }
 
         PublishReceipt stored = await partition.AppendStateAsync(
@@ -115,7 +119,10 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
         lock (gate)
         {
             one.IsStored = true;
-            isRefused = isRefused && undecided.Remove(one);
+            if (isRefused)
+            {
+                state.Pending.End(one);
+            }
         }
 
         if (isRefused && deadLettered is not null)
@@ -173,10 +180,10 @@ internal sealed class OpenSettlements(DeliveryState state, DurableState durable,
 
     /// <summary>Applies a finished transaction's outcome. The caller holds <c>gate</c>.</summary>
     private void Decide(
-        Undecided one,
+        PendingChange one,
         GroupCursor? cursor,
         List<(MessageRun Run, string Reason, bool IsAsked)> over,
-        List<(MessageRun Run, Undecided Move)> notMoved
+        List<(MessageRun Run, PendingChange Move)> notMoved
     )
     {
         if (one.Position is { } position && cursor is not null)
