@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using GoQueue.Architecture.Tests.Reading;
 
 namespace GoQueue.Architecture.Tests;
@@ -19,6 +20,17 @@ public sealed class BrokerFolderTests
             where Uses(file, "Delivery")
             select $"{file} uses Delivery, which uses {folder.Key}"
         );
+    }
+
+    [Theory]
+    [InlineData("Settling")]
+    [InlineData("Actions")]
+    public void The_code_that_appends_neither_takes_the_gate_nor_sleeps(string folder)
+    {
+        string[] files = [.. Repository.CSharp($"{Project}/Delivery/{folder}")];
+        Assert.NotEmpty(files);
+
+        Check.None(files.Where(static file => Regex.IsMatch(Repository.Read(file), @"\.Gate\b|Task\.Delay")));
     }
 
     private static bool Uses(string file, string folder) =>

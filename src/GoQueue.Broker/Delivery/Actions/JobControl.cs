@@ -1,6 +1,5 @@
-using GoQueue.Broker.Delivery.Activity;
-using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Settling;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
@@ -18,66 +17,20 @@ namespace GoQueue.Broker.Delivery.Actions;
 /// Retries, dead-letters and cancels single jobs of one delivery (ADR 0087). An action claims its jobs, waits for their settlements in
 /// progress, decides from the cursor, and commits before polls see the result. Thread-safe.
 /// </summary>
-internal sealed class JobControl
+internal sealed class JobControl(DeliveryState state, MessageEnder ender)
 {
     private static readonly Error Busy = new(ErrorCode.OffsetNotAvailable, "another request is changing the jobs; retry");
     private static readonly Error Reloaded = new(ErrorCode.OutcomeUnknown, "the group's state was reloaded during the action; retry");
+    private static readonly GroupCursor Unread = GroupCursor.At(Offset.Zero);
 
-    private readonly DeliveryState state;
-    private readonly Lock gate;
-    private readonly GroupView partition;
-    private readonly DeliveryServices services;
-    private readonly DeliveryActivity activity;
+    private readonly MessageTransitions transitions = state.Transitions;
+    private readonly GroupView partition = state.Partition;
     private Task resolving = Task.CompletedTask; // used only by ticks
-    private bool isAbandoned; // guarded by gate
+    private volatile bool isAbandoned;
 
-    /// <param name="loaded">The cursor from which the delivery was loaded.</param>
-    public JobControl(DeliveryState state, GroupCursor loaded, DeliveryActivity activity)
-    {
-        (this.state, this.activity) = (state, activity);
-        (gate, partition, services) = (state.Gate, state.Partition, state.Services);
-        foreach (FailedMessages run in loaded.FailureCounts.Cancelled > 0 ? loaded.Failures : [])
-        {
-            for (Offset message = run.First; run.Kind == FailureKind.Cancelled && message < run.End; message = message.Next)
-            {
-                Marks.Cancel(message);
-            }
-        }
-    }
-
-    /// <summary>The caller holds the gate.</summary>
-    private JobMarks Marks => state.Marks ??= new JobMarks(state.Pending);
-
-    /// <summary>Combines the leases with a cursor. Takes time in proportion to the leases and, if requested, the parked messages.</summary>
     /// <param name="unrestored">See <see cref="UnrestoredJobs"/>.</param>
-    public JobSnapshot Snapshot(GroupCursor cursor, bool hasParked, RunningJobs[] unrestored)
-    {
-        RunningJobs[] running;
-        OffsetRange[] parked;
-        JobSnapshot snapshot;
-        lock (gate)
-        {
-            running =
-            [
-                .. state.Leases.Within(Offset.Zero, DeliveryState.NeverReached).Select(ToRunning),
-                .. state.Pending.RangesOf(ChangeKinds.InTransaction).Select(Withheld),
-                .. unrestored,
-            ];
-            parked = hasParked && state.Leases.Keys is { } keys ? [.. keys.AllParked()] : [];
-            snapshot = new(partition.Partition, cursor, partition.LogStart)
-            {
-                Cancelling = new HashSet<Offset>(state.Marks?.Cancelling ?? []),
-            };
-        }
-
-        Array.Sort(running, static (one, other) => one.Range.First.CompareTo(other.Range.First));
-        Array.Sort(parked, static (one, other) => one.First.CompareTo(other.First));
-        return snapshot with { Running = running, Parked = parked };
-
-        // The transaction may have ended a moment ago.
-        RunningJobs Withheld(OffsetRange range) =>
-            RunningJobs.InTransaction(cursor.IsSettled(range.First) ? range with { End = range.First } : range);
-    }
+    public JobSnapshot Snapshot(GroupCursor cursor, bool hasParked, RunningJobs[] unrestored) =>
+        transitions.Describe(new(partition.Partition, cursor, partition.LogStart) { Running = unrestored }, hasParked, state.Now);
 
     /// <summary>Applies an action. After an error, some jobs may have been changed.</summary>
     /// <param name="messages">Distinct offsets of messages that the group can receive, or that are leased.</param>
@@ -95,131 +48,83 @@ internal sealed class JobControl
             return new Error(ErrorCode.NotEnoughReplicas, tooFew);
         }
 
-        PendingChange claim = new(ChangeKinds.Claimed, MessageRun.Of(messages));
-        if (!await AwaitAsync(() => TryClaim(claim)))
+        RunningAction action = new(command, new(ChangeKinds.Claimed, MessageRun.Of(messages)), [], [], []);
+        if (!await state.AwaitAsync(() => transitions.TryClaim(action.Claim)))
         {
             return Busy;
         }
 
         try
         {
-            Dictionary<Offset, string?> results = [];
-            List<MessageRun> stopped = [];
-            Error error = await AwaitAsync(() => TryDecideRunning(command, messages, unrestored, results, stopped))
-                ? await ChangeAsync(claim, command, messages, results, stopped)
-                : Busy;
-            return error.Code == ErrorCode.None ? results : error;
+            JobSnapshot blank = new(partition.Partition, Unread, partition.LogStart) { Running = unrestored };
+            bool isFinal = await state.AwaitAsync(() =>
+                transitions.TryCancelRunning(action.Claim, blank, job => Cancels(action, job), state.Now)
+            );
+            Error error = isFinal ? await ChangeAsync(action) : Busy;
+            return error.Code == ErrorCode.None ? action.Results : error;
         }
         finally
         {
-            await ReleaseAsync(claim);
+            await ReleaseAsync(action.Claim, action.Due);
         }
     }
 
     /// <summary>Settles the cancelled jobs whose leases have ended, and follows open moves to the dead-letter topic. One caller at a time.</summary>
     public void Tick()
     {
-        if (state.Marks is not null && resolving.IsCompleted)
+        if (transitions.Marks is not null && resolving.IsCompleted)
         {
             resolving = ResolveAsync();
             state.Tasks.Observe(resolving, "resolving job actions");
         }
     }
 
-    /// <summary>Fails the actions in progress, which the delivery's successor may have missed. The caller holds the gate.</summary>
+    /// <summary>Fails the actions in progress, which the delivery's successor may have missed.</summary>
     public void Abandon() => isAbandoned = true;
 
-    private static List<OffsetRange> RangesOf(IEnumerable<Offset> messages) =>
-        [.. messages.Select(static message => new OffsetRange(message, message.Next))];
+    private static MessageRun RunOf(Job job) => new(job.Offset, 1, new DeliveryAttempts(job.Attempts, job.Attempts));
 
-    private RunningJobs ToRunning(Lease lease) =>
-        new(
-            new OffsetRange(lease.First, lease.End),
-            lease.History.Deliveries,
-            new JobRun(
-                RunningJobs.NameOf(lease.Consumer),
-                lease.StartedAt is { } start ? (long)(state.Now - start).TotalMilliseconds : -1,
-                lease.ExpiresAt == TimeSpan.MaxValue ? -1 : (long)Math.Max(0, (lease.ExpiresAt - state.Now).TotalMilliseconds),
-                lease.Progress,
-                IsCancelling: false
-            )
-        );
-
-    /// <summary>
-    /// Decides the running jobs, unless one of the others is being settled. A claimed job is not leased again, so the cursor then has
-    /// the final state of the others. The caller holds the gate.
-    /// </summary>
-    /// <param name="stopped">Receives the running jobs that are cancelled, now or by an earlier request.</param>
-    private Task? TryDecideRunning(
-        JobCommand command,
-        IReadOnlyList<Offset> messages,
-        RunningJobs[] unrestored,
-        Dictionary<Offset, string?> results,
-        List<MessageRun> stopped
-    )
+    private bool Cancels(RunningAction action, Job running)
     {
-        JobSnapshot now = Snapshot(GroupCursor.At(Offset.Zero), hasParked: false, unrestored);
-        List<MessageRun> resting = MessageRun.Of(messages.Where(message => now.RunningAt(message) is null));
-        if (state.Pending.Overlaps(ChangeKinds.Appending, resting) is { } busy)
+        bool cancels = (action.Results[running.Offset] = action.Command.WhyNot(running, state.Wall)) is null;
+        if (cancels)
         {
-            return busy;
+            state.Tracer.Failed(TraceStep.Discarded, RunOf(running), action.Command.Reason);
         }
 
-        foreach (Offset message in messages.Where(message => now.RunningAt(message) is not null))
-        {
-            results[message] = command.WhyNot(now.Describe(message), state.Wall);
-            if (results[message] is null)
-            {
-                Marks.Cancel(message);
-                Trace(command, new MessageRun(message, 1, new DeliveryAttempts(now.RunningAt(message)!.Attempt, 0)));
-            }
-
-            if (command.Action == JobAction.Cancel && Marks.IsCancelling(message))
-            {
-                stopped.Add(new MessageRun(message, 1, default));
-            }
-        }
-
-        return null;
+        action.Stopped.AddRange(cancels || running.Run!.IsCancelling ? [running.Offset] : []);
+        return cancels;
     }
 
-    private async Task<Error> ChangeAsync(
-        PendingChange claim,
-        JobCommand command,
-        IReadOnlyList<Offset> messages,
-        Dictionary<Offset, string?> results,
-        List<MessageRun> stopped
-    )
+    private async Task<Error> ChangeAsync(RunningAction action)
     {
         if (!(await ReadCursorAsync()).TryGet(out (GroupCursor Cursor, Offset End) read, out Error error))
         {
             return error;
         }
 
+        (JobCommand command, Dictionary<Offset, string?> results) = (action.Command, action.Results);
         JobSnapshot snapshot = Snapshot(read.Cursor, hasParked: false, []);
-        List<Job> chosen = [];
-        foreach (Job job in messages.Where(message => !results.ContainsKey(message)).Order().Select(message => snapshot.Describe(message)))
-        {
-            results[job.Offset] = command.WhyNot(job, state.Wall);
-            if (results[job.Offset] is null)
-            {
-                chosen.Add(job);
-            }
-        }
-
+        List<Job> resting =
+        [
+            .. action.Claim.Runs.Where(one => !results.ContainsKey(one.First)).Select(one => snapshot.Describe(one.First)),
+        ];
+        resting.ForEach(job => results[job.Offset] = command.WhyNot(job, state.Wall));
+        List<Job> chosen = resting.FindAll(job => results[job.Offset] is null);
         error = command.Action switch
         {
             JobAction.Retry => await RetryAsync(chosen, read.Cursor),
-            JobAction.DeadLetter => await DeadLetterAsync(claim, command, chosen),
-            _ => await CancelAsync(command, chosen, stopped, read.Cursor),
+            JobAction.DeadLetter => await DeadLetterAsync(action, chosen),
+            _ => await CancelAsync(action, chosen, read.Cursor),
         };
 
         // Also without a change: an earlier request may have failed after its append.
         error = error.Code == ErrorCode.None ? await AdoptAsync() : error;
         if (error.Code == ErrorCode.None)
         {
-            EndBackoffs(command, messages, snapshot);
-            services.Metrics.JobsChanged(command.Action, results.Values.Count(static detail => detail is null));
+            IEnumerable<Job> due = resting.Where(job => !job.NextRun.IsNone && (job.NextRun <= state.Wall || results[job.Offset] is null));
+            action.Due.UnionWith(command.Action == JobAction.Retry ? due.Select(static job => job.Offset) : []);
+            state.Services.Metrics.JobsChanged(command.Action, results.Values.Count(static detail => detail is null));
         }
 
         return error;
@@ -227,14 +132,9 @@ internal sealed class JobControl
 
     private async Task<Error> RetryAsync(List<Job> jobs, GroupCursor cursor)
     {
-        List<FailedMessages> due = jobs.ConvertAll(job =>
-            cursor.FailureOf(job.Offset)!.Value with
-            {
-                First = job.Offset,
-                End = job.Offset.Next,
-            }
+        Error error = await DeferAsync(
+            jobs.ConvertAll(job => cursor.FailureOf(job.Offset)!.Value with { First = job.Offset, End = job.Offset.Next })
         );
-        Error error = due.Count == 0 ? default : await AppendAsync(CursorRecords.Failed(state.Group, due, state.Wall, state.Wall));
         foreach (Job job in error.Code == ErrorCode.None ? jobs : [])
         {
             state.Tracer.Failed(TraceStep.Moved, RunOf(job), "retried on request", TimeSpan.Zero);
@@ -243,221 +143,100 @@ internal sealed class JobControl
         return error;
     }
 
-    private async Task<Error> CancelAsync(JobCommand command, List<Job> jobs, List<MessageRun> stopped, GroupCursor cursor)
+    private async Task<Error> CancelAsync(RunningAction action, List<Job> jobs, GroupCursor cursor)
     {
-        List<FailedMessages> marks =
-        [
-            .. from run in stopped
-            let failure = cursor.FailureOf(run.First)
+        Error error = await DeferAsync([
+            .. from message in action.Stopped
+            let failure = cursor.FailureOf(message)
             where failure?.Kind != FailureKind.Cancelled
-            select new FailedMessages(run.First, run.End, failure?.Failures ?? 0, UnixMillis.None) { Kind = FailureKind.Cancelled },
-        ];
-        Error error = marks.Count == 0 ? default : await AppendAsync(CursorRecords.Failed(state.Group, marks, state.Wall, state.Wall));
-        if (error.Code != ErrorCode.None || jobs.Count == 0)
-        {
-            return error;
-        }
-
-        error = await AppendAsync(
-            CursorRecords.Ended(state.Group, RangesOf(jobs.Select(static job => job.Offset)), OutcomeKind.Cancelled, state.Wall)
-        );
+            select new FailedMessages(message, message.Next, failure?.Failures ?? 0, UnixMillis.None) { Kind = FailureKind.Cancelled },
+        ]);
+        error = error.Code == ErrorCode.None ? await EndCancelledAsync(jobs.Select(static job => job.Offset)) : error;
         foreach (Job job in error.Code == ErrorCode.None ? jobs : [])
         {
-            Trace(command, RunOf(job));
+            state.Tracer.Failed(TraceStep.Discarded, RunOf(job), action.Command.Reason);
         }
 
         return error;
     }
 
-    private async Task<Error> DeadLetterAsync(PendingChange claim, JobCommand command, List<Job> jobs)
+    private async Task<Error> DeadLetterAsync(RunningAction action, List<Job> jobs)
     {
-        Error[] errors = new Error[jobs.Count];
-        await TaskWaiting.AllAsync(jobs.Select(async (job, i) => errors[i] = await DeadLetterAsync(claim, command, job)));
+        (JobCommand command, Error[] errors) = (action.Command, new Error[jobs.Count]);
+        await TaskWaiting.AllAsync(
+            jobs.Select(
+                async (job, i) => errors[i] = await ender.CopyAsync(action.Claim, RunOf(job), command.GroupName, ReasonOf(job), EnlistAsync)
+            )
+        );
 
         // The response to a commit can arrive before its marker.
-        long started = services.Time.GetTimestamp();
+        TimeSpan deadline = state.Now + DeliveryState.MaxWait;
         for (
-            TimeSpan left = PendingChanges.MaxWait;
-            left.TotalMilliseconds >= 1;
-            left = PendingChanges.MaxWait - services.Time.GetElapsedTime(started)
+            Offset committed = partition.HighWatermark;
+            await partition.InspectAsync(action.Claim.IsOpenIn) is { IsOk: true, Value: true }
+                && partition.LeadingEpoch == state.Leadership
+                && deadline - state.Now is { TotalMilliseconds: >= 1 } left;
+            committed = partition.HighWatermark
         )
         {
-            Offset committed = partition.HighWatermark;
-            if (await IsOpenAsync(claim) is not { IsOk: true, Value: true } || partition.LeadingEpoch != state.Leadership)
-            {
-                break;
-            }
-
             await partition.WaitForCommitAsync(committed, left, CancellationToken.None);
         }
 
         return Array.Find(errors, static error => error.Code != ErrorCode.None);
+
+        string ReasonOf(Job job) => job.Error is null ? command.Reason! : $"{command.Reason}; last error: {job.Error}";
     }
 
-    private async Task<Error> DeadLetterAsync(PendingChange claim, JobCommand command, Job job)
+    /// <summary>A successor that was loaded before the append does not know the claim, and may have leased the job.</summary>
+    private async ValueTask<Error> EnlistAsync(ProducerIdentity transaction, SharedBuffer settled) =>
+        UnlessReloaded(await state.AppendAsync(TransactionRecords.Enlisted(transaction.Id, transaction.Epoch, settled)));
+
+    /// <summary>Ends a claim once polls can see the outcome of its transactions. Until then, each tick tries again.</summary>
+    private async Task ReleaseAsync(PendingChange claim, HashSet<Offset> due)
     {
-        string reason = job.Error is null ? command.Reason! : $"{command.Reason}; last error: {job.Error}";
-        MessageRun run = RunOf(job);
-        Error error = await services.DeadLetters.MoveAsync(partition, new DeadLetterRun(run, command.GroupName, reason, SettleAsync));
-        if (error.Code == ErrorCode.None)
+        if (
+            claim.Transactions.Length == 0
+            || (await partition.InspectAsync(claim.IsOpenIn) is { IsOk: true, Value: false } && (await AdoptAsync()).Code == ErrorCode.None)
+        )
         {
-            services.Metrics.DeadLetters(1);
-            activity.DeadLettered(1);
-            state.Tracer.Failed(TraceStep.DeadLettered, run, reason);
+            transitions.Unclaim(claim, due);
+            return;
         }
 
-        return error;
-
-        async ValueTask<Error> SettleAsync(ProducerIdentity transaction, IReadOnlyList<RangeOutcome> outcomes)
-        {
-            SharedBuffer settled = CursorRecords.Settled(state.Group, RangesOf([job.Offset]), state.Wall, outcomes);
-            Error stored = await AppendAsync(TransactionRecords.Enlisted(transaction.Id, transaction.Epoch, settled));
-            lock (gate)
-            {
-                claim.Transactions = [.. claim.Transactions.Union([transaction])];
-
-                // A successor that was loaded before the append does not know the claim, and may have leased the job.
-                return isAbandoned && stored.Code == ErrorCode.None ? Reloaded : stored;
-            }
-        }
-    }
-
-    private static MessageRun RunOf(Job job) => new(job.Offset, 1, new DeliveryAttempts(job.Attempts, job.Attempts));
-
-    private void Trace(JobCommand command, in MessageRun cancelled) => state.Tracer.Failed(TraceStep.Discarded, cancelled, command.Reason);
-
-    /// <summary>Makes retried jobs due, and lets polls pass the settled ones that would block their keys until their backoff ends.</summary>
-    private void EndBackoffs(JobCommand command, IReadOnlyList<Offset> messages, JobSnapshot before)
-    {
-        ObsoleteOffsets ended = new();
-        bool hasAny = false;
-        lock (gate)
-        {
-            foreach (Offset message in messages.Order())
-            {
-                Job job = before.Describe(message);
-                bool isDue =
-                    command.Action == JobAction.Retry
-                    && !job.NextRun.IsNone
-                    && (job.NextRun <= state.Wall || command.WhyNot(job, state.Wall) is null);
-                if (isDue || (state.Leases.IsOrdered && Marks.AreSettled(message, message.Next)))
-                {
-                    ended.Add(message, message.Next);
-                    hasAny = true;
-                }
-            }
-
-            if (hasAny)
-            {
-                state.Leases.EndBackoffs(ended);
-            }
-
-            state.Wake();
-        }
+        transitions.Enlisted(claim);
     }
 
     private async Task ResolveAsync()
     {
-        Offset[] ended;
-        PendingChange[] claims;
-        lock (gate)
-        {
-            JobSnapshot? now = Marks.Cancelling.Count > 0 ? Snapshot(GroupCursor.At(Offset.Zero), hasParked: false, []) : null;
-            claims = [.. state.Pending.Of(ChangeKinds.Claimed).Where(static claim => claim.IsStored)];
-            ended = [.. Marks.Cancelling.Where(message => now!.RunningAt(message) is null)];
-        }
-
-        await TaskWaiting.AllAsync(claims.Select(ReleaseAsync));
-        if (ended.Length == 0 || await ReadCursorAsync() is not { IsOk: true, Value.Cursor: var cursor })
-        {
-            return;
-        }
-
-        List<OffsetRange> unsettled = RangesOf(ended.Where(message => !cursor.IsSettled(message)));
-        Error error =
-            unsettled.Count == 0
-                ? default
-                : await AppendAsync(CursorRecords.Ended(state.Group, unsettled, OutcomeKind.Cancelled, state.Wall));
-        if (error.Code == ErrorCode.None && (await AdoptAsync()).Code == ErrorCode.None)
-        {
-            lock (gate)
-            {
-                Marks.Forget(ended);
-            }
-        }
-    }
-
-    private Task<bool> AwaitAsync(Func<Task?> attempt) =>
-        PendingChanges.AwaitAsync(
-            () =>
-            {
-                lock (gate)
-                {
-                    return attempt();
-                }
-            },
-            PendingChanges.MaxWait,
-            services.Time
+        JobSnapshot? now = transitions.Marks!.HasCancelling ? Snapshot(Unread, hasParked: false, []) : null;
+        Offset[] ended = [.. now?.Cancelling.Where(message => now.RunningAt(message) is null).Order().AsEnumerable() ?? []];
+        await TaskWaiting.AllAsync(
+            transitions.Find(ChangeKinds.Claimed, static one => one.IsStored).Select(claim => ReleaseAsync(claim, []))
         );
-
-    private Task? TryClaim(PendingChange claim)
-    {
-        state.Marks = Marks;
-        Task? busy = state.Pending.Overlaps(ChangeKinds.Claimed, claim.Runs);
-        if (busy is null)
+        if (
+            ended.Length > 0
+            && await ReadCursorAsync() is { IsOk: true, Value.Cursor: var cursor }
+            && await EndCancelledAsync(ended.Where(message => !cursor.IsSettled(message))) is { Code: ErrorCode.None }
+        )
         {
-            state.Pending.Begin(claim);
-        }
-
-        return busy;
-    }
-
-    /// <summary>Ends a claim once polls can see the outcome of its transactions. Until then, each tick tries again.</summary>
-    private async Task ReleaseAsync(PendingChange claim)
-    {
-        bool hasEnded =
-            claim.Transactions.Length == 0
-            || (await IsOpenAsync(claim) is { IsOk: true, Value: false } && (await AdoptAsync()).Code == ErrorCode.None);
-        lock (gate)
-        {
-            claim.IsStored = true;
-            if (hasEnded)
-            {
-                state.Pending.End(claim);
-            }
-
-            if (hasEnded && state.Leases.IsOrdered)
-            {
-                ObsoleteOffsets settled = new();
-                claim.Runs.ForEach(run => settled.Add(run.First, Marks.AreSettled(run.First, run.End) ? run.End : run.First));
-                state.Leases.EndBackoffs(settled);
-                state.Wake();
-            }
+            await AdoptAsync(ended);
         }
     }
-
-    private Task<Result<bool>> IsOpenAsync(PendingChange claim) =>
-        partition.InspectAsync(stored => Array.Exists(claim.Transactions, one => stored.Transactions.IsOpen(one.Id, one.Epoch)));
 
     /// <summary>Lets polls see the current settlements, once they are committed.</summary>
-    private async Task<Error> AdoptAsync()
+    private async Task<Error> AdoptAsync(params Offset[] unleased)
     {
-        if (!(await ReadCursorAsync()).TryGet(out (GroupCursor Cursor, Offset End) read, out Error error))
+        Result<(GroupCursor Cursor, Offset End)> read = await ReadCursorAsync();
+        Error error = read.IsOk ? await partition.ConfirmStateAsync(state.Leadership) : read.Error;
+        if (error.Code == ErrorCode.None)
         {
-            return error;
+            transitions.Adopt(read.Value.Cursor, read.Value.End, unleased);
         }
 
-        error = await partition.ConfirmStateAsync(state.Leadership);
-        lock (gate)
-        {
-            if (error.Code == ErrorCode.None)
-            {
-                Marks.Adopt(read.Cursor, read.End);
-            }
-
-            return isAbandoned && error.Code == ErrorCode.None ? Reloaded : error;
-        }
+        return UnlessReloaded(error);
     }
+
+    private Error UnlessReloaded(Error error) => isAbandoned && error.Code == ErrorCode.None ? Reloaded : error;
 
     private async Task<Result<(GroupCursor Cursor, Offset End)>> ReadCursorAsync() =>
         await partition.InspectAsync(stored =>
@@ -469,5 +248,21 @@ internal sealed class JobControl
             _ => new Error(ErrorCode.UnknownGroup, "the group has been deleted"),
         };
 
-    private async ValueTask<Error> AppendAsync(SharedBuffer record) => (await partition.AppendStateAsync(record, state.Leadership)).Error;
+    private ValueTask<Error> DeferAsync(List<FailedMessages> runs) =>
+        runs.Count == 0 ? default : state.AppendAsync(CursorRecords.Failed(state.Group, runs, state.Wall, state.Wall));
+
+    private ValueTask<Error> EndCancelledAsync(IEnumerable<Offset> messages) =>
+        messages.Select(static one => new OffsetRange(one, one.Next)).ToList() is { Count: > 0 } ranges
+            ? state.AppendAsync(CursorRecords.Ended(state.Group, ranges, OutcomeKind.Cancelled, state.Wall))
+            : default;
+
+    /// <param name="Stopped">The running jobs that are cancelled, now or by an earlier request.</param>
+    /// <param name="Due">The jobs whose backoff ends with the claim.</param>
+    private sealed record RunningAction(
+        JobCommand Command,
+        PendingChange Claim,
+        Dictionary<Offset, string?> Results,
+        List<Offset> Stopped,
+        HashSet<Offset> Due
+    );
 }

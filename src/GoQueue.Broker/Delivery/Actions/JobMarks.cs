@@ -26,11 +26,12 @@ internal sealed class JobMarks(PendingChanges pending)
 
     public IReadOnlyCollection<Offset> Cancelling => cancelling;
 
+    /// <summary>Needs no lock, and may be stale.</summary>
+    public bool HasCancelling => cancelling.Count > 0;
+
     public SupersededEntries Superseded { get; } = new();
 
     public bool IsMarked(Offset message) => pending.IsClaimed(new OffsetRange(message, message.Next)) || cancelling.Contains(message);
-
-    public bool IsCancelling(Offset message) => cancelling.Contains(message);
 
     /// <summary>Returns whether a poll must examine the messages of a range one by one.</summary>
     public bool Affects(Offset first, Offset end) =>

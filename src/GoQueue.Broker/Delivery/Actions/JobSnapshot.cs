@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Policies;
@@ -189,6 +190,14 @@ internal sealed record JobSnapshot(TopicPartition Partition, GroupCursor Cursor,
 /// <summary>Consecutive messages of one lease.</summary>
 internal sealed record RunningJobs(OffsetRange Range, int Attempt, JobRun Run)
 {
+    public static RunningJobs Of(Lease lease, TimeSpan now)
+    {
+        long age = lease.StartedAt is { } start ? (long)(now - start).TotalMilliseconds : -1;
+        long left = lease.ExpiresAt == TimeSpan.MaxValue ? -1 : (long)Math.Max(0, (lease.ExpiresAt - now).TotalMilliseconds);
+        JobRun run = new(NameOf(lease.Consumer), age, left, lease.Progress, IsCancelling: false);
+        return new(new OffsetRange(lease.First, lease.End), lease.History.Deliveries, run);
+    }
+
     public static RunningJobs InTransaction(OffsetRange range) =>
         new(range, 0, new JobRun(string.Empty, -1, -1, null, IsCancelling: false));
 

@@ -4,7 +4,7 @@ namespace GoQueue.Broker.Delivery.DeadLettering;
 
 /// <summary>
 /// Tracks rejections by a dead-letter topic. After a retriable error such as a full disk, all dead-lettering backs off exponentially
-/// instead of retrying per message. Other messages are still delivered. Guarded by the delivery's lock.
+/// instead of retrying per message. Other messages are still delivered. Thread-safe.
 /// </summary>
 internal sealed class DeadLetterBackoff
 {
@@ -16,27 +16,48 @@ internal sealed class DeadLetterBackoff
     /// <summary>Retention waits this long after any rejection before it asks for dead letters again.</summary>
     private static readonly TimeSpan RetentionBackoff = TimeSpan.FromSeconds(5);
 
+    private readonly Lock gate = new();
+    private (Offset, Error) last = (Offset.None, default);
     private TimeSpan recentUntil;
     private int consecutiveFailures;
     private TimeSpan until;
     private TimeSpan nextLogAt;
 
-    /// <summary>The offset of the last message that could not be dead-lettered; None if there has been none.</summary>
-    public Offset Message { get; private set; } = Offset.None;
-
-    /// <summary>The most recent error.</summary>
-    public Error LastError { get; private set; }
+    /// <summary>The last message that could not be dead-lettered, or None, and the error.</summary>
+    public (Offset Message, Error Error) Last
+    {
+        get
+        {
+            using Lock.Scope held = gate.EnterScope();
+            return last;
+        }
+    }
 
     /// <summary>Returns the remaining backoff; zero if a retry is allowed.</summary>
-    public TimeSpan RemainingAt(TimeSpan now) => until > now ? until - now : TimeSpan.Zero;
+    public TimeSpan RemainingAt(TimeSpan now)
+    {
+        using Lock.Scope held = gate.EnterScope();
+        return until > now ? until - now : TimeSpan.Zero;
+    }
 
     /// <summary>Returns whether a message was rejected recently, even if other messages were accepted since.</summary>
-    public bool HasFailedRecently(TimeSpan now) => now < recentUntil;
-
-    /// <summary>Records a failure. Returns true if it should be logged, which is rate-limited.</summary>
-    public bool RecordFailure(Offset message, Error reason, TimeSpan now)
+    public bool HasFailedRecently(TimeSpan now)
     {
-        (Message, LastError) = (message, reason);
+        using Lock.Scope held = gate.EnterScope();
+        return now < recentUntil;
+    }
+
+    /// <summary>Records a result. Returns true if a failure should be logged, which is rate-limited.</summary>
+    public bool Record(Offset message, Error reason, TimeSpan now)
+    {
+        using Lock.Scope held = gate.EnterScope();
+        if (reason.Code == ErrorCode.None)
+        {
+            (consecutiveFailures, until) = (0, TimeSpan.Zero);
+            return false;
+        }
+
+        last = (message, reason);
         recentUntil = now + RetentionBackoff;
         if (ErrorCodes.IsRetriable(reason.Code) && until <= now) // concurrent failures count once
         {
@@ -48,7 +69,4 @@ internal sealed class DeadLetterBackoff
         nextLogAt = isNews ? now + LogInterval : nextLogAt;
         return isNews;
     }
-
-    /// <summary>Resets the backoff after a successful write.</summary>
-    public void Reset() => (consecutiveFailures, until) = (0, TimeSpan.Zero);
 }

@@ -71,7 +71,8 @@ internal sealed class DeliveryOperations(DeliveryTable deliveries, DeliveryServi
         operations.Add(OperationKind.CopySettlements, call =>
             CopySettlementsOperation.Read(call.Body) is { } copy ? CopySettlementsAsync(call.Partition, copy) : call.RejectAsync()
         );
-        services.Notices.OnConfirmation = (group, partition, delivery) => deliveries.Find(partition, group)?.Confirm(delivery);
+        services.Notices.OnConfirmation = (group, partition, delivery) =>
+            deliveries.Find(partition, group)?.State.Transitions.Confirm(delivery);
         AddCounts(operations);
     }
 
@@ -220,7 +221,7 @@ internal sealed class DeliveryOperations(DeliveryTable deliveries, DeliveryServi
 
         if (delivery is not null && outcomes.Any(StaleReceipts.IsStale) && services.SettingsOf(operation.Group).DurableLeases)
         {
-            return await StaleReceipts.ConfirmAsync(partition, delivery, operation, outcomes, services.Time);
+            return await StaleReceipts.ConfirmAsync(delivery.State, operation, outcomes);
         }
 
         // Nothing was settled. Confirm leadership, because a stale leader does not know its successor's leases.

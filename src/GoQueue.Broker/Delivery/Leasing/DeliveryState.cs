@@ -1,27 +1,41 @@
 using GoQueue.Broker.Delivery.Actions;
+using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Settling;
 using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Core.Scheduling;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
 /// <summary>The memory of one group's delivery in one partition and leader epoch, and the lock under which its parts decide.</summary>
-internal sealed class DeliveryState
+internal sealed class DeliveryState : ITransitionHost
 {
     public static readonly Offset NeverReached = new(long.MaxValue);
+
+    /// <summary>How long an action or a late receipt waits for other changes.</summary>
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     private DeliveryLimiter? limiter;
     private volatile bool hasFailed;
 
-    public DeliveryState(GroupId group, GroupLeases leases, GroupView partition, LeaderEpoch leadership, DeliveryServices services)
+    public DeliveryState(
+        GroupId group,
+        GroupLeases leases,
+        GroupCursor loaded,
+        GroupView partition,
+        LeaderEpoch leadership,
+        DeliveryServices services
+    )
     {
-        Pending = new PendingChanges(Gate);
+        Transitions = new MessageTransitions(leases, loaded, this);
+        Activity = new DeliveryActivity(services.Activity, group, partition.Partition.Topic);
         Group = group;
         Leases = leases;
         Partition = partition;
@@ -45,7 +59,17 @@ internal sealed class DeliveryState
     /// <summary>Whether one of the <see cref="Tasks"/> ended early, which can leave messages neither leased nor queued.</summary>
     public bool HasFailed => hasFailed;
 
-    public Lock Gate { get; } = new();
+    public MessageTransitions Transitions { get; }
+
+    public Lock Gate => Transitions.Gate;
+
+    public JobMarks? Marks => Transitions.Marks;
+
+    public DeliveryPolicy Policy => Partition.Policy;
+
+    public Offset LogStart => Partition.LogStart;
+
+    public DeliveryActivity Activity { get; }
 
     /// <summary>Guarded by <see cref="Gate"/>.</summary>
     public GroupLeases Leases { get; }
@@ -53,21 +77,11 @@ internal sealed class DeliveryState
     /// <summary>Null while log order suffices. Guarded by <see cref="Gate"/>.</summary>
     public LaneQueues? Lanes { get; set; }
 
-    /// <summary>
-    /// The forwarded deliveries that are not known to have reached a client, with their expiry. Guarded by <see cref="Gate"/>.
-    /// </summary>
-    public Dictionary<long, TimeSpan> Unconfirmed { get; } = [];
-
     /// <summary>Null until the group has a limit.</summary>
     public DeliveryLimiter? Limiter => limiter;
 
     /// <summary>Null until a consumer releases a message under a limit. Guarded by <see cref="Gate"/>.</summary>
-    public UnwantedReleases? Unwanted { get; set; }
-
-    /// <summary>Null until an operator acts on a job. Guarded by <see cref="Gate"/>.</summary>
-    public JobMarks? Marks { get; set; }
-
-    public PendingChanges Pending { get; }
+    public UnwantedReleases? Unwanted { get; private set; }
 
     public DeliveryUsage Usage { get; } = new();
 
@@ -91,14 +105,6 @@ internal sealed class DeliveryState
             new(Group, Leases, Partition, Leadership, Services, Gate, Wake, () => ReadyLanes?.Invoke() ?? 0, Tasks)
         );
 
-    /// <inheritdoc cref="DeliveryPolicy.AfterFailure"/>
-    public string? AfterFailure(in MessageRun run, FailureCause cause) =>
-        Partition.Policy.AfterFailure(run.History, cause, run.End <= Partition.LogStart);
-
-    /// <summary>Returns what the cursor stores about failed messages. Below format level 3, that excludes the error.</summary>
-    public FailedMessages FailureOf(in MessageRun run, int failures, string? error) =>
-        new(run.First, run.End, failures, UnixMillis.None) { Error = Services.Image.Level >= FormatLevel.Three ? error : null };
-
     /// <summary>Wakes waiting polls. The caller holds <see cref="Gate"/>.</summary>
     public void Wake()
     {
@@ -106,17 +112,7 @@ internal sealed class DeliveryState
         Changed?.Invoke();
     }
 
-    /// <summary>Records that a client has a delivery, whose expiry then counts as a failure. The caller holds <see cref="Gate"/>.</summary>
-    public void Confirm(long delivery)
-    {
-        if (Unconfirmed.Remove(delivery, out TimeSpan expiresAt) && Leases.Of(delivery) is [var lease, ..] && expiresAt < lease.ExpiresAt)
-        {
-            Leases.Reschedule(delivery, expiresAt);
-            Wake();
-        }
-    }
-
-    /// <summary>Makes messages available immediately.</summary>
+    /// <summary>Makes messages that a poll has not leased available immediately.</summary>
     public void GiveBack(in MessageRun run)
     {
         lock (Gate)
@@ -126,29 +122,77 @@ internal sealed class DeliveryState
         }
     }
 
-    public void GiveBack(IReadOnlyList<MessageRun> runs, TimeSpan until)
+    public async ValueTask<Error> AppendAsync(SharedBuffer record) => (await Partition.AppendStateAsync(record, Leadership)).Error;
+
+    /// <summary>Below format level 3, the record excludes the error.</summary>
+    /// <param name="added">Added to the failure counts.</param>
+    public SharedBuffer FailureRecord(
+        List<MessageRun> runs,
+        int added,
+        string? error,
+        TimeSpan backoff,
+        FailureKind kind = FailureKind.Failed
+    )
     {
-        lock (Gate)
+        (UnixMillis now, string? stored) = (Wall, Services.Image.Level >= FormatLevel.Three ? error : null);
+        List<FailedMessages> failed = runs.ConvertAll(run => new FailedMessages(
+            run.First,
+            run.End,
+            run.History.Failures + added,
+            UnixMillis.None
+        )
         {
-            foreach (MessageRun run in runs)
+            Error = stored,
+            Kind = kind,
+        });
+        return CursorRecords.Failed(Group, failed, new UnixMillis(now.Value + (long)backoff.TotalMilliseconds), now);
+    }
+
+    /// <summary>Repeats an attempt whenever the task that it returns completes, until it returns null. Returns false after the timeout.</summary>
+    public async Task<bool> AwaitAsync(Func<Task?> attempt, TimeSpan? timeout = null)
+    {
+        try
+        {
+            for (TimeSpan deadline = Now + (timeout ?? MaxWait); attempt() is { } obstacle; )
             {
-                Leases.Wait(run, until);
+                await obstacle.WithinAsync(TimeSpan.FromTicks(Math.Max(0, (deadline - Now).Ticks)), Services.Time, CancellationToken.None);
             }
 
-            Wake();
+            return true;
+        }
+        catch (TimeoutException)
+        {
+            return false;
         }
     }
 
-    /// <summary>
-    /// Queues messages that were just taken from their leases as if they had never been leased. The caller holds <see cref="Gate"/>.
-    /// </summary>
-    public void Withdraw(List<MessageRun> runs) => Release(runs.ConvertAll(static run => run with { History = run.History.Withdrawn() }));
-
-    /// <summary>Queues messages that were just taken from their leases, without a failure. The caller holds <see cref="Gate"/>.</summary>
-    public void Release(List<MessageRun> runs)
+    void ITransitionHost.OnSettled(in MessageRun run, string consumer, Settlement settlement, TimeSpan now)
     {
-        // In descending order, so that no message of a key becomes available before an earlier one.
-        runs.Sort(static (one, other) => other.First.CompareTo(one.First));
-        GiveBack(runs, TimeSpan.Zero);
+        Activity.Settled(consumer, settlement, run.Count, now);
+        if (limiter is not null && settlement is Settlement.Withdraw or Settlement.Expire)
+        {
+            limiter.Refund(run);
+        }
+
+        if (limiter is not null && settlement == Settlement.Withdraw)
+        {
+            (Unwanted ??= new()).Add(run);
+        }
+    }
+
+    (DeliveryAttempts History, bool MayBeSuspect) ITransitionHost.OnExpired(Lease lease, TimeSpan now)
+    {
+        Activity.LeaseExpired(lease.Consumer, lease.Count);
+        int limit = lease.History.MaxFailures(Policy.IsolationLimit);
+        DeliveryAttempts history = Services
+            .Poison.Expire(Group, lease, Services.Consumers.CountOf(Group, lease.Consumer), limit, now)
+            .History;
+        return (history, !history.IsSuspect && (Services.Poison.MayIsolate(lease, limit) || PoisonIsolation.MayRepeat(lease, limit)));
+    }
+
+    void ITransitionHost.OnCommitted(Offset next, IReadOnlyList<MessageRun> leased)
+    {
+        Tracer.Acked(leased);
+        Lanes?.PassTo(next);
     }
 }

@@ -37,7 +37,7 @@ internal sealed class DurableState(DeliveryState state, GroupCursor loaded)
             since = Offset.Max(state.Leases.ScannedEnd, state.Lanes?.ScannedEnd ?? Offset.Zero);
         }
 
-        Error error = await AppendAsync(CursorRecords.FilterChanged(state.Group, new AppliedFilter(id, since), state.Wall));
+        Error error = await state.AppendAsync(CursorRecords.FilterChanged(state.Group, new AppliedFilter(id, since), state.Wall));
         if (error.Code == ErrorCode.None)
         {
             Volatile.Write(ref filter, id);
@@ -56,7 +56,7 @@ internal sealed class DurableState(DeliveryState state, GroupCursor loaded)
             record = DurableLeases.Granted(state.Group, state.Leases, poll, services);
         }
 
-        return AppendAsync(record);
+        return state.AppendAsync(record);
     }
 
     /// <summary>Commits receipts that were just extended or released.</summary>
@@ -69,7 +69,7 @@ internal sealed class DurableState(DeliveryState state, GroupCursor loaded)
             record = DurableLeases.Changed(state.Group, state.Leases, changed, services);
         }
 
-        return AppendAsync(record);
+        return state.AppendAsync(record);
     }
 
     /// <summary>
@@ -120,7 +120,7 @@ internal sealed class DurableState(DeliveryState state, GroupCursor loaded)
 
         return ended.Count == 0
             ? default
-            : await AppendAsync(
+            : await state.AppendAsync(
                 CursorRecords.Leased(
                     state.Group,
                     ended.Select(static lease => DurableLease.Release(lease.Message, lease.Delivery)),
@@ -168,6 +168,4 @@ internal sealed class DurableState(DeliveryState state, GroupCursor loaded)
         saving.SetResult(saved);
         return saved.Error;
     }
-
-    private async ValueTask<Error> AppendAsync(SharedBuffer record) => (await partition.AppendStateAsync(record, state.Leadership)).Error;
 }

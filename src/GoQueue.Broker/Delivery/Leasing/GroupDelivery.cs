@@ -1,6 +1,5 @@
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delivery.Actions;
-using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Operations;
@@ -40,7 +39,6 @@ internal sealed class GroupDelivery : IHeldMessages
     private readonly LaneSelector byLane;
     private readonly MessageSelector selector;
     private readonly DurableState durable;
-    private readonly OpenSettlements open;
     private readonly OffsetCommitter committer;
     private readonly ReadinessWatch watch;
     private readonly DeliveryMemory memory;
@@ -66,22 +64,19 @@ internal sealed class GroupDelivery : IHeldMessages
         this.partition = new GroupView(partition, group, services);
         this.services = services;
         leases.KeepsFollowers = () => this.partition.Policy.KeepsFollowers;
-        state = new DeliveryState(group, leases, this.partition, leadership, services);
+        state = new DeliveryState(group, leases, loaded, this.partition, leadership, services);
         gate = state.Gate;
         reader = new GroupReader(group, this.partition, services);
         granter = new LeaseGranter(state);
         byLane = new LaneSelector(state, reader, granter);
         selector = new MessageSelector(state, reader, granter, byLane);
         durable = new DurableState(state, loaded);
-        PostponedDeadLetters postponed = new(state, durable);
-        open = new OpenSettlements(state, durable, postponed);
-        committer = new OffsetCommitter(state, open);
-        DeliveryActivity activity = new(services.Activity, group, partition.Partition.Topic);
-        Ender = new MessageEnder(state, durable, open, postponed, activity);
-        Settler = new LeaseSettler(state, durable, open, Ender, activity);
+        Ender = new MessageEnder(state, durable);
+        committer = new OffsetCommitter(state, Ender);
+        Settler = new LeaseSettler(state, durable, Ender);
         Late = new LateReceipts(state, Settler);
-        Jobs = new JobControl(state, loaded, activity);
-        watch = new ReadinessWatch(state, open, Advance);
+        Jobs = new JobControl(state, Ender);
+        watch = new ReadinessWatch(state, Advance);
         memory = new DeliveryMemory(state);
         state.Changed = watch.Update;
         state.ReadyLanes = watch.ReadyLanes;
@@ -90,7 +85,7 @@ internal sealed class GroupDelivery : IHeldMessages
     public DeliveryState State => state;
 
     /// <summary>For the simulator's audit. Not thread-safe.</summary>
-    public bool IsBusy => running.Count > 0 || state.Pending.Of(ChangeKinds.Appending).Any();
+    public bool IsPolling => running.Count > 0;
 
     public LeaseSettler Settler { get; }
 
@@ -216,15 +211,6 @@ internal sealed class GroupDelivery : IHeldMessages
     public ValueTask AwaitAsync(LeaseRequest request, TimeSpan maxWait, CancellationToken cancellationToken) =>
         watch.AwaitAsync(request, maxWait, cancellationToken);
 
-    /// <inheritdoc cref="DeliveryState.Confirm"/>
-    public void Confirm(long delivery)
-    {
-        lock (gate)
-        {
-            state.Confirm(delivery);
-        }
-    }
-
     /// <summary>Releases deliveries that no client has received. Fails while one of their requests is still in progress.</summary>
     public async ValueTask<Error> ReleaseAsync(IReadOnlyList<long> deliveries)
     {
@@ -261,12 +247,7 @@ internal sealed class GroupDelivery : IHeldMessages
     {
         lock (gate)
         {
-            foreach (MessageRun run in leases.Reassign(leases.Epoch))
-            {
-                leases.GiveBack(run);
-            }
-
-            state.Wake();
+            state.Transitions.Wait(leases.Reassign(leases.Epoch), TimeSpan.Zero);
         }
     }
 
@@ -282,7 +263,7 @@ internal sealed class GroupDelivery : IHeldMessages
     {
         lock (gate)
         {
-            return [.. leases.Rejected(), .. state.Pending.RangesOf(ChangeKinds.InTransaction | ChangeKinds.Failing)];
+            return [.. leases.Rejected(), .. state.Transitions.Pending.RangesOf(ChangeKinds.Holding & ~ChangeKinds.Acknowledging)];
         }
     }
 
@@ -311,11 +292,11 @@ internal sealed class GroupDelivery : IHeldMessages
         state.Tasks.Observe(Ender.DecideAsync(), "applying transaction outcomes");
         lock (gate)
         {
-            foreach (long delivery in state.Unconfirmed.Keys)
+            foreach (long delivery in state.Transitions.Unconfirmed.Keys)
             {
                 if (leases.Of(delivery).Count == 0)
                 {
-                    state.Unconfirmed.Remove(delivery); // a commit or a purge has ended it
+                    state.Transitions.Unconfirmed.Remove(delivery); // a commit or a purge has ended it
                 }
             }
         }
@@ -393,7 +374,7 @@ internal sealed class GroupDelivery : IHeldMessages
         {
             bool retires = request.RetriesBelow > Offset.Zero;
             if (
-                open.MustAwaitDecision()
+                state.Transitions.MustAwaitDecision
                 || (retires && !Ender.MayRetire)
                 || (request.IsSweep && !retires && state.Now < nextSweep)
                 || services.Released.Contains(poll.Delivery)
@@ -487,6 +468,7 @@ internal sealed class GroupDelivery : IHeldMessages
         }
 
         Task dropping = Ender.DropAsync(poll.Dropped);
+        state.Tasks.Observe(dropping, "ending expired messages");
         try
         {
             await (IsForwarded(poll) ? dropping.WithinAsync(PollBudget.Dropping, services.Time, CancellationToken.None) : dropping);
@@ -494,7 +476,6 @@ internal sealed class GroupDelivery : IHeldMessages
         catch (TimeoutException)
         {
             // The messages are no longer queued, so no poll receives them meanwhile.
-            state.Tasks.Observe(dropping, "ending expired messages");
         }
     }
 
@@ -535,7 +516,7 @@ internal sealed class GroupDelivery : IHeldMessages
             TimeSpan expiresAt = state.Now + poll.Visibility;
             if (IsForwarded(poll) && !services.Has(DeliberateBugs.ChargeLostLeases))
             {
-                state.Unconfirmed[poll.Delivery] = expiresAt;
+                state.Transitions.Unconfirmed[poll.Delivery] = expiresAt;
                 expiresAt = state.Now + (poll.Visibility > PollBudget.Confirmation ? poll.Visibility : PollBudget.Confirmation);
             }
 
@@ -562,7 +543,7 @@ internal sealed class GroupDelivery : IHeldMessages
         {
             foreach (long delivery in deliveries)
             {
-                state.Unconfirmed.Remove(delivery);
+                state.Transitions.Unconfirmed.Remove(delivery);
                 List<MessageRun> runs = leases.TakeAll(delivery);
                 foreach (MessageRun run in runs)
                 {
@@ -576,7 +557,7 @@ internal sealed class GroupDelivery : IHeldMessages
                     }
                 }
 
-                state.Withdraw(runs);
+                state.Transitions.Withdraw(runs);
             }
         }
 

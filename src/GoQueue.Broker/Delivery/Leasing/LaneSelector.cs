@@ -223,7 +223,7 @@ internal sealed class LaneSelector(DeliveryState state, GroupReader reader, Leas
             bool isGone = read.Error.Code == ErrorCode.OffsetOutOfRange;
             if (!isGone && (!read.IsOk || read.Slices.Count == 0))
             {
-                state.GiveBack(chosen.Skip(at).Select(static one => one.Run).ToList(), state.Now);
+                state.Transitions.Wait(chosen.Skip(at).Select(static one => one.Run), state.Now);
                 return read.Error;
             }
 

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using GoQueue.Broker.Policies;
 using GoQueue.Core;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
@@ -17,6 +18,30 @@ internal readonly record struct MessageRun(Offset First, int Count, DeliveryAtte
 
     /// <summary>Returns the index of a run that overlaps a range, or a negative number. The runs are sorted and disjoint.</summary>
     public static int Find(List<MessageRun> runs, OffsetRange range) => CollectionsMarshal.AsSpan(runs).BinarySearch(new Overlap(range));
+
+    /// <summary>Sorts and merges runs in place, so that many receipts cost as little as a few. The list is not empty.</summary>
+    public static List<MessageRun> Join(List<MessageRun> runs)
+    {
+        runs.Sort(static (one, other) => one.First.CompareTo(other.First));
+        int last = 0;
+        for (int i = 1; i < runs.Count; i++)
+        {
+            bool continues = runs[last].End == runs[i].First && runs[last].History == runs[i].History;
+            last += continues ? 0 : 1;
+            runs[last] = continues ? runs[last] with { Count = runs[last].Count + runs[i].Count } : runs[i];
+        }
+
+        runs.RemoveRange(last + 1, runs.Count - last - 1);
+        return runs;
+    }
+
+    public MessageRun Skip(int count) => new(First + count, Count - count, History);
+
+    public MessageRun Failed() => new(First, Count, History.Failed());
+
+    /// <summary>Returns the stored failure if the history does not include it yet.</summary>
+    public FailedMessages? NewFailureIn(GroupCursor cursor) =>
+        cursor.FailureOf(First) is { } failure && failure.Failures > History.Failures ? failure : null;
 
     private readonly record struct Overlap(OffsetRange Range) : IComparable<MessageRun>
     {

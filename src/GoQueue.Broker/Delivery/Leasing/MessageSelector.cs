@@ -96,7 +96,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
         {
             lock (gate)
             {
-                state.Release(passed);
+                state.Transitions.Release(passed);
                 unwanted.Spend(poll.Messages - before);
             }
         }

@@ -1,6 +1,9 @@
-using GoQueue.Broker.Groups;
+using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Positions.Operations;
+using GoQueue.Core;
+using GoQueue.Partitions;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
@@ -28,12 +31,23 @@ internal enum ChangeKinds
     /// <summary>An action or a late receipt keeps polls away. The messages stay where they are.</summary>
     Claimed = 32,
 
+    /// <summary>The leases have expired, and the policy has not decided yet.</summary>
+    Expiring = 64,
+
+    /// <summary>An offset commit is in flight.</summary>
+    Committing = 128,
+
+    All = ~None,
+
+    /// <summary>These changes begin as the only holder of their messages.</summary>
+    Holding = Acknowledging | Failing | DeadLettering | InTransaction | Expiring,
+
     /// <summary>The cursor may not have the final state of the messages yet.</summary>
-    Appending = Acknowledging | Failing | DeadLettering | Renewing,
+    Appending = Acknowledging | Failing | DeadLettering | Renewing | Expiring,
 }
 
 /// <summary>An entry of <see cref="PendingChanges"/>.</summary>
-/// <param name="runs">Sorted and disjoint.</param>
+/// <param name="runs">Those of a claim are sorted.</param>
 internal sealed class PendingChange(ChangeKinds kind, List<MessageRun> runs)
 {
     /// <summary>None after the end.</summary>
@@ -41,9 +55,28 @@ internal sealed class PendingChange(ChangeKinds kind, List<MessageRun> runs)
 
     public List<MessageRun> Runs => runs;
 
-    /// <summary>The receipts of the request that began the change.</summary>
-    public IReadOnlyList<Receipt> Receipts { get; init; } = [];
+    /// <summary>False once the messages are settled or queued, while records about them can still be in flight.</summary>
+    public bool HoldsMessages { get; set; } = (kind & ChangeKinds.Holding) != 0;
 
+    public int Messages => runs.Sum(static run => run.Count);
+
+    /// <summary>The request that began the change, if any.</summary>
+    public SettleOperation? Request { get; init; }
+
+    /// <summary>The result for that request.</summary>
+    public Error Error { get; set; }
+
+    public FailureCause Cause { get; init; }
+
+    /// <summary>Whether a dead letter has exhausted its attempts, which a consumer outage can cause for every message.</summary>
+    public bool IsLastAttempt => Cause is FailureCause.Nack or FailureCause.LeaseExpiry;
+
+    public bool IsCancellation { get; init; }
+
+    /// <summary>For each run of an expiry, its lease if the other nodes can still make it a suspect.</summary>
+    public List<Lease?>? Doubts { get; init; }
+
+    /// <summary>The reason of a dead letter.</summary>
     public string? Reason { get; init; }
 
     /// <summary>How long the messages wait if they return to the queue.</summary>
@@ -61,8 +94,14 @@ internal sealed class PendingChange(ChangeKinds kind, List<MessageRun> runs)
     /// <summary>Set when a transaction dead-letters the messages. Called after its commit.</summary>
     public Action? DeadLettered { get; set; }
 
+    public bool AwaitsClient => IsStored && DeadLettered is null;
+
     /// <summary>Exists only for a waiter.</summary>
     public TaskCompletionSource? Signal { get; set; }
 
     public LinkedListNode<PendingChange> Node => field ??= new(this);
+
+    public List<OffsetRange> Ranges() => runs.ConvertAll(static run => run.Range);
+
+    public bool IsOpenIn(PartitionState stored) => Array.Exists(Transactions, one => stored.Transactions.IsOpen(one.Id, one.Epoch));
 }

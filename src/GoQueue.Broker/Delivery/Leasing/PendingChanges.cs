@@ -1,42 +1,19 @@
 using GoQueue.Core;
-using GoQueue.Core.Scheduling;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
 /// <summary>The one table of a delivery's messages in transition, oldest change first. The caller holds the gate.</summary>
 internal sealed class PendingChanges(Lock gate)
 {
-    /// <summary>How long an action or a late receipt waits for other changes.</summary>
-    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
-
     private readonly LinkedList<PendingChange> changes = []; // claims come first, because polls look for them
-
-    /// <summary>Repeats an attempt whenever the task that it returns completes. Returns false after the timeout. Needs no lock.</summary>
-    /// <param name="attempt">Returns null if it succeeds.</param>
-    public static async Task<bool> AwaitAsync(Func<Task?> attempt, TimeSpan timeout, TimeProvider time)
-    {
-        long started = time.GetTimestamp();
-        try
-        {
-            while (attempt() is { } obstacle)
-            {
-                TimeSpan left = timeout - time.GetElapsedTime(started);
-                await obstacle.WithinAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time, CancellationToken.None);
-            }
-
-            return true;
-        }
-        catch (TimeoutException)
-        {
-            return false;
-        }
-    }
+    private int commits;
 
     public static Task WhenEnded(PendingChange change) => (change.Signal ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
     public PendingChange Begin(PendingChange change)
     {
-        Invariant.Check(gate.IsHeldByCurrentThread && change.Kind != ChangeKinds.None, "a change begins once, under the gate");
+        Expect(change, ChangeKinds.All);
+        commits += change.Position is null ? 0 : 1;
         if (change.Kind == ChangeKinds.Claimed)
         {
             changes.AddFirst(change.Node);
@@ -49,13 +26,45 @@ internal sealed class PendingChanges(Lock gate)
         return change;
     }
 
+    public void Advance(PendingChange change, ChangeKinds from, ChangeKinds to)
+    {
+        Expect(change, from);
+        (change.Kind, change.IsStored, change.HoldsMessages) = (to, false, true);
+    }
+
+    /// <summary>Also wakes the waiters if only a client can end the change now.</summary>
+    public void MarkStored(PendingChange change)
+    {
+        Expect(change, ChangeKinds.InTransaction | ChangeKinds.Claimed);
+        change.IsStored = true;
+        if (change.AwaitsClient)
+        {
+            change.Signal?.SetResult();
+            change.Signal = null;
+        }
+    }
+
+    /// <summary>The caller must settle, queue or pass on the messages.</summary>
+    public List<MessageRun> TakeMessages(PendingChange change, ChangeKinds from)
+    {
+        Expect(change, from);
+        Invariant.Check(change.HoldsMessages, "a change releases its messages once");
+        change.HoldsMessages = false;
+        return change.Runs;
+    }
+
     public void End(PendingChange change)
     {
-        Invariant.Check(gate.IsHeldByCurrentThread && change.Kind != ChangeKinds.None, "a change ends once, under the gate");
+        Expect(change, ChangeKinds.All);
+        Invariant.Check(!change.HoldsMessages, "a change releases its messages before it ends");
         changes.Remove(change.Node);
+        commits -= change.Position is null ? 0 : 1;
         change.Kind = ChangeKinds.None;
         change.Signal?.SetResult();
     }
+
+    public bool HasCommitOfOtherEpoch(int epoch) =>
+        commits > 0 && Of(ChangeKinds.InTransaction).Select(static one => one.Position?.Epoch).Except([null, epoch]).Any();
 
     public IEnumerable<PendingChange> Of(ChangeKinds kinds) => changes.Count == 0 ? [] : changes.Where(one => (one.Kind & kinds) != 0);
 
@@ -79,5 +88,11 @@ internal sealed class PendingChanges(Lock gate)
         }
 
         return false;
+    }
+
+    private void Expect(PendingChange change, ChangeKinds kinds)
+    {
+        Invariant.Check(gate.IsHeldByCurrentThread, "the caller holds the gate");
+        Invariant.Check((change.Kind & kinds) != 0, "the event is legal for the kind of change", (int)kinds, (int)change.Kind);
     }
 }

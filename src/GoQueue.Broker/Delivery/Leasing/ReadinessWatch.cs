@@ -1,6 +1,5 @@
 using GoQueue.Broker.Delivery.Lanes;
 using GoQueue.Broker.Delivery.Operations;
-using GoQueue.Broker.Delivery.Settling;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
@@ -15,7 +14,7 @@ namespace GoQueue.Broker.Delivery.Leasing;
 /// report lacks. New work is offered to one node at a time, so that one message wakes one worker in the cluster.
 /// </summary>
 /// <param name="advance">Applies the timers that are due. Called without the gate.</param>
-internal sealed class ReadinessWatch(DeliveryState state, OpenSettlements open, Action advance)
+internal sealed class ReadinessWatch(DeliveryState state, Action advance)
 {
     /// <summary>Several times the interval at which a node with waiting polls asks again.</summary>
     private static readonly TimeSpan SubscriptionTime = TimeSpan.FromSeconds(15);
@@ -107,7 +106,7 @@ internal sealed class ReadinessWatch(DeliveryState state, OpenSettlements open, 
     /// </summary>
     public int ReadyLanes()
     {
-        if (open.MustAwaitDecision())
+        if (state.Transitions.MustAwaitDecision)
         {
             return 0;
         }

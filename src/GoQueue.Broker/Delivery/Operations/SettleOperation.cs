@@ -35,6 +35,9 @@ internal sealed record SettleOperation(
     /// <summary>Requires format level 3.</summary>
     public string? Progress { get; init; }
 
+    /// <summary>Whether the request only extends or releases leases.</summary>
+    public bool IsRenewal => Settlement is Settlement.Extend or Settlement.Withdraw;
+
     public PartitionOperation ToOperation()
     {
         ArrayBufferWriter<byte> to = new(64 + (Receipts.Count * ReceiptSize));

@@ -1,9 +1,7 @@
-using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Partitions.Cursors;
 
@@ -24,15 +22,7 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler)
 {
     private const int MaxRounds = 3;
 
-    /// <summary>The duration of a lease that is about to be settled. It elapses only if the settlement fails.</summary>
-    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(5);
-
     private static readonly Error Busy = new(ErrorCode.OffsetNotAvailable, "another request is settling the message; retry");
-
-    private readonly GroupLeases leases = state.Leases;
-
-    /// <summary>The caller holds the gate.</summary>
-    private JobMarks Marks => state.Marks ??= new JobMarks(state.Pending);
 
     /// <param name="operation">Each receipt covers one message.</param>
     public async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(SettleOperation operation)
@@ -63,10 +53,9 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler)
     /// <summary>Returns the receipts whose messages changed hands meanwhile.</summary>
     private async Task<List<int>> SettleLateAsync(SettleOperation operation, List<int> late, SettleOutcome[] outcomes)
     {
-        Offset[] messages = [.. late.Select(i => operation.Receipts[i].First).Distinct()];
-        Dictionary<Offset, (long Delivery, TimeSpan ExpiresAt)> holders = [];
-        PendingChange claim = new(ChangeKinds.Claimed, MessageRun.Of(messages));
-        if (!await PendingChanges.AwaitAsync(() => TryClaim(claim, messages, holders), PendingChanges.MaxWait, state.Services.Time))
+        PendingChange claim = new(ChangeKinds.Claimed, MessageRun.Of(late.Select(i => operation.Receipts[i].First).Distinct()));
+        Dictionary<Offset, Lease> holders = [];
+        if (!await state.AwaitAsync(() => state.Transitions.TryClaim(claim, holders)))
         {
             late.ForEach(i => outcomes[i] = Failure(Busy));
             return [];
@@ -76,26 +65,22 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler)
         try
         {
             Result<GroupCursor> cursor = await ReadCommittedCursorAsync();
-            lock (state.Gate)
+            foreach (int i in late)
             {
-                foreach (int i in late)
+                Receipt receipt = operation.Receipts[i];
+                Result<long?> delivery = cursor.IsOk
+                    ? state.Transitions.AdoptLate(operation, receipt, cursor.Value, holders, state.Now)
+                    : cursor.Error;
+                outcomes[i] = Failure(delivery.Error);
+                if (delivery is { IsOk: true, Value: { } id })
                 {
-                    Receipt receipt = operation.Receipts[i];
-                    Result<long?> delivery = cursor.IsOk ? Adopt(operation, receipt, cursor.Value, holders) : cursor.Error;
-                    outcomes[i] = Failure(delivery.Error);
-                    if (delivery is { IsOk: true, Value: { } id })
-                    {
-                        adopted.Add((i, receipt with { Delivery = id }));
-                    }
+                    adopted.Add((i, receipt with { Delivery = id }));
                 }
             }
         }
         finally
         {
-            lock (state.Gate)
-            {
-                state.Pending.End(claim);
-            }
+            state.Transitions.End(claim);
         }
 
         IReadOnlyList<SettleOutcome> settled =
@@ -110,33 +95,6 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler)
         return [.. adopted.Select(static one => one.Index).Where(i => StaleReceipts.IsStale(outcomes[i]))];
     }
 
-    /// <summary>
-    /// Waits until no request is settling the messages, and keeps polls from leasing them. The cursor then has the final state of those
-    /// that have no holder.
-    /// </summary>
-    private Task? TryClaim(PendingChange claim, Offset[] messages, Dictionary<Offset, (long Delivery, TimeSpan ExpiresAt)> holders)
-    {
-        lock (state.Gate)
-        {
-            if (state.Pending.Overlaps(~ChangeKinds.None, claim.Runs) is { } busy)
-            {
-                return busy;
-            }
-
-            state.Marks = Marks;
-            state.Pending.Begin(claim);
-            foreach (Lease lease in leases.Within(messages.Min(), messages.Max().Next))
-            {
-                foreach (Offset message in messages.Where(one => lease.First <= one && one < lease.End))
-                {
-                    holders[message] = (lease.Delivery, lease.ExpiresAt);
-                }
-            }
-
-            return null;
-        }
-    }
-
     private async Task<Result<GroupCursor>> ReadCommittedCursorAsync()
     {
         Result<GroupCursor> cursor = await state.Partition.InspectAsync(stored =>
@@ -144,45 +102,5 @@ internal sealed class LateReceipts(DeliveryState state, LeaseSettler settler)
         );
         Error error = cursor.IsOk ? await state.Partition.ConfirmStateAsync(state.Leadership) : cursor.Error;
         return error.Code == ErrorCode.None ? cursor : error;
-    }
-
-    /// <summary>Returns the delivery that now leases the message, or null if nothing is left to do. The caller holds the gate.</summary>
-    private Result<long?> Adopt(
-        SettleOperation operation,
-        Receipt receipt,
-        GroupCursor cursor,
-        Dictionary<Offset, (long Delivery, TimeSpan ExpiresAt)> holders
-    )
-    {
-        Offset message = receipt.First;
-        bool isAcknowledgement = operation.Settlement == Settlement.Acknowledge;
-        if (message < state.Partition.LogStart || cursor.IsSettled(message))
-        {
-            return isAcknowledgement ? (long?)null : new Error(ErrorCode.UnknownReceipt, $"message {message} is already settled");
-        }
-
-        if (leases.IsOrdered)
-        {
-            return EndedDeliveries.Expired(message);
-        }
-
-        if (holders.TryGetValue(message, out (long Delivery, TimeSpan ExpiresAt) holder))
-        {
-            // A former holder must not make the message visible while the current one processes it.
-            bool prolongs = operation.Settlement == Settlement.Extend && state.Now + operation.Delay >= holder.ExpiresAt;
-            return isAcknowledgement || prolongs ? holder.Delivery : EndedDeliveries.Expired(message);
-        }
-
-        if (cursor.FailureOf(message) is not { Kind: FailureKind.Failed, Failures: < DeliveryAttempts.Rejection and int failures })
-        {
-            return EndedDeliveries.Expired(message);
-        }
-
-        // The same delivery continues, so its next expiry restores the same failure count.
-        MessageRun run = new(message, 1, new DeliveryAttempts(failures - 1, failures - 1));
-        leases.Add(receipt.Delivery, run, leases.ConsumerOf(receipt.Delivery), state.Now + SettlingTime).StartedAt = state.Now;
-        Marks.Superseded.Add(message, state.Partition.LogStart);
-        holders[message] = (receipt.Delivery, state.Now);
-        return receipt.Delivery;
     }
 }

@@ -1,9 +1,7 @@
-using GoQueue.Broker.Controller;
-using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Broker.Delivery.DeadLettering;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Visibility;
-using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Policies;
 using GoQueue.Broker.Tracing;
@@ -11,302 +9,293 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Transactions;
 
 namespace GoQueue.Broker.Delivery.Settling;
 
-/// <summary>Ends messages for a group: acknowledges, discards or dead-letters them. If that fails, the messages are redelivered.</summary>
-internal sealed class MessageEnder(
-    DeliveryState state,
-    DurableState durable,
-    OpenSettlements open,
-    PostponedDeadLetters postponed,
-    DeliveryActivity activity
-)
+/// <summary>
+/// Stores the changes that end messages: acknowledgements, discards, dead letters and transactions. If that fails, the messages are
+/// redelivered. Thread-safe.
+/// </summary>
+internal sealed class MessageEnder(DeliveryState state, DurableState durable)
 {
-    /// <summary>The reason of a message whose lease retention has stopped waiting for.</summary>
-    public const string RevocationReason = "retention ended during the lease";
-
-    private readonly Lock gate = state.Gate;
-    private readonly GroupLeases leases = state.Leases;
+    private readonly MessageTransitions transitions = state.Transitions;
     private readonly GroupView partition = state.Partition;
     private readonly DeliveryServices services = state.Services;
     private readonly DeadLetterCircuitBreaker circuitBreaker = new();
-    private readonly DeadLetterBackoff deadLetterBackoff = new(); // guarded by gate
+    private readonly DeadLetterBackoff backoff = new();
 
-    /// <summary>The message that the dead-letter topic last rejected, and the error.</summary>
-    public (Offset Message, Error Error) Rejection
-    {
-        get
-        {
-            lock (gate)
-            {
-                return (deadLetterBackoff.Message, deadLetterBackoff.LastError);
-            }
-        }
-    }
+    /// <inheritdoc cref="DeadLetterBackoff.Last"/>
+    public (Offset Message, Error Error) Rejection => backoff.Last;
 
-    /// <summary>Whether retention may end the backoff of failed messages to dead-letter them. The caller holds the gate.</summary>
-    public bool MayRetire => !deadLetterBackoff.HasFailedRecently(state.Now);
+    /// <summary>Whether retention may end the backoff of failed messages to dead-letter them.</summary>
+    public bool MayRetire => !backoff.HasFailedRecently(state.Now);
 
     private bool StoresOutcomes => services.Image.Level >= FormatLevel.Three;
 
-    /// <summary>Settles cancelled messages whose leases have ended, and releases their keys.</summary>
-    public ValueTask<Error> EndCancelledAsync(List<MessageRun> runs) => CommitSettlementAsync(runs, TimeSpan.Zero, OutcomeKind.Cancelled);
-
-    public ValueTask<Error> AcknowledgeAsync(List<MessageRun> runs)
+    public async Task AcknowledgeAsync(PendingChange change)
     {
         circuitBreaker.Reset();
-        return CommitSettlementAsync(runs, TimeSpan.Zero);
+        await SettleAsync(change);
+        if (change.Error.Code == ErrorCode.None)
+        {
+            services.Metrics.Acknowledged(change.Messages);
+            state.Tracer.Acked(change.Runs);
+        }
+    }
+
+    /// <summary>Appends a settlement and waits for the commit. After that, no leader redelivers the messages.</summary>
+    /// <param name="outcome">Null for messages that are acknowledged or skipped.</param>
+    public async Task SettleAsync(PendingChange change, OutcomeKind? outcome = null)
+    {
+        change.Error = await (
+            outcome is { } kind && StoresOutcomes
+                ? state.AppendAsync(CursorRecords.Ended(state.Group, change.Ranges(), kind, state.Wall))
+                : state.Settlements.AppendAsync(change.Runs)
+        );
+        if (change.Error.Code == ErrorCode.None)
+        {
+            transitions.Settled(change);
+            return;
+        }
+
+        await ReleaseAsync(change); // The record may still commit, which the next leader will see. This leader can only redeliver.
+    }
+
+    /// <summary>Ends a change that has stored no settlement: requeues its messages, and removes their durable leases.</summary>
+    public async Task ReleaseAsync(PendingChange change)
+    {
+        if (change.HoldsMessages)
+        {
+            transitions.Requeue(change, state.Now);
+        }
+
+        await durable.ReleaseAsync(change.Runs);
+        transitions.End(change);
     }
 
     /// <summary>Ends the messages that a poll has dropped. Expired messages that are not dead-lettered share one record.</summary>
-    public async Task DropAsync(DroppedMessages dropped)
+    public Task DropAsync(DroppedMessages dropped)
     {
-        string name = services.NameOf(state.Group);
-        List<Task> ending = dropped.Retired.ConvertAll<Task>(run =>
-            EndAsync(run, name, DeliveryPolicy.RetentionReason, Settlement.Reject).AsTask()
+        TimeSpan rest = RetryBackoff.AfterLast(partition.Topic, 1, Offset.Zero);
+        List<Task> ending = dropped.Retired.ConvertAll(run =>
+            DeadLetterAsync(transitions.DeadLetter(run, FailureCause.Rejection, DeliveryPolicy.RetentionReason))
         );
         dropped.Expired.ForEach(run => state.Tracer.Failed(TraceStep.Expired, run));
-        if (DeadLetters(Settlement.Expire))
+        if (DeadLetters(FailureCause.Ttl))
         {
-            ending.AddRange(dropped.Expired.Select(run => EndAsync(run, name, "expired", Settlement.Expire).AsTask()));
+            ending.AddRange(dropped.Expired.Select(run => DeadLetterAsync(transitions.DeadLetter(run, FailureCause.Ttl, "expired"))));
         }
         else if (dropped.Expired.Count > 0)
         {
             dropped.Expired.ForEach(run => state.Tracer.Failed(TraceStep.Discarded, run, "expired"));
-            ending.Add(CommitSettlementAsync(dropped.Expired, RetryBackoff.AfterLast(partition.Topic, 1, Offset.Zero)).AsTask());
+            ending.Add(SettleAsync(transitions.Drop(dropped.Expired, rest)));
         }
 
-        if (dropped.Overdue is { } overdue)
-        {
-            ending.Add(LoseAsync(overdue, name));
-        }
-
-        await TaskWaiting.AllAsync(ending);
+        return TaskWaiting.AllAsync(dropped.Overdue is { } overdue ? ending.Append(LoseAsync(transitions.Drop(overdue, rest))) : ending);
     }
 
     /// <summary>Dead-letters and settles the messages in one transaction, or discards them.</summary>
-    /// <param name="end">
-    /// Return means that attempts are exhausted, which a consumer outage could cause for every message. Reject and Expire are explicit
-    /// requests.
-    /// </param>
-    public async ValueTask<Error> EndAsync(MessageRun run, string groupName, string reason, Settlement end)
-    {
-        // A consumer cannot know that a nack was the last one, so the nack ends the later leases of the key like any other.
-        Task revoked = Task.CompletedTask;
-        if (end == Settlement.Return && leases.IsOrdered && !leases.KeepsFollowers())
-        {
-            lock (gate)
-            {
-                leases.RevokeFollowers(run);
-            }
-
-            revoked = durable.ReleaseAsync([run]);
-        }
-
-        PendingChange move = new(ChangeKinds.DeadLettering, [run]);
-        lock (gate)
-        {
-            state.Pending.Begin(move);
-        }
-
-        try
-        {
-            Error error = await MoveAsync(run, groupName, reason, end);
-            await revoked;
-            return error;
-        }
-        finally
-        {
-            lock (gate)
-            {
-                state.Pending.End(move);
-            }
-        }
-    }
+    public Task DeadLetterAsync(PendingChange move) =>
+        transitions.RevokesFollowers(move) ? TaskWaiting.AllAsync([durable.ReleaseAsync(move.Runs), MoveAsync(move)]) : MoveAsync(move);
 
     /// <summary>
     /// Dead-letters the messages that are never redelivered: those rejected in a committed transaction, and those that retention deleted
-    /// during their lease. Never throws; failures are retried.
+    /// during their lease.
     /// </summary>
     public void DeadLetterDue()
     {
-        foreach ((MessageRun run, string reason) in postponed.TakeDue())
+        for (TimeSpan now = state.Now; transitions.TakeRejected(now) is { } move; )
         {
-            state.Tasks.Observe(
-                EndAsync(run, services.NameOf(state.Group), reason, Settlement.Reject),
-                "dead-lettering postponed messages"
-            );
+            state.Tasks.Observe(DeadLetterAsync(move), "dead-lettering postponed messages");
         }
     }
 
-    /// <summary>
-    /// Applies the outcomes of transactions that have ended, and dead-letters the messages that they failed for the last time.
-    /// </summary>
-    public async Task DecideAsync()
+    /// <summary>Copies messages of a dead letter or a claim to the dead-letter topic, and makes that change wait for the transaction.</summary>
+    /// <param name="enlist">Appends the settlement as a part of the transaction.</param>
+    public async Task<Error> CopyAsync(
+        PendingChange change,
+        MessageRun run,
+        string group,
+        string reason,
+        Func<ProducerIdentity, SharedBuffer, ValueTask<Error>> enlist
+    )
     {
-        foreach ((MessageRun run, string reason, bool isAsked) in await open.DecideAsync())
+        using DeliveryUsage.Pin pin = state.Usage.Hold();
+        int isRecorded = 0;
+        change.DeadLettered = Record;
+        MessageRun told = run with { History = run.History with { Failures = run.History.FailureCount } };
+        Error error = await services.DeadLetters.MoveAsync(partition, new DeadLetterRun(told, group, reason, Settle));
+        if (error.Code == ErrorCode.None)
         {
-            state.Tasks.Observe(
-                EndAsync(run, services.NameOf(state.Group), reason, isAsked ? Settlement.Reject : Settlement.Return),
-                "dead-lettering after a transaction"
-            );
-        }
-    }
-
-    /// <summary>Appends the settlement and waits for the commit. After that, no leader redelivers the messages.</summary>
-    /// <param name="outcome">Null for messages that are acknowledged or skipped.</param>
-    private async ValueTask<Error> CommitSettlementAsync(List<MessageRun> runs, TimeSpan rest, OutcomeKind? outcome = null)
-    {
-        Error error = await (outcome is { } kind && StoresOutcomes ? AppendOutcomeAsync(runs, kind) : state.Settlements.AppendAsync(runs));
-        if (error.Code != ErrorCode.None)
-        {
-            await RequeueAsync(runs, rest); // The record may still commit, which the next leader will see. This leader can only redeliver.
-        }
-        else if (leases.IsOrdered)
-        {
-            lock (gate)
-            {
-                runs.ForEach(run => leases.End(run.First, run.End));
-                state.Wake();
-            }
+            Record();
         }
 
         return error;
-    }
 
-    private async ValueTask<Error> AppendOutcomeAsync(List<MessageRun> runs, OutcomeKind outcome)
-    {
-        List<OffsetRange> ranges = runs.ConvertAll(static run => new OffsetRange(run.First, run.End));
-        return (await partition.AppendStateAsync(CursorRecords.Ended(state.Group, ranges, outcome, state.Wall), state.Leadership)).Error;
-    }
-
-    /// <summary>Settles messages that retention is due to delete, and counts them as retention would.</summary>
-    private async Task LoseAsync(List<MessageRun> runs, string groupName)
-    {
-        // Retention counts the unsettled messages that it deletes. From here on, it waits until these are settled.
-        HeldRanges held = new([.. runs.Select(static run => new OffsetRange(run.First, run.End))]);
-        partition.Retention.Holds.Add(state.Group, held);
-        Result<Offset> counted = await partition.InspectAsync(_ => partition.Retention.CountedBelow);
-        Error error = await CommitSettlementAsync(runs, RetryBackoff.AfterLast(partition.Topic, 1, Offset.Zero));
-        partition.Retention.Holds.Remove(held);
-        long lost = counted.IsOk ? runs.Sum(run => Math.Clamp(run.End - counted.Value, 0, run.Count)) : 0;
-        if (error.Code != ErrorCode.None || lost == 0)
+        ValueTask<Error> Settle(ProducerIdentity transaction, IReadOnlyList<RangeOutcome> outcomes)
         {
-            return;
+            transitions.Enlist(change, transaction);
+            return enlist(transaction, CursorRecords.Settled(state.Group, [run.Range], state.Wall, StoresOutcomes ? outcomes : null));
         }
-
-        partition.Retention.CountLoss(groupName, lost);
-        if (services.Image.Level >= FormatLevel.Two)
-        {
-            await partition.AppendStateAsync(CursorRecords.Lost(state.Group, lost, state.Wall), state.Leadership);
-        }
-    }
-
-    private bool DeadLetters(Settlement end) =>
-        partition.Policy.DeadLetters && (end != Settlement.Expire || partition.Topic.DeadLetterExpired);
-
-    private async ValueTask RequeueAsync(List<MessageRun> runs, TimeSpan rest)
-    {
-        state.GiveBack(runs, state.Now + rest);
-        await durable.ReleaseAsync(runs);
-    }
-
-    private async ValueTask<Error> MoveAsync(MessageRun run, string groupName, string reason, Settlement end)
-    {
-        TimeSpan rest = RetryBackoff.AfterLast(partition.Topic, Math.Max(1, run.History.FailureCount), run.First);
-        if (end == Settlement.Return && partition.Policy.HasCircuitBreaker && !circuitBreaker.TryAcquire(run.Count))
-        {
-            await postponed.AddAsync(run, reason, rest);
-            return default;
-        }
-
-        if (!DeadLetters(end))
-        {
-            state.Tracer.Failed(TraceStep.Discarded, run, reason);
-            return await CommitSettlementAsync([run], TimeSpan.Zero, end == Settlement.Expire ? null : OutcomeKind.Failed);
-        }
-
-        (TimeSpan pause, Error cause) = CurrentBackoff();
-        if (pause > TimeSpan.Zero)
-        {
-            services.Metrics.DeadLettersRejected(run.Count);
-            await postponed.AddAsync(run, reason, pause > rest ? pause : rest);
-            return cause;
-        }
-
-        using DeliveryUsage.Pin pin = state.Usage.Hold();
-        bool isSettling = false;
-        int isRecorded = 0;
-        MessageRun told = run with { History = run.History with { Failures = run.History.FailureCount } };
-        Error moved = await services.DeadLetters.MoveAsync(partition, new DeadLetterRun(told, groupName, reason, (transaction, outcomes) =>
-            {
-                isSettling = true;
-                SharedBuffer settled = CursorRecords.Settled(
-                    state.Group,
-                    [new OffsetRange(run.First, run.End)],
-                    state.Wall,
-                    StoresOutcomes ? outcomes : null
-                );
-                return open.EnlistAsync(transaction, [run], settled, reason: reason, rest: rest, deadLettered: RecordDeadLetters);
-            }));
-        if (moved.Code == ErrorCode.None)
-        {
-            RecordDeadLetters();
-        }
-
-        RecordDeadLetterResult(run, groupName, moved);
-
-        if (isSettling)
-        {
-            await DecideAsync();
-        }
-        else
-        {
-            await postponed.AddAsync(run, reason, rest);
-        }
-
-        return moved;
 
         // The response to the commit and the commit marker arrive in either order, and the response can be lost.
-        void RecordDeadLetters()
+        void Record()
         {
             if (Interlocked.Exchange(ref isRecorded, 1) == 0)
             {
                 services.Metrics.DeadLetters(run.Count);
-                activity.DeadLettered(run.Count);
+                state.Activity.DeadLettered(run.Count);
                 state.Tracer.Failed(TraceStep.DeadLettered, run, reason);
             }
         }
     }
 
-    /// <summary>Returns the remaining backoff after a rejection by the dead-letter topic, and that rejection.</summary>
-    private (TimeSpan Remaining, Error Cause) CurrentBackoff()
+    /// <summary>Appends records that take effect on commit. If the append is rejected, the messages leave the transaction.</summary>
+    public async ValueTask<Error> EnlistAsync(PendingChange change, SharedBuffer records)
     {
-        lock (gate)
+        Error error = await state.AppendAsync(
+            TransactionRecords.Enlisted(change.Transactions[0].Id, change.Transactions[0].Epoch, records)
+        );
+        if (error.Code == ErrorCode.None || ErrorCodes.IsOutcomeUnknown(error.Code))
         {
-            return (deadLetterBackoff.RemainingAt(state.Now), deadLetterBackoff.LastError);
+            transitions.Enlisted(change);
+            return error;
+        }
+
+        await (change.DeadLettered is null ? ReleaseAsync(change) : PostponeAsync(change));
+        return error;
+    }
+
+    /// <summary>Reads the outcomes of transactions from the partition state, however and whenever they have ended.</summary>
+    public async Task DecideAsync()
+    {
+        if (transitions.Find(ChangeKinds.InTransaction, static one => one.IsStored) is not { Length: > 0 } known)
+        {
+            return;
+        }
+
+        // After an error, the next leader resolves them from its own state.
+        Result<(PendingChange[] Ended, GroupCursor? Cursor)> seen = await partition.InspectAsync(stored =>
+            (
+                Array.FindAll(known, one => !one.IsOpenIn(stored)),
+                stored.Cursors.TryGet(state.Group, out GroupCursor? cursor) ? cursor : null
+            )
+        );
+        await TaskWaiting.AllAsync(seen.IsOk ? seen.Value.Ended.Select(change => ApplyAsync(change, seen.Value.Cursor)) : []);
+    }
+
+    private Task ApplyAsync(PendingChange ended, GroupCursor? cursor)
+    {
+        List<PendingChange>? moves = transitions.TransactionEnded(ended, cursor, state.Now, state.Wall);
+        if (moves is null || moves.Contains(ended))
+        {
+            return moves is null ? Task.CompletedTask : PostponeAsync(ended);
+        }
+
+        ended.DeadLettered?.Invoke();
+        foreach (MessageRun run in ended.DeadLettered is null ? ended.Runs : [])
+        {
+            if (cursor is null || cursor.IsSettled(run.First))
+            {
+                state.Tracer.Add(TraceStep.Acked, run, isInTransaction: true);
+            }
+            else if (run.NewFailureIn(cursor) is { Failures: int failures })
+            {
+                state.Tracer.Failed(
+                    failures < DeliveryAttempts.Rejection ? TraceStep.Nacked : TraceStep.Rejected,
+                    run,
+                    ended.Request?.Reason
+                );
+            }
+        }
+
+        // An aborted transaction leaves the leases in the partition state.
+        if (ended.Runs.FindAll(run => cursor?.IsSettled(run.First) is false) is { Count: > 0 } unsettled)
+        {
+            state.Tasks.Observe(durable.ReleaseAsync(unsettled), "releasing durable leases");
+        }
+
+        moves.ForEach(move => state.Tasks.Observe(DeadLetterAsync(move), "dead-lettering after a transaction"));
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Settles messages that retention is due to delete, and counts them as retention would.</summary>
+    private async Task LoseAsync(PendingChange change)
+    {
+        // Retention counts the unsettled messages that it deletes. From here on, it waits until these are settled.
+        HeldRanges held = new([.. change.Ranges()]);
+        partition.Retention.Holds.Add(state.Group, held);
+        Result<Offset> counted = await partition.InspectAsync(_ => partition.Retention.CountedBelow);
+        await SettleAsync(change);
+        partition.Retention.Holds.Remove(held);
+        long lost = counted.IsOk ? change.Runs.Sum(run => Math.Clamp(run.End - counted.Value, 0, run.Count)) : 0;
+        if (change.Error.Code != ErrorCode.None || lost == 0)
+        {
+            return;
+        }
+
+        partition.Retention.CountLoss(services.NameOf(state.Group), lost);
+        if (services.Image.Level >= FormatLevel.Two)
+        {
+            await state.AppendAsync(CursorRecords.Lost(state.Group, lost, state.Wall));
         }
     }
 
-    private void RecordDeadLetterResult(in MessageRun run, string groupName, Error moved)
+    private bool DeadLetters(FailureCause cause) =>
+        state.Policy.DeadLetters && (cause != FailureCause.Ttl || partition.Topic.DeadLetterExpired);
+
+    private async Task MoveAsync(PendingChange move)
     {
-        bool isNews;
-        lock (gate)
+        (MessageRun run, string group) = (move.Runs[0], move.Request?.GroupName ?? services.NameOf(state.Group));
+        bool isSuspended = move.IsLastAttempt && state.Policy.HasCircuitBreaker && !circuitBreaker.TryAcquire(run.Count);
+        if (!isSuspended && !DeadLetters(move.Cause))
         {
-            if (moved.Code == ErrorCode.None)
+            state.Tracer.Failed(TraceStep.Discarded, run, move.Reason);
+            await SettleAsync(move, move.Cause == FailureCause.Ttl ? null : OutcomeKind.Failed);
+            return;
+        }
+
+        move.Backoff = RetryBackoff.AfterLast(partition.Topic, Math.Max(1, run.History.FailureCount), run.First);
+        if (!isSuspended && backoff.RemainingAt(state.Now) is { Ticks: > 0 } pause)
+        {
+            (move.Error, move.Backoff) = (backoff.Last.Error, pause > move.Backoff ? pause : move.Backoff);
+        }
+        else if (!isSuspended)
+        {
+            move.Error = await CopyAsync(move, run, group, move.Reason!, (_, records) => EnlistAsync(move, records));
+            if (backoff.Record(run.First, move.Error, state.Now))
             {
-                deadLetterBackoff.Reset();
-                return;
+                services.LogDeadLetterRejection(partition.Partition, group, move.Error);
             }
-
-            isNews = deadLetterBackoff.RecordFailure(run.First, moved, state.Now);
         }
 
-        services.Metrics.DeadLettersRejected(run.Count);
-        if (isNews)
+        if (move.Error.Code != ErrorCode.None)
         {
-            services.LogDeadLetterRejection(partition.Partition, groupName, moved);
+            services.Metrics.DeadLettersRejected(run.Count);
         }
+
+        await (move.Transactions.Length > 0 ? DecideAsync() : PostponeAsync(move));
+    }
+
+    /// <summary>
+    /// Keeps messages that could not be dead-lettered, and that no open transaction can settle. Their failure is stored, because retention
+    /// waits only for the failures that it finds in the cursor.
+    /// </summary>
+    private async Task PostponeAsync(PendingChange move)
+    {
+        // Only the leader's copy of a deleted message remains. It can be dead-lettered, but not delivered.
+        MessageRun run = move.Runs[0];
+        int undeliverable = run.History.IsRejected ? run.Count : (int)Math.Clamp(partition.LogStart - run.First, 0, run.Count);
+
+        // An expired message may never have failed. The record is appended first, so that it cannot follow a later settlement.
+        int added = run.History.Failures == 0 ? 1 : 0;
+        ValueTask<Error> stored =
+            undeliverable < run.Count
+                ? state.AppendAsync(state.FailureRecord([run.Skip(undeliverable)], added, move.Reason, move.Backoff))
+                : default;
+        transitions.Requeue(move, state.Now, undeliverable);
+        await stored;
+        await ReleaseAsync(move);
     }
 }

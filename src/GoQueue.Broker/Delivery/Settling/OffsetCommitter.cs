@@ -3,18 +3,16 @@ using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
-using GoQueue.Core.Scheduling;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Settling;
 
 /// <summary>Commits and resets a group's offset, and fences the previous owner of an exclusive group's partition.</summary>
-internal sealed class OffsetCommitter(DeliveryState state, OpenSettlements open)
+internal sealed class OffsetCommitter(DeliveryState state, MessageEnder ender)
 {
-    private readonly Lock gate = state.Gate;
+    private readonly MessageTransitions transitions = state.Transitions;
     private readonly GroupLeases leases = state.Leases;
     private readonly GroupView partition = state.Partition;
-    private readonly List<Task> commits = []; // in flight; guarded by gate
     private readonly UnchangedCommits unchanged = new();
 
     public static Error BeyondEnd(PartitionIndex partition, Offset end, Offset position) =>
@@ -31,51 +29,36 @@ internal sealed class OffsetCommitter(DeliveryState state, OpenSettlements open)
             await state.Settlements.CloseAsync();
 
             // Fence the previous owner so that none of its commits follows the reset.
-            return await TakeEpochAsync(operation.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved
-                ? unproved
-                : await StoreAsync(operation, transaction);
+            if (await TakeEpochAsync(operation.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved)
+            {
+                return unproved;
+            }
         }
 
-        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (gate)
+        if (transitions.BeginCommit(operation) is not { } commit)
         {
-            if (operation.Epoch < leases.Epoch)
-            {
-                return Fenced(operation.Epoch);
-            }
-
-            commits.Add(done.Task);
+            return Fenced(operation.Epoch);
         }
 
         try
         {
-            return await StoreAsync(operation, transaction);
+            return await StoreAsync(commit, operation, transaction);
         }
         finally
         {
-            lock (gate)
+            if (commit.Transactions.Length == 0)
             {
-                commits.Remove(done.Task);
+                transitions.End(commit);
             }
-
-            done.SetResult();
         }
     }
 
     /// <summary>A newer assignment takes the partition over; an older one is fenced (G6).</summary>
     public async ValueTask<Error> TakeEpochAsync(int epoch)
     {
-        lock (gate)
+        if (epoch <= leases.Epoch)
         {
-            if (epoch == leases.Epoch)
-            {
-                return default;
-            }
-
-            if (epoch < leases.Epoch)
-            {
-                return Fenced(epoch);
-            }
+            return epoch == leases.Epoch ? default : Fenced(epoch);
         }
 
         // Commit the epoch before delivering under it, so that every leader rejects offset commits from older epochs.
@@ -88,26 +71,12 @@ internal sealed class OffsetCommitter(DeliveryState state, OpenSettlements open)
             return opened.Error;
         }
 
-        Task[] older;
-        lock (gate)
-        {
-            if (epoch > leases.Epoch)
-            {
-                foreach (MessageRun run in leases.Reassign(epoch))
-                {
-                    leases.GiveBack(run);
-                }
-            }
-
-            older = [.. commits];
-            state.Wake();
-        }
-
-        await TaskWaiting.AllAsync(older); // they determine the new owner's start offset
+        transitions.Reassign(epoch);
+        await transitions.WhenStored(static one => one.Position is { IsReset: false }); // they determine the new owner's start offset
         return default;
     }
 
-    private async ValueTask<Error> StoreAsync(PositionOperation operation, ProducerIdentity? transaction)
+    private async ValueTask<Error> StoreAsync(PendingChange commit, PositionOperation operation, ProducerIdentity? transaction)
     {
         if (operation.Next > partition.HighWatermark)
         {
@@ -127,11 +96,10 @@ internal sealed class OffsetCommitter(DeliveryState state, OpenSettlements open)
 
         if (transaction is { } known)
         {
-            return await open.EnlistAsync(
-                known,
-                [],
-                CursorRecords.Committed(state.Group, operation.Next, operation.Epoch, isReset: false, state.Wall),
-                operation
+            transitions.Enlist(commit, known);
+            return await ender.EnlistAsync(
+                commit,
+                CursorRecords.Committed(state.Group, operation.Next, operation.Epoch, isReset: false, state.Wall)
             );
         }
 
@@ -143,12 +111,7 @@ internal sealed class OffsetCommitter(DeliveryState state, OpenSettlements open)
             );
         if (committed.IsOk && !operation.IsReset)
         {
-            lock (gate)
-            {
-                state.Tracer.Acked(leases.SettleBelow(operation.Next));
-                state.Lanes?.PassTo(operation.Next);
-                state.Wake(); // the commit may have released keys
-            }
+            transitions.Committed(operation.Next);
         }
 
         return committed.Error;

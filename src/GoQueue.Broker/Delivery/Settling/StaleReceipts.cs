@@ -4,7 +4,6 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
-using GoQueue.Core.Scheduling;
 
 namespace GoQueue.Broker.Delivery.Settling;
 
@@ -20,33 +19,19 @@ internal static class StaleReceipts
 
     /// <summary>Returns the outcomes. A retriable error replaces each stale outcome that the log does not confirm.</summary>
     public static async ValueTask<OperationReply> ConfirmAsync(
-        ILeaderPartition partition,
-        GroupDelivery delivery,
+        DeliveryState state,
         SettleOperation operation,
-        IReadOnlyList<SettleOutcome> outcomes,
-        TimeProvider time
+        IReadOnlyList<SettleOutcome> outcomes
     )
     {
         // An earlier request can have ended the lease in memory without having appended its record.
         HashSet<long> stale = [.. operation.Receipts.Where((_, i) => IsStale(outcomes[i])).Select(static receipt => receipt.Delivery)];
-        Error unsure = await HaveEndedAsync(delivery.Settler.FindRequests(stale), time)
-            ? await partition.ConfirmStateAsync(delivery.Leadership)
+        Task stored = state.Transitions.WhenStored(one => one.Request?.Receipts.Any(receipt => stale.Contains(receipt.Delivery)) is true);
+        Error unsure = await state.AwaitAsync(() => stored.IsCompleted ? null : stored, RequestWait)
+            ? await state.Partition.ConfirmStateAsync(state.Leadership)
             : new Error(ErrorCode.OffsetNotAvailable, "another request is settling the message; retry");
         return unsure.Code == ErrorCode.None ? SettleReply.Of(outcomes)
             : outcomes.All(IsStale) ? OperationReply.Refused(unsure)
             : SettleReply.Of([.. outcomes.Select(outcome => IsStale(outcome) ? new SettleOutcome(unsure, UnixMillis.None) : outcome)]);
-    }
-
-    private static async Task<bool> HaveEndedAsync(Task[] requests, TimeProvider time)
-    {
-        try
-        {
-            await TaskWaiting.AllAsync(requests).WithinAsync(RequestWait, time, CancellationToken.None);
-            return true;
-        }
-        catch (TimeoutException)
-        {
-            return false;
-        }
     }
 }

@@ -34,7 +34,7 @@ internal sealed class DeliveryAudit(IReadOnlyList<SimulatedHost> hosts)
             {
                 // A running poll holds the messages that it is reading.
                 if (
-                    broker.Services.Leader.Deliveries.Find(partition.Partition, group) is { IsBusy: false, Before.Count: 0 } delivery
+                    broker.Services.Leader.Deliveries.Find(partition.Partition, group) is { IsPolling: false, Before.Count: 0 } delivery
                     && delivery.Leadership == partition.LeadingEpoch
                 )
                 {
@@ -54,18 +54,19 @@ internal sealed class DeliveryAudit(IReadOnlyList<SimulatedHost> hosts)
             .Concat(Label("waiting", state.Leases.Waiting().Select(static run => run.Range)))
             .Concat(Label("parked", state.Leases.Keys?.AllParked() ?? []))
             .Concat(Label("in a lane", state.Lanes?.Queued.Select(static found => found.Run.Range) ?? []))
-            .Concat(Label("in transition", delivery.Ending()))
+            .Concat(Label("rejected", state.Leases.Rejected()))
+            .Concat(
+                state
+                    .Transitions.Find(ChangeKinds.All, static one => one.HoldsMessages)
+                    .SelectMany(static one => Label($"{one.Kind}", one.Ranges()))
+            )
             .ToLookup(static one => one.Message, static one => one.Holder);
         CursorPart cursors = partition.State.Cursors;
         Offset end = partition.StableEnd;
         for (Offset message = partition.LogStart; (message = cursors.FirstUnsettled(cursor, message, end)) < end; message = message.Next)
         {
             int count = holders[message.Value].Count() - (state.Marks?.Superseded.CountOf(message) ?? 0);
-            bool mayBeAbsent =
-                message >= state.Leases.Next
-                || cursors.IsApproximate(message)
-                || state.Settlements.MayHaveSkipped(message)
-                || state.Marks?.IsCancelling(message) is true;
+            bool mayBeAbsent = message >= state.Leases.Next || cursors.IsApproximate(message) || state.Settlements.MayHaveSkipped(message);
             SimulationFailure.Unless(
                 count == 1 || (count == 0 && mayBeAbsent),
                 count > 1 ? "Q5" : "Q8",

@@ -1,0 +1,641 @@
+using GoQueue.Broker.Delivery.Actions;
+using GoQueue.Broker.Delivery.Operations;
+using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Policies;
+using GoQueue.Broker.Positions.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Scheduling;
+using GoQueue.Partitions.Cursors;
+
+namespace GoQueue.Broker.Delivery.Leasing;
+
+/// <summary>
+/// Owns a message between its lease and its settlement (docs/adr/0091). Each method handles one event under the gate, and returns the
+/// changes that the caller must append and then report back. It performs no I/O and reads no clock. Thread-safe.
+/// </summary>
+/// <remarks>
+/// <code>
+/// leased         --Settle-->           Acknowledging, Failing, DeadLettering, InTransaction; leased or waiting while Renewing
+/// leased         --Expire, Revoke-->   Expiring, DeadLettering; Acknowledging if cancelled
+/// Expiring       --DecideExpiry-->     Failing, DeadLettering
+/// Acknowledging  --Settled, Requeue--> settled, waiting
+/// Failing        --Requeue-->          waiting
+/// DeadLettering  --Enlist-->           InTransaction; a discard continues like Acknowledging
+/// InTransaction  --TransactionEnded--> settled, waiting, DeadLettering
+/// waiting        --AdoptLate, Drop-->  leased, Acknowledging, DeadLettering
+/// </code>
+/// </remarks>
+internal sealed class MessageTransitions
+{
+    /// <summary>The duration of the lease of a late receipt. It elapses only if the settlement fails.</summary>
+    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(5);
+
+    private readonly GroupLeases leases;
+    private readonly ITransitionHost host;
+    private readonly Dictionary<Offset, string> reasons = []; // of the postponed dead letters, by first offset
+
+    /// <param name="loaded">The cursor from which the leases were built.</param>
+    public MessageTransitions(GroupLeases leases, GroupCursor loaded, ITransitionHost host)
+    {
+        (this.leases, this.host, Pending) = (leases, host, new(Gate));
+        foreach (FailedMessages run in loaded.FailureCounts.Cancelled > 0 ? loaded.Failures : [])
+        {
+            for (Offset message = run.First; run.Kind == FailureKind.Cancelled && message < run.End; message = message.Next)
+            {
+                (Marks ??= new(Pending)).Cancel(message);
+            }
+        }
+    }
+
+    /// <summary>Polls hold this lock too, while they select messages and use the following members.</summary>
+    public Lock Gate { get; } = new();
+
+    public PendingChanges Pending { get; }
+
+    /// <summary>Null until a job is claimed or cancelled.</summary>
+    public JobMarks? Marks { get; private set; }
+
+    /// <summary>The forwarded deliveries that are not known to have reached a client, with their expiry.</summary>
+    public Dictionary<long, TimeSpan> Unconfirmed { get; } = [];
+
+    /// <summary>Whether a previous owner's transactional commit is pending. The new owner must resume from its outcome (T8).</summary>
+    public bool MustAwaitDecision => Pending.HasCommitOfOtherEpoch(leases.Epoch);
+
+    /// <summary>Returns the current changes of some kinds.</summary>
+    public PendingChange[] Find(ChangeKinds kinds, Func<PendingChange, bool> selects)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        return [.. Pending.Of(kinds).Where(selects)];
+    }
+
+    /// <summary>Completes when the changes have ended or, in a client's transaction, are stored.</summary>
+    public Task WhenStored(Func<PendingChange, bool> selects)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        return TaskWaiting.AllAsync(
+            Pending.Of(ChangeKinds.All).Where(one => selects(one) && !one.AwaitsClient).Select(PendingChanges.WhenEnded)
+        );
+    }
+
+    public bool IsExpiring(TimeSpan now)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        return leases.NextExpiry <= now || Pending.Of(ChangeKinds.Expiring).Any();
+    }
+
+    /// <summary>Records that a client has a delivery, whose expiry then counts as a failure.</summary>
+    public void Confirm(long delivery)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        if (Unconfirmed.Remove(delivery, out TimeSpan expiresAt) && leases.Of(delivery) is [var lease, ..] && expiresAt < lease.ExpiresAt)
+        {
+            leases.Reschedule(delivery, expiresAt);
+            host.Wake();
+        }
+    }
+
+    /// <summary>Applies the receipts of a request, and fills in one outcome for each.</summary>
+    public List<PendingChange> Settle(SettleOperation request, ProducerIdentity? transaction, SettleOutcome[] outcomes, TimeSpan now)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        List<MessageRun> runs = new(request.Receipts.Count);
+        List<MessageRun>? cancelled = null;
+        List<MessageRun>? withdrawn = null;
+        for (int i = 0; i < outcomes.Length; i++)
+        {
+            bool isTaken = Take(request, request.Receipts[i], now).TryGet(out MessageRun run, out Error error);
+            Offset[]? stopped = isTaken ? Marks?.CancellingIn(run) : null;
+            if (stopped is not null && !request.IsRenewal)
+            {
+                // A transaction must not commit the results of a cancelled job.
+                error = transaction is null ? default : new Error(ErrorCode.LeaseExpired, $"message {stopped[0]} was cancelled");
+                (transaction is null ? runs : withdrawn ??= []).AddRange(WithoutCancelled(run, cancelled ??= []));
+            }
+            else if (isTaken)
+            {
+                runs.Add(run);
+            }
+
+            outcomes[i] = new SettleOutcome(error, UnixMillis.None) { Cancelled = stopped };
+        }
+
+        if ((request.Settlement == Settlement.Withdraw ? runs : withdrawn) is { } unstarted)
+        {
+            Withdraw(unstarted);
+        }
+
+        List<PendingChange> changes = cancelled is null ? [] : [BeginCancelled(cancelled, request)];
+        if (runs.Count > 0)
+        {
+            Begin(MessageRun.Join(runs), request, transaction, changes);
+        }
+
+        return changes;
+    }
+
+    /// <summary>Ends the expired leases. Returns null if there are none.</summary>
+    public List<PendingChange>? Expire(TimeSpan now)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        if (!leases.TryExpire(now, out Lease? lease))
+        {
+            return null;
+        }
+
+        PendingChange failed = new(ChangeKinds.Expiring, []) { Doubts = [] };
+        (List<MessageRun> lost, List<MessageRun> cancelled) = ([], []);
+        do
+        {
+            MessageRun run = new(lease!.First, lease.Count, lease.History);
+            if (Unconfirmed.Remove(lease.Delivery))
+            {
+                // This is no failure. The attempt number still advances, because only the confirmation may have been lost.
+                List<MessageRun> runs = [run, .. leases.TakeAll(lease.Delivery)];
+                Release(runs);
+                lost.AddRange(runs);
+                continue;
+            }
+
+            (DeliveryAttempts history, bool mayBeSuspect) = host.OnExpired(lease, now);
+            foreach (MessageRun part in WithoutCancelled(run, cancelled))
+            {
+                failed.Runs.Add(part with { History = history });
+                failed.Doubts.Add(mayBeSuspect ? lease : null);
+            }
+        } while (leases.TryExpire(now, out lease));
+
+        PendingChange[] others = [new(ChangeKinds.Renewing, lost), failed];
+        List<PendingChange> changes = cancelled.Count == 0 ? [] : [BeginCancelled(cancelled, null)];
+        return [.. changes, .. others.Where(static one => one.Runs.Count > 0).Select(Pending.Begin)];
+    }
+
+    /// <param name="areSuspects">For each run, whether the other nodes have made it a suspect.</param>
+    public List<PendingChange> DecideExpiry(PendingChange expiry, bool[] areSuspects)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        List<PendingChange> changes = [];
+        IEnumerable<MessageRun> runs = Pending
+            .TakeMessages(expiry, ChangeKinds.Expiring)
+            .Select((run, i) => areSuspects[i] ? run with { History = run.History with { IsSuspect = true } } : run);
+        Fail(runs, FailureCause.LeaseExpiry, null, changes);
+        Pending.End(expiry);
+        return changes;
+    }
+
+    /// <summary>Dead-letters the leased messages below an offset, because retention has stopped waiting for them.</summary>
+    public List<PendingChange> Revoke(Offset below)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        (List<MessageRun> revoked, List<MessageRun> cancelled) = ([], []);
+
+        // A lease without an expiry belongs to a poll in progress.
+        foreach (Lease lease in leases.Within(host.LogStart, below).Where(static one => one.ExpiresAt < TimeSpan.MaxValue).ToArray())
+        {
+            int count = (int)Math.Min(lease.Count, below - lease.First);
+            revoked.AddRange(WithoutCancelled(leases.Take(lease.Delivery, lease.First, count, TimeSpan.MinValue).Value, cancelled));
+            leases.MarkRevoked(lease.Delivery);
+        }
+
+        Release(cancelled); // no poll leases them, and JobControl settles them
+        return revoked.ConvertAll(run => DeadLetter(run.Failed(), FailureCause.Rejection, "retention ended during the lease"));
+    }
+
+    /// <summary>Takes over messages that a poll has dropped, to settle them without a dead letter.</summary>
+    public PendingChange Drop(List<MessageRun> runs, TimeSpan backoff)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        return Pending.Begin(new(ChangeKinds.Acknowledging, runs) { Backoff = backoff });
+    }
+
+    /// <summary>Takes over messages that have left their lease or queue, to dead-letter them.</summary>
+    public PendingChange DeadLetter(in MessageRun run, FailureCause cause, string reason, SettleOperation? request = null)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        PendingChange move = new(ChangeKinds.DeadLettering, [run])
+        {
+            Cause = cause,
+            Reason = reason,
+            Request = request,
+        };
+        if (RevokesFollowers(move))
+        {
+            leases.RevokeFollowers(run);
+        }
+
+        return Pending.Begin(move);
+    }
+
+    /// <summary>A consumer cannot know that a nack was the last one, so the nack ends the later leases of the key like any other.</summary>
+    public bool RevokesFollowers(PendingChange move) => move.IsLastAttempt && leases.IsOrdered && !leases.KeepsFollowers();
+
+    /// <summary>Returns messages that are due for dead-lettering without another delivery, or null.</summary>
+    public PendingChange? TakeRejected(TimeSpan now)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        return leases.TryTakeRejected(now, out MessageRun run)
+            ? DeadLetter(run, FailureCause.Rejection, reasons.Remove(run.First, out string? reason) ? reason : "rejected")
+            : null;
+    }
+
+    /// <summary>Ends a change whose settlement is committed, and releases its keys.</summary>
+    public void Settled(PendingChange change)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        List<MessageRun> runs = Pending.TakeMessages(change, ChangeKinds.Acknowledging | ChangeKinds.DeadLettering);
+        Pending.End(change);
+        if (leases.IsOrdered)
+        {
+            runs.ForEach(run => leases.End(run.First, run.End));
+            host.Wake();
+        }
+    }
+
+    /// <summary>Queues the messages of a change for its backoff. Call <see cref="End"/> when its records are stored.</summary>
+    /// <param name="undeliverable">The length of the prefix of a dead letter that waits only for the dead-letter topic.</param>
+    public void Requeue(PendingChange change, TimeSpan now, int undeliverable = 0)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        Invariant.Check(!change.IsStored, "only the end of a stored transaction releases its messages");
+        IEnumerable<MessageRun> runs = Pending.TakeMessages(change, ChangeKinds.Holding & ~ChangeKinds.Expiring);
+        if (undeliverable > 0)
+        {
+            MessageRun run = runs.Single();
+            reasons[run.First] = change.Reason!;
+            DeliveryAttempts rejected = run.History with { Failures = run.History.FailureCount + DeliveryAttempts.Rejection };
+            runs = [new(run.First, undeliverable, rejected), run.Skip(undeliverable)];
+        }
+
+        // Reversed, no snoozed message of a key becomes available before an earlier one.
+        Wait((change.Cause == FailureCause.Snooze ? runs.Reverse() : runs).Where(static run => run.Count > 0), now + change.Backoff);
+    }
+
+    /// <summary>Ends a change that holds no messages.</summary>
+    public void End(PendingChange change)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        Pending.End(change);
+    }
+
+    /// <summary>Makes a dead letter, an offset commit or a claim wait for a transaction. Call it before the append.</summary>
+    public void Enlist(PendingChange change, ProducerIdentity transaction)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        change.Transactions = [.. change.Transactions.Union([transaction])];
+        if (change.Kind != ChangeKinds.Claimed)
+        {
+            Pending.Advance(change, ChangeKinds.DeadLettering | ChangeKinds.Committing, ChangeKinds.InTransaction);
+        }
+    }
+
+    /// <summary>Records that the partition state shows whether the transactions of a change are open.</summary>
+    public void Enlisted(PendingChange change)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        Pending.MarkStored(change);
+    }
+
+    /// <summary>Applies the outcome that a cursor shows. Returns null if a concurrent call has done so.</summary>
+    /// <returns>The new dead letters, or the change itself if its dead letter was aborted.</returns>
+    public List<PendingChange>? TransactionEnded(PendingChange change, GroupCursor? cursor, TimeSpan now, UnixMillis wall)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        if (change is not { Kind: ChangeKinds.InTransaction, IsStored: true })
+        {
+            return null;
+        }
+
+        if (change.DeadLettered is not null && cursor?.IsSettled(change.Runs[0].First) is false)
+        {
+            Pending.Advance(change, ChangeKinds.InTransaction, ChangeKinds.DeadLettering);
+            return [change];
+        }
+
+        if (cursor?.Start >= change.Position?.Next)
+        {
+            Committed(cursor!.Start);
+        }
+        else if (cursor is not null && change.Position is not null)
+        {
+            Wait(leases.Reassign(leases.Epoch), TimeSpan.Zero); // aborted: redeliver what it consumed
+        }
+
+        List<PendingChange> moves = [];
+        foreach (MessageRun run in Pending.TakeMessages(change, ChangeKinds.InTransaction))
+        {
+            if (cursor is null || cursor.IsSettled(run.First))
+            {
+                leases.End(run.First, run.End);
+            }
+            else if (run.NewFailureIn(cursor) is { } failure)
+            {
+                bool isRejected = failure.Failures >= DeliveryAttempts.Rejection;
+                MessageRun failed = isRejected ? run with { History = run.History with { Failures = failure.Failures } } : run.Failed();
+                FailureCause cause = isRejected ? FailureCause.Rejection : FailureCause.Nack;
+                if (!TryDeadLetter(failed, cause, change.Request, moves))
+                {
+                    long backoff = Math.Clamp(failure.RetryAt.Value - wall.Value, 0, failure.BackoffMillis);
+                    leases.Wait(failed, now + TimeSpan.FromMilliseconds(backoff));
+                }
+            }
+            else
+            {
+                leases.GiveBack(run);
+            }
+        }
+
+        Pending.End(change);
+        host.Wake();
+        return moves;
+    }
+
+    /// <summary>Returns null if a newer assignment has fenced the commit (G6).</summary>
+    public PendingChange? BeginCommit(PositionOperation commit)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        return commit.Epoch < leases.Epoch && !commit.IsReset ? null : Pending.Begin(new(ChangeKinds.Committing, []) { Position = commit });
+    }
+
+    /// <summary>Settles everything below a stored offset commit.</summary>
+    public void Committed(Offset next)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        host.OnCommitted(next, leases.SettleBelow(next));
+        host.Wake(); // the commit may have released keys
+    }
+
+    /// <summary>Requeues the leases of an older assignment.</summary>
+    public void Reassign(int epoch)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        Wait(epoch > leases.Epoch ? leases.Reassign(epoch) : [], TimeSpan.Zero);
+    }
+
+    /// <summary>Keeps polls from leasing some messages. Returns null, or else the end of a change that the claim must wait for.</summary>
+    /// <param name="holders">For late receipts, which wait for every kind of change: receives the leases of the messages.</param>
+    public Task? TryClaim(PendingChange claim, Dictionary<Offset, Lease>? holders = null)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        if (Pending.Overlaps(holders is null ? ChangeKinds.Claimed : ChangeKinds.All, claim.Runs) is { } busy)
+        {
+            return busy;
+        }
+
+        Marks ??= new(Pending);
+        Pending.Begin(claim);
+        foreach (Lease lease in holders is null ? [] : leases.Within(claim.Runs[0].First, claim.Runs[^1].End))
+        {
+            claim.Runs.FindAll(one => lease.First <= one.First && one.First < lease.End).ForEach(one => holders![one.First] = lease);
+        }
+
+        return null;
+    }
+
+    /// <summary>Ends the claim of an action. Settled jobs leave their backoff too, which would block their keys.</summary>
+    /// <param name="due">The jobs to retry now.</param>
+    public void Unclaim(PendingChange claim, HashSet<Offset> due)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        Pending.End(claim);
+        List<MessageRun> ended = claim.Runs.FindAll(one =>
+            due.Contains(one.First) || (leases.IsOrdered && Marks!.AreSettled(one.First, one.End))
+        );
+        if (ended.Count > 0)
+        {
+            ObsoleteOffsets offsets = new();
+            ended.ForEach(one => offsets.Add(one.First, one.End));
+            leases.EndBackoffs(offsets);
+        }
+
+        host.Wake();
+    }
+
+    /// <summary>Returns the delivery that now leases the claimed message of a late receipt, or null if nothing is left to do.</summary>
+    /// <param name="cursor">Read after the claim, so that it has the final state of the messages without a holder.</param>
+    public Result<long?> AdoptLate(
+        SettleOperation request,
+        Receipt receipt,
+        GroupCursor cursor,
+        Dictionary<Offset, Lease> holders,
+        TimeSpan now
+    )
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        Offset message = receipt.First;
+        Invariant.Check(Pending.IsClaimed(new OffsetRange(message, message.Next)), "a late receipt has claimed its message");
+        bool isAcknowledgement = request.Settlement == Settlement.Acknowledge;
+        if (message < host.LogStart || cursor.IsSettled(message))
+        {
+            return isAcknowledgement ? (long?)null : new Error(ErrorCode.UnknownReceipt, $"message {message} is already settled");
+        }
+
+        if (!leases.IsOrdered && holders.TryGetValue(message, out Lease? holder))
+        {
+            // A former holder must not make the message visible while the current one processes it.
+            bool prolongs =
+                request.Settlement == Settlement.Extend && (holder.Delivery == receipt.Delivery || now + request.Delay >= holder.ExpiresAt);
+            return isAcknowledgement || prolongs ? holder.Delivery : EndedDeliveries.Expired(message);
+        }
+
+        if (
+            leases.IsOrdered
+            || cursor.FailureOf(message) is not { Kind: FailureKind.Failed, Failures: < DeliveryAttempts.Rejection and int failures }
+        )
+        {
+            return EndedDeliveries.Expired(message);
+        }
+
+        // The same delivery continues, so its next expiry restores the same failure count.
+        MessageRun run = new(message, 1, new DeliveryAttempts(failures - 1, failures - 1));
+        (holders[message] = leases.Add(receipt.Delivery, run, leases.ConsumerOf(receipt.Delivery), now + SettlingTime)).StartedAt = now;
+        Marks!.Superseded.Add(message, host.LogStart);
+        return receipt.Delivery;
+    }
+
+    /// <summary>
+    /// Applies an action to the running jobs of a claim, or returns the end of a change of one of the others. A claimed job is not leased
+    /// again, so the cursor then has the final state of the others.
+    /// </summary>
+    /// <param name="blank">Has only the running jobs that the leases lack.</param>
+    /// <param name="cancels">Decides one running job.</param>
+    public Task? TryCancelRunning(PendingChange claim, JobSnapshot blank, Func<Job, bool> cancels, TimeSpan now)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        JobSnapshot jobs = Describe(blank, hasParked: false, now);
+        Task? busy = Pending.Overlaps(ChangeKinds.Appending, claim.Runs.FindAll(one => jobs.RunningAt(one.First) is null));
+        foreach (MessageRun one in claim.Runs.Where(one => busy is null && jobs.RunningAt(one.First) is not null))
+        {
+            if (cancels(jobs.Describe(one.First)))
+            {
+                Marks!.Cancel(one.First);
+            }
+        }
+
+        return busy;
+    }
+
+    /// <summary>Lets polls see the settlements of a committed cursor.</summary>
+    /// <param name="unleased">Cancelled jobs whose leases had ended before the cursor was read.</param>
+    public void Adopt(GroupCursor cursor, Offset logEnd, Offset[] unleased)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        Marks!.Adopt(cursor, logEnd);
+        Marks.Forget(unleased);
+    }
+
+    /// <summary>Adds the leases to a snapshot. Takes time in proportion to them and, if requested, to the parked messages.</summary>
+    public JobSnapshot Describe(JobSnapshot jobs, bool hasParked, TimeSpan now)
+    {
+        lock (Gate)
+        {
+            jobs = jobs with
+            {
+                Running =
+                [
+                    .. leases.Within(Offset.Zero, DeliveryState.NeverReached).Select(lease => RunningJobs.Of(lease, now)),
+                    // The transaction may have ended a moment ago.
+                    .. Pending
+                        .RangesOf(ChangeKinds.InTransaction)
+                        .Where(range => !jobs.Cursor.IsSettled(range.First))
+                        .Select(RunningJobs.InTransaction),
+                    .. jobs.Running,
+                ],
+                Parked = hasParked && leases.Keys is { } keys ? [.. keys.AllParked()] : [],
+                Cancelling = new HashSet<Offset>(Marks?.Cancelling ?? []),
+            };
+        }
+
+        Array.Sort(jobs.Running, static (one, other) => one.Range.First.CompareTo(other.Range.First));
+        Array.Sort(jobs.Parked, static (one, other) => one.First.CompareTo(other.First));
+        return jobs;
+    }
+
+    /// <summary>Queues messages that were just taken from their leases as if they had never been leased.</summary>
+    public void Withdraw(List<MessageRun> runs) => Release(runs.ConvertAll(static run => run with { History = run.History.Withdrawn() }));
+
+    /// <summary>Queues messages without a failure, in an order in which none becomes available before an earlier one of its key.</summary>
+    public void Release(List<MessageRun> runs) => Wait(runs.OrderByDescending(static run => run.First), TimeSpan.Zero);
+
+    /// <summary>Queues messages that are neither leased nor held by a change.</summary>
+    public void Wait(IEnumerable<MessageRun> runs, TimeSpan until)
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        foreach (MessageRun run in runs)
+        {
+            leases.Wait(run, until);
+        }
+
+        host.Wake();
+    }
+
+    /// <summary>Takes the messages of a receipt out of their lease. An extension leases or queues them again immediately.</summary>
+    private Result<MessageRun> Take(SettleOperation request, Receipt receipt, TimeSpan now)
+    {
+        if (request.Settlement != Settlement.Withdraw && Unconfirmed.Count > 0)
+        {
+            Confirm(receipt.Delivery); // the receipt proves the delivery, so the lease has its real expiry again
+        }
+
+        string consumer = leases.ConsumerOf(receipt.Delivery);
+        Lease? extended = request.Settlement == Settlement.Extend ? leases.Find(receipt.Delivery, receipt.First) : null;
+        if (!leases.Take(receipt.Delivery, receipt.First, receipt.Count, now).TryGet(out MessageRun run, out Error error))
+        {
+            return error;
+        }
+
+        host.OnSettled(run, consumer, request.Settlement, now);
+        if (request.Settlement == Settlement.Withdraw)
+        {
+            Confirm(receipt.Delivery);
+        }
+        else if (extended is not null && request.Delay is { Ticks: > 0 } visibility)
+        {
+            Lease renewed = leases.Renew(receipt.Delivery, run, consumer, now + visibility);
+            (renewed.StartedAt, renewed.Progress) = (extended.StartedAt, request.Progress ?? extended.Progress);
+            host.Wake(); // the lease may now end earlier
+        }
+        else if (extended is not null)
+        {
+            Wait([run], TimeSpan.Zero); // returned unprocessed, so not a failure
+        }
+
+        return run;
+    }
+
+    private void Begin(List<MessageRun> runs, SettleOperation request, ProducerIdentity? transaction, List<PendingChange> changes)
+    {
+        switch (request.Settlement)
+        {
+            case Settlement.Extend or Settlement.Withdraw:
+                changes.Add(Pending.Begin(new(ChangeKinds.Renewing, runs) { Request = request }));
+                break;
+            case var _ when transaction is { } known:
+                changes.Add(Pending.Begin(new(ChangeKinds.InTransaction, runs) { Request = request, Transactions = [known] }));
+                break;
+            case Settlement.Acknowledge:
+                changes.Add(Pending.Begin(new(ChangeKinds.Acknowledging, runs) { Request = request }));
+                break;
+            case Settlement.Snooze or Settlement.Expire:
+                Fail(runs, request.Settlement == Settlement.Snooze ? FailureCause.Snooze : FailureCause.Ttl, request, changes);
+                break;
+            default:
+                FailureCause cause = request.Settlement == Settlement.Return ? FailureCause.Nack : FailureCause.Rejection;
+                Fail(runs.Select(static run => run.Failed()), cause, request, changes);
+                break;
+        }
+    }
+
+    /// <summary>Begins one change for each backoff, and then one for each run that is dead-lettered, in the order of the log.</summary>
+    private void Fail(IEnumerable<MessageRun> runs, FailureCause cause, SettleOperation? request, List<PendingChange> changes)
+    {
+        List<PendingChange> moves = [];
+        ILookup<int, MessageRun> retries = runs.OrderBy(static run => run.First)
+            .Where(run => !TryDeadLetter(run, cause, request, moves))
+            .Select(run => cause == FailureCause.Snooze ? run with { History = run.History.Withdrawn() with { WasSnoozed = true } } : run)
+            .ToLookup(run => cause == FailureCause.Nack ? run.History.Failures : 0);
+        foreach (IGrouping<int, MessageRun> same in retries)
+        {
+            // An expiry has no backoff, because the visibility timeout has already elapsed.
+            TimeSpan backoff = request?.Delay
+                ?? (cause == FailureCause.Nack ? host.Policy.BackoffOf(same.Key, same.First().First) : default);
+            PendingChange retry = new(ChangeKinds.Failing, [.. same])
+            {
+                Cause = cause,
+                Backoff = backoff,
+                Request = request,
+            };
+            changes.Add(Pending.Begin(retry));
+        }
+
+        changes.AddRange(moves);
+    }
+
+    private bool TryDeadLetter(in MessageRun run, FailureCause cause, SettleOperation? request, List<PendingChange> moves)
+    {
+        if (host.Policy.AfterFailure(run.History, cause, isDeleted: run.End <= host.LogStart) is not { } reason)
+        {
+            return false;
+        }
+
+        moves.Add(DeadLetter(run, cause, cause is FailureCause.Snooze or FailureCause.Ttl ? reason : request?.Reason ?? reason, request));
+        return true;
+    }
+
+    private PendingChange BeginCancelled(List<MessageRun> runs, SettleOperation? request) =>
+        Pending.Begin(new(ChangeKinds.Acknowledging, runs) { Request = request, IsCancellation = true });
+
+    /// <summary>Returns the parts of a run that are not cancelled, and adds the others to a list.</summary>
+    private List<MessageRun> WithoutCancelled(MessageRun run, List<MessageRun> cancelled)
+    {
+        List<MessageRun> others = [];
+        foreach (Offset message in Marks?.CancellingIn(run) ?? [])
+        {
+            others.Add(run with { Count = (int)(message - run.First) });
+            cancelled.Add(run with { First = message, Count = 1 });
+            run = run.Skip((int)(message.Next - run.First));
+        }
+
+        return [.. others.Append(run).Where(static part => part.Count > 0)];
+    }
+}
