@@ -1,4 +1,5 @@
 using GoQueue.Broker.Backups;
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delayed.Recurring;
 using GoQueue.Broker.Delivery;

@@ -1,7 +1,7 @@
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Policies;
-using GoQueue.Broker.Positions;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Registration;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;

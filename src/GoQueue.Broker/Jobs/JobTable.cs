@@ -1,3 +1,4 @@
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Leasing;
@@ -6,7 +7,6 @@ using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Positions;
 using GoQueue.Broker.Redriving;
 using GoQueue.Core;
 using GoQueue.Core.Records;

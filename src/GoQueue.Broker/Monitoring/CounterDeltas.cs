@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery.Activity;
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using GoQueue.Broker.Operations;
 
 namespace GoQueue.Broker.Monitoring;
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using GoQueue.Broker.Delivery.Activity;
+using GoQueue.Broker.Operations;
 
 namespace GoQueue.Broker.Monitoring;
 

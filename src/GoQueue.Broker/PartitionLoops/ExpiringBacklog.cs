@@ -1,4 +1,4 @@
-using GoQueue.Broker.Positions;
+using GoQueue.Broker.Cursors;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;

@@ -1,5 +1,5 @@
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Policies;
-using GoQueue.Broker.Positions;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Peers;

@@ -1,5 +1,5 @@
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Operations;
-using GoQueue.Broker.Positions;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;

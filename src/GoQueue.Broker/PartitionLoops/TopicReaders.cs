@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delayed;
-using GoQueue.Broker.Positions;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;

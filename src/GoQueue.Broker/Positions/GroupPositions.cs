@@ -1,3 +1,4 @@
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;

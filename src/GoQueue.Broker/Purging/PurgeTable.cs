@@ -1,9 +1,8 @@
 using System.Buffers;
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Leasing;
-using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Positions;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;

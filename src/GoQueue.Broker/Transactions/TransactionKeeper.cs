@@ -1,4 +1,4 @@
-using GoQueue.Broker.Groups;
+using GoQueue.Broker.Registration;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;

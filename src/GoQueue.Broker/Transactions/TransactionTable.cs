@@ -3,7 +3,6 @@ using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;

@@ -1,8 +1,8 @@
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Positions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;

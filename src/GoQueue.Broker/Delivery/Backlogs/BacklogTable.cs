@@ -1,16 +1,14 @@
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Positions;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
-using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Backlogs;

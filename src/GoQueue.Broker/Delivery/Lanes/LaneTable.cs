@@ -1,10 +1,10 @@
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
-using GoQueue.Broker.Positions;
 using GoQueue.Core;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Partitions;

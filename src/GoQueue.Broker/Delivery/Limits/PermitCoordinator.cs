@@ -2,6 +2,7 @@ using GoQueue.Broker.Controller;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Maintenance;
+using GoQueue.Broker.Registration;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;

@@ -1,8 +1,8 @@
 using System.Buffers;
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Broker.Operations;
-using GoQueue.Broker.Positions;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;

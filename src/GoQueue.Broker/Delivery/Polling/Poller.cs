@@ -4,7 +4,6 @@ using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
-using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 

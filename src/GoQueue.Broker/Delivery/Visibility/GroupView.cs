@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Policies;
-using GoQueue.Broker.Positions;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Registration;
 using GoQueue.Broker.Tests.Controller;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;

@@ -1,9 +1,8 @@
 using System.Buffers;
-using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 
-namespace GoQueue.Broker.Positions.Operations;
+namespace GoQueue.Broker.Operations;
 
 /// <summary>
 /// Encodes the operations whose only argument is a group: describe its position, delete its offset, and return its leases.

@@ -5,7 +5,7 @@ using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Threading;
 
-namespace GoQueue.Broker.Positions;
+namespace GoQueue.Broker.Cursors;
 
 /// <summary>Batches this node's concurrent offset changes into one metadata command, so that they share one fsync.</summary>
 internal sealed class OffsetLog(IMetadataLog metadata, TaskObserver tasks)

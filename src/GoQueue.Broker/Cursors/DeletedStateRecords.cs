@@ -3,7 +3,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Threading;
 
-namespace GoQueue.Broker.Positions;
+namespace GoQueue.Broker.Cursors;
 
 /// <summary>
 /// Moves stored offsets to a new log start if no message lies between. A fetch could decide this too, but only while the partition

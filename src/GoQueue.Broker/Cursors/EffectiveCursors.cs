@@ -3,7 +3,7 @@ using GoQueue.Metadata.Offsets;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 
-namespace GoQueue.Broker.Positions;
+namespace GoQueue.Broker.Cursors;
 
 internal static class EffectiveCursors
 {

@@ -3,7 +3,7 @@ using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 
-namespace GoQueue.Broker.Groups;
+namespace GoQueue.Broker.Registration;
 
 /// <summary>
 /// Selects a group's coordinator by rendezvous hashing over the live brokers. When a broker leaves, only its groups move, and no election

@@ -1,4 +1,4 @@
-namespace GoQueue.Broker.Monitoring;
+namespace GoQueue.Broker.Operations;
 
 /// <summary>A lock-free histogram with four buckets per doubling, from a microsecond to about a minute.</summary>
 internal sealed class LatencyHistogram

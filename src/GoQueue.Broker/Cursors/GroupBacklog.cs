@@ -2,7 +2,7 @@ using GoQueue.Core;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 
-namespace GoQueue.Broker.Positions;
+namespace GoQueue.Broker.Cursors;
 
 /// <summary>
 /// The one definition of a group's backlog in a partition: the retained messages that the group has not settled. Retention and purges use
