@@ -1,23 +1,16 @@
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
-using GoQueue.Core.Tiering;
 
 namespace GoQueue.Broker.Backups;
 
 /// <summary>
-/// Decides every eviction of a segment and every automatic deletion from an object store (ADR 0076). Pure: the callers gather the evidence
+/// Decides every automatic deletion of a backup or of one of its objects (ADR 0076). Pure: the callers gather the evidence
 /// immediately before they ask, and delete nothing if they cannot get it.
 /// </summary>
 internal static class DeletionPolicy
 {
     /// <summary>This many backups are kept without thinning, so that a backup on request is not replaced by the next one.</summary>
     private const int RecentBackups = 60;
-
-    /// <summary>Returns the offset below which a replica may delete its segments.</summary>
-    /// <param name="wanted">The end of the segments that exceed the local retention.</param>
-    /// <param name="saved">The tiered end in a committed snapshot of this replica.</param>
-    /// <param name="verified">The end of the ranges that this node has just downloaded and found intact.</param>
-    public static Offset EvictableEnd(Offset wanted, Offset saved, Offset verified) => Offset.Min(wanted, Offset.Min(saved, verified));
 
     /// <summary>Returns the backups that retention no longer keeps.</summary>
     /// <param name="cuts">All listed backups, oldest first. The last one is the backup that this cluster has just written.</param>
@@ -60,12 +53,6 @@ internal static class DeletionPolicy
                 ? string.CompareOrdinal(key, BackupPart.PrefixOf(own, firstUnfinished)) < 0
                 : ownsEarlier && generation.Number < own.Number
         );
-
-    /// <summary>Returns whether a range that this cluster no longer reads may be deleted.</summary>
-    /// <param name="generation">This cluster's generation, which it has just confirmed.</param>
-    public static bool MayDeleteRange(TopicPartition partition, RangeName range, int generation, BackupNeeds needs) =>
-        (range.Generation == generation || (range.Generation < generation && !needs.KeepsEarlierGenerations))
-        && !needs.Overlaps(partition, new OffsetRange(range.First, range.End));
 
     /// <summary>
     /// Ages count from the newest backup, and a long gap counts only in part, so that an outage or a clock jump expires little.

@@ -1,5 +1,4 @@
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;

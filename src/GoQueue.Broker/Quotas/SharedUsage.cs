@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
-using GoQueue.Broker.Redriving;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Jobs;
@@ -32,7 +33,7 @@ public sealed class SharedUsage(TimeProvider time, MemoryBudget? memory = null)
             JobImage.MaxCount,
             "cancel paused redrives",
             static image => image.Jobs.Values.Count(static job => job.IsActive),
-            static image => image.Jobs.Values.Where(static job => job.IsActive).Select(static job => (Redrive.Of(job)?.Topic ?? "", 1L))
+            static image => image.Jobs.Values.Where(static job => job.IsActive).Select(static job => (TopicOf(job), 1L))
         ),
     ];
 
@@ -96,6 +97,19 @@ public sealed class SharedUsage(TimeProvider time, MemoryBudget? memory = null)
             }
 
             bool IsNearShare(string tenant, long own) => 100 * own >= WarningPercent * resource.ShareOf(tenant, total - own);
+        }
+    }
+
+    /// <summary>Returns the dead-letter topic of a redrive, or an empty name for an unreadable document.</summary>
+    private static string TopicOf(JobImage redrive)
+    {
+        try
+        {
+            return (JsonNode.Parse(redrive.Document) as JsonObject)?["Topic"]?.ToString() ?? string.Empty;
+        }
+        catch (JsonException)
+        {
+            return string.Empty;
         }
     }
 

@@ -1,4 +1,3 @@
-using GoQueue.Broker.Backups;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Tiering;
@@ -178,7 +177,7 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
         );
         Offset allowed = options.Replica.Has(DeliberateBugs.EvictBeforeCommit)
             ? end
-            : DeletionPolicy.EvictableEnd(end, SavedEnd, CheckedEnd);
+            : RangeDeletionPolicy.EvictableEnd(end, SavedEnd, CheckedEnd);
         if (log.HasSegmentsBelow(allowed))
         {
             log.DeleteBelow(allowed);

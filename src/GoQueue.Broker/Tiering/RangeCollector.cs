@@ -1,4 +1,3 @@
-using GoQueue.Broker.Backups;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Tiering;
@@ -174,7 +173,7 @@ internal sealed class RangeCollector(
     /// </summary>
     private async ValueTask<Result<bool>> IsUnusedAsync(Round round, RangeName name)
     {
-        if (!DeletionPolicy.MayDeleteRange(round.Partition, name, round.Generation, round.Needs))
+        if (!RangeDeletionPolicy.MayDeleteRange(round.Partition, name, round.Generation, round.Needs))
         {
             return false;
         }
@@ -264,7 +263,7 @@ internal sealed class RangeCollector(
             // No backup needs any partition of the topic.
             IEnumerable<string> unused = keys.Where(key =>
                 RangeName.FromKey(key) is { } name
-                && DeletionPolicy.MayDeleteRange(new TopicPartition(topic, default), name, ownership.Generation, needs)
+                && RangeDeletionPolicy.MayDeleteRange(new TopicPartition(topic, default), name, ownership.Generation, needs)
             );
             if (await storage.Ranges.DeleteAsync(unused, cancellationToken) is { } failed)
             {

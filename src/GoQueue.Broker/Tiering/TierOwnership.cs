@@ -1,4 +1,3 @@
-using GoQueue.Broker.Backups;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Tiering;

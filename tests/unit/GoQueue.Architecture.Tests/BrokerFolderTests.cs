@@ -22,6 +22,47 @@ public sealed class BrokerFolderTests
         );
     }
 
+    [Fact]
+    public void A_folder_uses_only_its_own_layer_and_the_lower_ones()
+    {
+        IEnumerable<string> upward =
+            from used in Folders().Append("BrokerNode.cs").Append("BrokerApi.cs")
+            let reference = new Regex(PatternOf(used))
+            from file in Repository.CSharp(Project)
+            let user = file.Split('/')[2]
+            where LayerOf(user) != "top" && LayerOf(used) != "base" && LayerOf(used) != LayerOf(user)
+            where reference.IsMatch(Repository.Read(file))
+            select $"{user} uses {used}";
+
+        // The root files collect the options and metrics of all features.
+        Assert.Equal(
+            [
+                "BrokerEnvironment.cs uses Backups",
+                "BrokerMetrics.cs uses Delivery",
+                "BrokerMetrics.cs uses Monitoring",
+                "BrokerOptions.cs uses Groups",
+            ],
+            upward.Order(StringComparer.Ordinal)
+        );
+
+        // A folder can also be named relative to the project's namespace.
+        static string PatternOf(string used) =>
+            used.EndsWith(".cs", StringComparison.Ordinal)
+                ? $@"(?m)^[^/\n]*\b{used[..^3]}\b"
+                : $@"GoQueue\.Broker\.{used}[;.]|(?<![\w.]){used}\.(\w+\.)?({string.Join('|', Repository.CSharp($"{Project}/{used}").Select(Path.GetFileNameWithoutExtension))})\b";
+    }
+
+    [Fact]
+    public void The_readme_lists_exactly_the_existing_folders()
+    {
+        MatchCollection listed = Regex.Matches(Repository.Read($"{Project}/README.md"), @"(?m)^(?:- |## .*\()`(\w+)/`");
+
+        Assert.Equal(
+            Folders().Order(StringComparer.Ordinal),
+            listed.Select(static one => one.Groups[1].Value).Order(StringComparer.Ordinal)
+        );
+    }
+
     [Theory]
     [InlineData("Settling")]
     [InlineData("Actions")]
@@ -32,6 +73,23 @@ public sealed class BrokerFolderTests
 
         Check.None(files.Where(static file => Regex.IsMatch(Repository.Read(file), @"\.Gate\b|Task\.Delay")));
     }
+
+    private static IEnumerable<string> Folders() =>
+        Repository
+            .CSharp(Project)
+            .Select(static file => file.Split('/'))
+            .Where(static path => path.Length > 3)
+            .Select(static path => path[2])
+            .Distinct();
+
+    private static string LayerOf(string folder) =>
+        folder switch
+        {
+            "Composition" or "Monitoring" or "Planning" or "BrokerNode.cs" or "BrokerApi.cs" => "top",
+            "Backups" => "backups",
+            "Delivery" or "Jobs" or "Groups" or "Positions" or "Purging" or "Redriving" => "groups",
+            _ => "base",
+        };
 
     private static bool Uses(string file, string folder) =>
         Repository.Read(file) is var text

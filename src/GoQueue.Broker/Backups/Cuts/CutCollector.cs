@@ -1,4 +1,5 @@
 using System.Globalization;
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Tiering;
 using GoQueue.Metadata;
@@ -61,7 +62,7 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
         {
             // The partition leaders delete the ranges of the tiering store, which they also read.
             await DeleteRangesAsync(RangeName.Root, (partition, range) =>
-                DeletionPolicy.MayDeleteRange(partition, range, range.Generation, needs)
+                RangeDeletionPolicy.MayDeleteRange(partition, range, range.Generation, needs)
             );
         }
 
@@ -178,7 +179,7 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
         {
             StoredCut stored = await StoredCut.OpenAsync(store, cut, cancellationToken);
             used.UnionWith(stored.Manifest.Parts.Select(stored.KeyOf));
-            needs = store.IsTieringStore ? needs : needs.With(cut, stored.Manifest);
+            needs = store.IsTieringStore ? needs : needs.With(cut.Key, stored.Manifest.TieredOffsets());
         }
 
         await store.DeleteAsync(

@@ -109,4 +109,10 @@ internal sealed record CutManifest(MetadataImage Image, PartitionCopy[] Partitio
             }
             : new Error(ErrorCode.InvalidArgument, "the manifest of the backup is malformed");
     }
+
+    /// <summary>Returns the offsets for which the backup relies on tiered ranges.</summary>
+    public IEnumerable<(TopicPartition Partition, OffsetRange Offsets)> TieredOffsets() =>
+        Partitions
+            .Where(static copy => copy.LastRange is not null)
+            .Select(static copy => (copy.Partition, new OffsetRange(copy.Head.LogStart, copy.LastRange!.End)));
 }

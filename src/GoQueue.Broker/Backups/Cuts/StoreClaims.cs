@@ -171,7 +171,7 @@ internal sealed class StoreClaims(
         BackupNeeds found = needs is var last && last.Cuts.IsSubsetOf(known.Cuts.Select(static cut => cut.Key)) ? last : BackupNeeds.None;
         foreach (CutName cut in known.Cuts.Where(cut => !found.Cuts.Contains(cut.Key)))
         {
-            found = found.With(cut, await store.ReadAsync(cut, cancellationToken));
+            found = found.With(cut.Key, (await store.ReadAsync(cut, cancellationToken)).TieredOffsets());
         }
 
         needs = found;

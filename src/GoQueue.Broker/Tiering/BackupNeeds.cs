@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
 
-namespace GoQueue.Broker.Backups;
+namespace GoQueue.Broker.Tiering;
 
 /// <summary>The offsets for which listed backups rely on tiered ranges. Immutable.</summary>
 internal sealed record BackupNeeds
@@ -18,21 +17,20 @@ internal sealed record BackupNeeds
     private ImmutableSortedDictionary<TopicPartition, OffsetRange[]> Offsets { get; init; } =
         ImmutableSortedDictionary<TopicPartition, OffsetRange[]>.Empty;
 
-    public BackupNeeds With(CutName cut, CutManifest manifest)
+    public BackupNeeds With(string cut, IEnumerable<(TopicPartition Partition, OffsetRange Offsets)> ranges)
     {
         ImmutableSortedDictionary<TopicPartition, OffsetRange[]>.Builder offsets = Offsets.ToBuilder();
-        foreach (PartitionCopy copy in manifest.Partitions.Where(static copy => copy.LastRange is not null))
+        foreach ((TopicPartition partition, OffsetRange added) in ranges)
         {
-            OffsetRange added = new(copy.Head.LogStart, copy.LastRange!.End);
-            OffsetRange[] known = offsets.GetValueOrDefault(copy.Partition) ?? [];
+            OffsetRange[] known = offsets.GetValueOrDefault(partition) ?? [];
             OffsetRange[] joined = [added, .. known.Where(one => one.First <= added.End && added.First <= one.End)];
             OffsetRange union = new(joined.Min(static one => one.First), joined.Max(static one => one.End));
-            offsets[copy.Partition] = [.. known.Except(joined), union];
+            offsets[partition] = [.. known.Except(joined), union];
         }
 
         return this with
         {
-            Cuts = Cuts.Add(cut.Key),
+            Cuts = Cuts.Add(cut),
             Offsets = offsets.ToImmutable(),
         };
     }
