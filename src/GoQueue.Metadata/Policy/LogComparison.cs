@@ -23,8 +23,15 @@ public static class LogComparison
         partition.Unverified.Contains(node) || (partition.Replicas.Contains(node) && !partition.Eligible.Contains(node));
 
     /// <summary>Returns the election, or null if the partition must wait for another replica.</summary>
-    /// <param name="logs">The logs that replicas reported in their current broker epochs. A replica that is not eligible is only a witness.</param>
     public static PartitionChange? Elect(
+        TopicImage topic,
+        PartitionImage partition,
+        IReadOnlyDictionary<NodeId, ReplicaLog> logs,
+        ComparisonWait wait
+    ) => Compare(topic, partition, logs, wait).Election;
+
+    /// <param name="logs">The logs that replicas reported in their current broker epochs. A replica that is not eligible is only a witness.</param>
+    public static (ComparisonOutcome Outcome, PartitionChange? Election) Compare(
         TopicImage topic,
         PartitionImage partition,
         IReadOnlyDictionary<NodeId, ReplicaLog> logs,
@@ -54,16 +61,21 @@ public static class LogComparison
         );
         NodeList candidates = intact.Count > 0 ? intact : reported.Where(node => !logs[node].End.IsNone);
         bool mayBeUnclean = wait.IsOver && topic.Settings.UncleanLeaderElection;
-        if (candidates.Count == 0 || (intact.Count == 0 && !isComplete && !mayBeUnclean) || (!isComplete && wait.NeedsAllReplicas))
+        if (candidates.Count == 0 || (intact.Count == 0 && !isComplete && !mayBeUnclean))
         {
-            return null;
+            return (ComparisonOutcome.AwaitsIntactLog, null);
+        }
+
+        if (!isComplete && wait.NeedsAllReplicas)
+        {
+            return (ComparisonOutcome.AwaitsAllEligible, null);
         }
 
         // A sole eligible replica can only be compared with the replicas that are out of sync.
         bool haveAllReported = partition.Replicas.All(logs.ContainsKey);
         if (isSole && !wait.IsOver && !haveAllReported)
         {
-            return null;
+            return (ComparisonOutcome.AwaitsWitnesses, null);
         }
 
         // An out-of-sync replica loses less than eligible ones that have all proved to be corrupt or older copies.
@@ -86,9 +98,12 @@ public static class LogComparison
             || (intact.Count > 0 && reported.Count > 1 && (isLatest || intact.All(node => node == winner || best.Covers(logs[node]))));
         if (!isConclusive && !isComplete && !wait.IsOver)
         {
-            return null;
+            return (ComparisonOutcome.AwaitsSecondLog, null);
         }
 
+        Invariant.Check(isUnclean != eligible.Contains(winner), "exactly the winner of an unclean election is not eligible");
+        Invariant.Check(intact.Count == 0 || best.DamagedAt.IsNone, "a corrupt log never wins against an intact one");
+        Invariant.Check(isSole || reported.Count > 1 || (wait.IsOver && !isConclusive), "one of several eligible logs proves nothing");
         PartitionChange election = new()
         {
             Partition = new TopicPartition(topic.Id, partition.Index),
@@ -100,13 +115,16 @@ public static class LogComparison
             SkipsEpochs = wait.IsMetadataUnconfirmed || reported.With(winner).Any(node => logs[node].LatestEpoch >= partition.LeaderEpoch),
         };
         return isUnclean
-            ? election with
-            {
-                Election = ElectionKind.Unclean,
-                Distrusted = NodeList.Empty,
-                Verification = Verification.None,
-            }
-            : election;
+            ? (
+                ComparisonOutcome.Unclean,
+                election with
+                {
+                    Election = ElectionKind.Unclean,
+                    Distrusted = NodeList.Empty,
+                    Verification = Verification.None,
+                }
+            )
+            : (isConclusive ? ComparisonOutcome.Verified : ComparisonOutcome.Unverified, election);
     }
 
     /// <summary>Compares a candidate with a log that is not a candidate itself.</summary>
