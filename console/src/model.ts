@@ -48,7 +48,7 @@ export type Message = Refine<
 export type Browsed = Refine<Json<'BrowseAnswer'>, { messages: Message[] }>;
 export type MessageInGroup = Refine<
   Json<'MessageStateAnswer'>['groups'][number],
-  { state: 'waiting' | 'in-work' | 'retrying' | 'done' | 'skipped' | 'unknown' }
+  { state: 'waiting' | 'in-work' | 'retrying' | 'delayed' | 'done' | 'skipped' | 'unknown' }
 >;
 export type MessageState = Refine<
   Json<'MessageStateAnswer'>,

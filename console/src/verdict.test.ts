@@ -20,6 +20,7 @@ test('one sentence for each end', () => {
     [state({ state: 'expired', expiredAt: at }), undefined, 'Expired unread at 2026-01-31 12:00:00.'],
     [state({}), undefined, 'Readable. No group has consumed this partition yet.'],
     [state({ groups: [group({ state: 'in-work', consumer: 'c7', attempt: 3, leaseMsLeft: 12_000 })] }), undefined, 'Leased to c7 of billing, 12 s left, attempt 3.'],
+    [state({ groups: [group({ state: 'delayed', attempt: 0, retryAt: at })] }), undefined, 'Snoozed by billing until 2026-01-31 12:00:00.'],
     [state({ groups: [group({ state: 'done' })] }), trace(event('acked')), 'Acknowledged by billing at 2026-01-31 12:00:00.'],
     [state({ groups: [group({ state: 'done' })] }), undefined, 'billing has passed it. Without a trace, the broker does not know whether it was processed.'],
     [

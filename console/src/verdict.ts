@@ -58,6 +58,8 @@ function readable(groups: MessageInGroup[], trace: Trace | undefined): string {
   const retrying = groups.find((group) => group.state === 'retrying');
   if (retrying)
     return `Failed ${several(retrying.attempt ?? 1, 'time')} for ${retrying.group}; redelivery ${retrying.retryAt && retrying.retryAt > Date.now() ? `at ${time(retrying.retryAt)}` : 'on the next poll'}.`;
+  const delayed = groups.find((group) => group.state === 'delayed');
+  if (delayed) return `Snoozed by ${delayed.group} until ${time(delayed.retryAt ?? 0)}.`;
   const waiting = groups.filter((group) => group.state === 'waiting');
   if (waiting.length > 0)
     return `Waiting for delivery to ${names(waiting)}${waiting.every((group) => group.paused) ? `, which ${waiting.length === 1 ? 'is' : 'are'} paused` : ''}.`;

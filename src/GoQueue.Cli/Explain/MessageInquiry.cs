@@ -176,6 +176,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
                 "throttled",
                 $"it waits for {GroupSettingsResult.DescribeLimit(limit, group.Settings)}; {facts}"
             ),
+            _ when one.IsSnoozed => new Finding("delayed", $"a consumer snoozed it until {Text(one.RetryAt ?? default)}; {facts}"),
             ConsumerGroupMessageState.Retrying => new Finding(
                 "waiting",
                 $"it failed {one.Attempt} {(one.Attempt == 1 ? "time" : "times")} and can be redelivered from {Text(one.RetryAt ?? default)}; {facts}"
@@ -216,7 +217,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
                 $"{position}; the group passed it again after an offset reset, and the broker does not know with which outcome"
             ),
             "redriven" => new Finding("settled", $"it was redriven; {position}"),
-            "dead-lettered" => new Finding("dead-lettered", $"the dead-letter topic no longer has the copy; {position}"),
+            "dead-lettered" => new Finding("dead-lettered", $"the dead-letter topic does not have the copy; {position}"),
             "discarded" => new Finding("discarded", $"the group dropped it without a dead letter; {position}"),
             _ => new Finding(
                 "settled",

@@ -52,6 +52,9 @@ public sealed record ConsumerGroupMessage(
     /// <summary>The user or client address that requested the reset, or null if unknown.</summary>
     public string? SkippedBy { get; init; }
 
+    /// <summary>Whether a consumer has postponed a retrying message without a failure. As a job, it is delayed.</summary>
+    public bool IsSnoozed { get; init; }
+
     /// <summary>Whether the message is not in flight and does not match the group's current filter.</summary>
     public bool IsFiltered { get; init; }
 

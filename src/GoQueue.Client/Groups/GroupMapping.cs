@@ -60,6 +60,7 @@ internal static class GroupMapping
             SkippedBy = message.SkippedBy.Length > 0 ? message.SkippedBy : null,
             Outcome = message.HasOutcome ? message.Outcome : null,
             IsFiltered = message.Filtered,
+            IsSnoozed = message.Snoozed,
             IsBeforeFilterChange = message.FilterChanged,
             ThrottledBy = message.HasThrottledBy ? message.ThrottledBy : null,
         };

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Visibility;
@@ -42,6 +43,13 @@ internal static class GroupInspection
         GroupMessages messages = cursor is null ? new GroupMessages(Offset.None, query.UpTo, [], [], []) : Of(cursor, query);
 
         messages = messages with { InWork = delivery?.InFlightWithin(query.From, messages.Known) ?? Nothing };
+        if (query.UpTo == query.From.Next && cursor is not null && services.Image.Level >= FormatLevel.Four)
+        {
+            JobSnapshot jobs = delivery?.Jobs.Snapshot(cursor, hasParked: false, [])
+                ?? new(partition.Partition, cursor, partition.LogStart);
+            messages = messages with { State = jobs.Describe(query.From).State };
+        }
+
         GroupSettings settings = services.SettingsOf(query.Group);
         string? filter = FilterScope.FilterOf(services.Image, query.Group, partition.Partition.Topic);
         if (

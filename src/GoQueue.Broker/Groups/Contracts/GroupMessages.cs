@@ -25,6 +25,9 @@ public sealed record GroupMessages(
     /// <summary>For a query of one message, the limit that holds it back.</summary>
     public DeliveryLimit Limit { get; init; }
 
+    /// <summary>For a query of one message, its state as a job. Unknown from a leader below format level 4.</summary>
+    public JobState State { get; init; }
+
     public bool IsDone(Offset message) => message < Start || Settled.Any(range => message >= range.First && message < range.End);
 }
 

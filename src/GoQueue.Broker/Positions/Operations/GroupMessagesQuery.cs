@@ -58,15 +58,21 @@ internal sealed record GroupMessagesQuery(GroupId Group, Offset From, Offset UpT
             to.WriteInt64(one.RetryAt.Value);
         }
 
-        if (messages.IsFiltered || messages.IsBeforeFilterChange || messages.Limit != DeliveryLimit.None) // possible only at format level 2
+        bool hasState = messages.State != JobState.Unknown; // possible only at format level 4
+        if (hasState || messages.IsFiltered || messages.IsBeforeFilterChange || messages.Limit != DeliveryLimit.None) // possible only at format level 2
         {
             to.WriteBoolean(messages.IsFiltered);
             to.WriteByte((byte)messages.Limit);
         }
 
-        if (messages.IsBeforeFilterChange) // possible only at format level 3
+        if (hasState || messages.IsBeforeFilterChange) // possible only at format level 3
         {
-            to.WriteBoolean(true);
+            to.WriteBoolean(messages.IsBeforeFilterChange);
+        }
+
+        if (hasState)
+        {
+            to.WriteByte((byte)messages.State);
         }
 
         return OperationReply.Of(to.WrittenMemory);
@@ -113,6 +119,7 @@ internal sealed record GroupMessagesQuery(GroupId Group, Offset From, Offset UpT
             IsFiltered = isFiltered,
             Limit = limit,
             IsBeforeFilterChange = !from.IsAtEnd && from.ReadBoolean(),
+            State = from.IsAtEnd ? JobState.Unknown : (JobState)from.ReadByte(),
         };
         return from.IsAtEnd ? messages : null;
     }

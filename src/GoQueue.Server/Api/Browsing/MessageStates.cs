@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tracing;
 using GoQueue.Core;
@@ -11,13 +12,90 @@ using GoQueue.Server.Runtime;
 
 namespace GoQueue.Server.Api.Browsing;
 
-/// <summary>Finds what a group's cursor does not say about a message, for REST and gRPC alike.</summary>
+/// <summary>Describes the state of a message, for REST and gRPC alike.</summary>
 internal sealed class MessageStates(RestContext rest, BrokerPorts broker)
 {
-    /// <summary>The outcome of a message that an offset reset has skipped.</summary>
-    public const string Skipped = "skipped";
-
+    private const string Done = "done";
     private const string Unknown = "unknown";
+
+    /// <summary>Names the state that the leader has found for a message, as it does for the jobs API.</summary>
+    public static MessageInGroup InGroup(string group, GroupMessages messages, Offset offset)
+    {
+        MessageInGroup state = new()
+        {
+            Group = group,
+            State = "waiting",
+            Filtered = messages.IsFiltered ? true : null,
+            FilterChanged = messages.IsBeforeFilterChange ? true : null,
+            ThrottledBy = messages.Limit.ToName(),
+        };
+        return messages switch
+        {
+            { State: JobState.Dead } => state with { State = Done, Outcome = "dead-lettered" },
+            { State: JobState.Cancelled or JobState.Failed } => state with { State = Done, Outcome = "discarded" },
+            _ when messages.IsDone(offset) => state with { State = Done },
+            { InWork: [var lease, ..] } => state with
+            {
+                State = "in-work",
+                Consumer = lease.Consumer,
+                Attempt = lease.Attempt,
+                LeaseMsLeft = lease.MillisLeft < 0 ? null : lease.MillisLeft,
+            },
+            { State: JobState.Running } => state with
+            {
+                State = "in-work",
+                Consumer = "an open transaction",
+                Attempt = messages.ToRetry.Sum(static failed => failed.Failures) + 1,
+            },
+            { ToRetry: [var failed, ..] } => state with
+            {
+                State = messages.State == JobState.Delayed ? "delayed" : "retrying",
+                Attempt = failed.Failures,
+                RetryAt = failed.RetryAt.Value,
+            },
+            _ => state,
+        };
+    }
+
+    /// <summary>Adds what the log and the traces say to the results of <see cref="InGroup"/>.</summary>
+    /// <param name="log">Can be null if the message is queued in no group.</param>
+    public async Task<IEnumerable<MessageInGroup>> CompleteAsync(
+        MessageInGroup[] found,
+        TopicPartition partition,
+        Offset offset,
+        MessageStateAnswer? log,
+        CancellationToken cancellationToken
+    )
+    {
+        IEnumerable<MessageInGroup> groups = found.Select(state =>
+            state.IsQueued && IsUndeliverable(log!, state.Group)
+                ? state with
+                {
+                    State = "skipped",
+                    RetryAt = null,
+                    ThrottledBy = null,
+                }
+                : state
+        );
+        if (!Array.Exists(found, static state => state.State == Done))
+        {
+            return groups;
+        }
+
+        IReadOnlyList<SkippingReset> skips = await broker.Api.Traces.FindSkipsAsync(partition, offset, cancellationToken);
+        Func<string, string> outcomeIn = await FindOutcomesAsync(partition, offset, cancellationToken);
+        return groups.Select(state =>
+            state.State != Done ? state
+            : skips.FirstOrDefault(skip => skip.Group == state.Group) is { } reset
+                ? state with
+                {
+                    Outcome = "skipped",
+                    SkippedAt = reset.Time.Value,
+                    SkippedBy = reset.By,
+                }
+            : state with { Outcome = state.Outcome ?? outcomeIn(state.Group) }
+        );
+    }
 
     /// <summary>Returns the state of a message in the log, without the groups.</summary>
     public async ValueTask<Result<MessageStateAnswer>> LogStateAsync(
@@ -84,7 +162,7 @@ internal sealed class MessageStates(RestContext rest, BrokerPorts broker)
     }
 
     /// <summary>Returns whether a group that has not settled a message will never receive it.</summary>
-    public bool IsUndeliverable(MessageStateAnswer log, string group)
+    private bool IsUndeliverable(MessageStateAnswer log, string group)
     {
         GroupImage? image = broker.Image.TryGetGroup(group, out GroupImage? found) ? found : null;
         return log.State is "removed" or "missing"
@@ -94,10 +172,10 @@ internal sealed class MessageStates(RestContext rest, BrokerPorts broker)
     }
 
     /// <summary>
-    /// Returns a function that gives the outcome of a settled message in a group. The cursor stores no outcome, so it is known only from
-    /// the message's trace.
+    /// Returns a function that gives the outcome of a settled message in a group. Only the trace tells an acknowledged message from a
+    /// skipped one.
     /// </summary>
-    public async ValueTask<Func<string, string>> FindOutcomesAsync(
+    private async ValueTask<Func<string, string>> FindOutcomesAsync(
         TopicPartition partition,
         Offset offset,
         CancellationToken cancellationToken

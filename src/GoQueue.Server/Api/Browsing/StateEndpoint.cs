@@ -2,7 +2,6 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Text.Json;
 using GoQueue.Broker.Groups;
-using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
@@ -19,7 +18,6 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker, Messag
 {
     private const int MaxGroups = 200;
     private const int MaxConcurrency = 16;
-    private const string Done = "done";
 
     public async Task HandleAsync(HttpContext context)
     {
@@ -82,7 +80,10 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker, Messag
                 )
                     ? messages.Start.IsNone
                         ? null
-                        : StateOf(shown[i], messages, offset)
+                        : MessageStates.InGroup(shown[i].Group, messages, offset) with
+                        {
+                            Paused = shown[i].State == GroupState.Paused,
+                        }
                     : reason.Code == ErrorCode.UnknownGroup
                         ? null
                         : new MessageInGroup
@@ -92,61 +93,14 @@ internal sealed class StateEndpoint(RestContext rest, BrokerPorts broker, Messag
                             Detail = context.ToExternal(reason).Detail,
                         }
         );
-        IEnumerable<MessageInGroup> groups = found
-            .OfType<MessageInGroup>()
-            .Select(state => states.IsUndeliverable(log, state.Group) ? WithoutDelivery(state) : state);
-        if (found.Any(static state => state?.State == Done))
-        {
-            IReadOnlyList<SkippingReset> skips = await broker.Api.Traces.FindSkipsAsync(partition, offset, context.RequestAborted);
-            Func<string, string> outcomeIn = await states.FindOutcomesAsync(partition, offset, context.RequestAborted);
-            groups = groups.Select(state => state.State == Done ? WithSkip(state with { Outcome = outcomeIn(state.Group) }, skips) : state);
-        }
-
+        IEnumerable<MessageInGroup> groups = await states.CompleteAsync(
+            [.. found.OfType<MessageInGroup>()],
+            partition,
+            offset,
+            log,
+            context.RequestAborted
+        );
         return [.. groups.Select(state => state with { Group = context.ToExternal(state.Group) })];
-    }
-
-    /// <summary>Returns a group's state of a message that no poll can receive any more.</summary>
-    private static MessageInGroup WithoutDelivery(MessageInGroup state) =>
-        state.State is "waiting" or "retrying" ? state with { State = "skipped", RetryAt = null, ThrottledBy = null } : state;
-
-    private static MessageInGroup WithSkip(MessageInGroup state, IReadOnlyList<SkippingReset> skips) =>
-        skips.FirstOrDefault(skip => skip.Group == state.Group) is { } reset
-            ? state with
-            {
-                Outcome = MessageStates.Skipped,
-                SkippedAt = reset.Time.Value,
-                SkippedBy = reset.By,
-            }
-            : state;
-
-    private static MessageInGroup StateOf(GroupSummary group, GroupMessages messages, Offset offset)
-    {
-        MessageInGroup state = new()
-        {
-            Group = group.Group,
-            State = "waiting",
-            Paused = group.State == GroupState.Paused,
-            Filtered = messages.IsFiltered ? true : null,
-            FilterChanged = messages.IsBeforeFilterChange ? true : null,
-            ThrottledBy = messages.Limit.ToName(),
-        };
-        return messages.IsDone(offset) ? state with { State = Done }
-            : messages.InWork is [var lease, ..]
-                ? state with
-                {
-                    State = "in-work",
-                    Consumer = lease.Consumer,
-                    Attempt = lease.Attempt,
-                    LeaseMsLeft = lease.MillisLeft < 0 ? null : lease.MillisLeft,
-                }
-            : messages.ToRetry is [var failed, ..]
-                ? state with
-                {
-                    State = "retrying",
-                    Attempt = failed.Failures,
-                    RetryAt = failed.RetryAt.Value,
-                }
-            : state;
     }
 }
 
@@ -181,7 +135,8 @@ internal sealed record MessageInGroup
     public required string Group { get; init; }
 
     [Description(
-        "waiting, in-work (leased to consumer), retrying (failed; redelivered from retryAt), done (the group has passed the "
+        "waiting, in-work (leased to consumer), retrying (failed; redelivered from retryAt), delayed (snoozed until retryAt), "
+            + "done (the group has passed the "
             + "message; see outcome), skipped (not settled, but expired, removed, aborted or redriven to another group), or unknown."
     )]
     public required string State { get; init; }
@@ -227,4 +182,6 @@ internal sealed record MessageInGroup
 
     [Description("The reason why the state is unknown.")]
     public string? Detail { get; init; }
+
+    internal bool IsQueued => State is "waiting" or "retrying" or "delayed";
 }

@@ -3,6 +3,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Api.Browsing;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Routing;
 using GoQueue.Server.Runtime;
@@ -284,51 +285,52 @@ internal sealed class GroupMapping(IMetadataView metadata)
         return wire;
     }
 
-    /// <param name="messages">The group's state for a range that contains only this offset.</param>
-    public static V1.GroupsDescribeMessageResponse ToWire(GroupMessages messages, Offset offset)
+    public static V1.GroupsDescribeMessageResponse ToWire(MessageInGroup message)
     {
-        V1.GroupsDescribeMessageResponse wire = StateOf(messages, offset);
-        wire.Filtered = messages.IsFiltered;
-        wire.FilterChanged = messages.IsBeforeFilterChange;
-        if (messages.Limit.ToName() is { } limit)
+        V1.GroupsDescribeMessageResponse wire = new()
+        {
+            State = message.State switch
+            {
+                "waiting" => V1.GroupMessageState.Waiting,
+                "in-work" => V1.GroupMessageState.InWork,
+                "retrying" or "delayed" => V1.GroupMessageState.Retrying, // older clients would read a new value as "not read"
+                "done" => V1.GroupMessageState.Done,
+                "skipped" => V1.GroupMessageState.Skipped,
+                _ => V1.GroupMessageState.Unspecified,
+            },
+            Snoozed = message.State == "delayed",
+            Consumer = message.Consumer ?? string.Empty,
+            Attempt = message.Attempt ?? 0,
+            SkippedBy = message.SkippedBy ?? string.Empty,
+            Filtered = message.Filtered is true,
+            FilterChanged = message.FilterChanged is true,
+        };
+        if (message.LeaseMsLeft is { } left)
+        {
+            wire.LeaseMsLeft = left;
+        }
+
+        if (message.RetryAt is { } due)
+        {
+            wire.RetryAtMs = due;
+        }
+
+        if (message.SkippedAt is { } skipped)
+        {
+            wire.SkippedAtMs = skipped;
+        }
+
+        if (message.ThrottledBy is { } limit)
         {
             wire.ThrottledBy = limit;
         }
 
+        if (message.Outcome is { } outcome)
+        {
+            wire.Outcome = outcome;
+        }
+
         return wire;
-    }
-
-    private static V1.GroupsDescribeMessageResponse StateOf(GroupMessages messages, Offset offset)
-    {
-        if (messages.Start.IsNone || messages.IsDone(offset))
-        {
-            return new() { State = messages.Start.IsNone ? V1.GroupMessageState.Unspecified : V1.GroupMessageState.Done };
-        }
-
-        if (messages.InWork is [var lease, ..])
-        {
-            V1.GroupsDescribeMessageResponse inWork = new()
-            {
-                State = V1.GroupMessageState.InWork,
-                Consumer = lease.Consumer,
-                Attempt = lease.Attempt,
-            };
-            if (lease.MillisLeft >= 0)
-            {
-                inWork.LeaseMsLeft = lease.MillisLeft;
-            }
-
-            return inWork;
-        }
-
-        return messages.ToRetry is [var failed, ..]
-            ? new()
-            {
-                State = V1.GroupMessageState.Retrying,
-                Attempt = failed.Failures,
-                RetryAtMs = failed.RetryAt.Value,
-            }
-            : new() { State = V1.GroupMessageState.Waiting };
     }
 
     public static GroupType FromWire(V1.GroupType type) => type == V1.GroupType.Shared ? GroupType.Shared : GroupType.Exclusive;

@@ -156,38 +156,13 @@ internal sealed partial class GroupService(
 
         Offset offset = new(request.Offset);
         TopicPartition partition = mapping.Find(request.Topic, request.Partition).OrThrowRpc();
-        V1.GroupsDescribeMessageResponse response = GroupMapping.ToWire(
-            (await broker.Api.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, cancellationToken)).OrThrowRpc(),
-            offset
-        );
-        if (
-            response.State == V1.GroupMessageState.Done
-            && (await broker.Api.Traces.FindSkipsAsync(partition, offset, cancellationToken)).FirstOrDefault(skip =>
-                skip.Group == request.Group
-            )
-                is { } reset
-        )
-        {
-            (response.SkippedAtMs, response.SkippedBy) = (reset.Time.Value, reset.By ?? string.Empty);
-            response.Outcome = MessageStates.Skipped;
-        }
-        else if (response.State == V1.GroupMessageState.Done)
-        {
-            Func<string, string> outcomeIn = await states.FindOutcomesAsync(partition, offset, cancellationToken);
-            response.Outcome = outcomeIn(request.Group);
-        }
-        else if (response.State is V1.GroupMessageState.Waiting or V1.GroupMessageState.Retrying)
-        {
-            MessageStateAnswer log = (await states.LogStateAsync(partition, offset, cancellationToken)).OrThrowRpc();
-            if (states.IsUndeliverable(log, request.Group))
-            {
-                response.State = V1.GroupMessageState.Skipped;
-                response.ClearRetryAtMs();
-                response.ClearThrottledBy();
-            }
-        }
-
-        return response;
+        GroupMessages messages = (
+            await broker.Api.Groups.DescribeMessagesAsync(request.Group, partition, offset, offset.Next, cancellationToken)
+        ).OrThrowRpc();
+        MessageInGroup state = MessageStates.InGroup(request.Group, messages, offset);
+        state = messages.Start.IsNone ? state with { State = "unknown" } : state;
+        MessageStateAnswer? log = state.IsQueued ? (await states.LogStateAsync(partition, offset, cancellationToken)).OrThrowRpc() : null;
+        return GroupMapping.ToWire((await states.CompleteAsync([state], partition, offset, log, cancellationToken)).Single());
     }
 
     public async ValueTask<Result<V1.GroupsResetOffsetsResponse>> ResetOffsetsAsync(

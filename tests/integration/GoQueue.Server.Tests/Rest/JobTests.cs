@@ -18,6 +18,7 @@ public sealed class JobTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         JsonElement snoozed = await JobAsync();
         Assert.Equal("delayed 0 7 429", Fields(snoozed, "state", "attempts", "maxAttempts", "error"));
+        Assert.Equal("delayed 0", Fields(await StateAsync(), "state", "attempt"));
         await node.SendAsync("POST", "/v1/groups/mails/jobs/retry", """{"topic":"mails","messageIds":["first"]}""");
         receipt = await PollAsync("mails");
         Assert.False((await RenewAsync()).TryGetProperty("cancelledOffsets", out _));
@@ -27,6 +28,10 @@ public sealed class JobTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         Assert.Equal($"[{offset}]", (await RenewAsync()).GetProperty("cancelledOffsets").GetRawText());
         await node.SendAsync("POST", "/v1/groups/mails/nack", $$"""{"receipts":["{{receipt}}"]}""");
         Assert.Equal("cancelled", Fields(await JobAsync(), "state"));
+        Assert.Equal("done discarded", Fields(await StateAsync(), "state", "outcome"));
+
+        async Task<JsonElement> StateAsync() =>
+            (await node.SendAsync("GET", $"/v1/topics/mails/partitions/0/messages/{offset}/state")).Json.GetProperty("groups")[0];
 
         async Task<JsonElement> JobAsync() => (await node.SendAsync("GET", "/v1/groups/mails/topics/mails/job?messageId=first")).Json;
 
