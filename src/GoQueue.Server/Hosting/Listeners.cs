@@ -29,6 +29,7 @@ internal static class Listeners
             handles.ConnectionLimitMessage,
             () => shortages.Record(Shortage.Connections)
         );
+        ConnectionPacer pacer = new();
         ConnectionShares shares = kestrel.ApplicationServices.GetRequiredService<ConnectionShares>();
         shares.Limit = handles.Connections;
         ILogger log = kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("GoQueue.Tls");
@@ -109,6 +110,7 @@ internal static class Listeners
                 ConnectionDelegate? behind = null;
                 PrefaceWatch handshake = new(PrefaceWatch.Tls, options.Http, TimeProvider.System, (connection, _) => behind!(connection));
                 listen.Use(next => connection => handshake.WatchAsync(connection, next));
+                listen.Use(pacer.Connections);
                 listen.UseHttps(tls.ToOptions(ProtocolsOf(kind), options.Http.HeaderTimeout, log));
                 listen.Use(next =>
                     behind = connection =>
@@ -122,9 +124,11 @@ internal static class Listeners
             {
                 PrefaceWatch preface = new(PrefaceWatch.Http2, options.Http, TimeProvider.System, ConnectionRejection.RejectTlsAsync);
                 listen.Use(next => connection => preface.WatchAsync(connection, next));
+                listen.Use(pacer.Connections);
             }
             else if (kind == ListenerKind.Kafka)
             {
+                listen.Use(pacer.Connections);
                 listen.Run(kestrel.ApplicationServices.GetRequiredService<KafkaConnectionHandler>().ServeAsync);
             }
         }

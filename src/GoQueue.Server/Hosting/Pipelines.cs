@@ -48,6 +48,7 @@ internal static class Pipelines
         app.Use(static next => context => TlsRequirementMiddleware.PassAsync(context, next));
         app.Use(app.Services.GetRequiredService<BrowserGuard>().InvokeAsync);
         app.MapWhen(static context => context.Features.CameBy(ListenerKind.Grpc), static branch => branch.UseGoQueueGrpc());
+        app.Use(new ConnectionPacer().FirstRequests);
         app.MapWhen(static context => context.Features.CameBy(ListenerKind.Http), Http);
         if (app.Services.GetRequiredService<ServerOptions>().Listeners.SqsPort is not null)
         {

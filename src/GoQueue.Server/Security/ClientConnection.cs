@@ -18,6 +18,9 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
     private int requests;
     private int subscriptions;
 
+    /// <summary>Whether an HTTP request of this connection has waited for its turn.</summary>
+    public bool IsPaced { get; set; }
+
     public ListenerKind Listener => listener;
 
     public EndPoint? Remote { get; } = remote;

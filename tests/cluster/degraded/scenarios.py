@@ -92,7 +92,7 @@ def message_ids(count="10000000"):
 
 
 def retries(count="5000000"):
-    """Every second job fails once, and waits for 20 s. All nodes crash when the group is first held back."""
+    """Every second job fails once, and waits for 20 s. All nodes crash when the group is first held back, or else halfway."""
     with Cluster(memory=512 << 20) as cluster:
         cluster.start(*NODES)
         cluster.call("n1", "/v1/topics", {"name": "t", "partitions": 6, "settings": {"maxAttempts": 100}})
@@ -113,15 +113,20 @@ def retries(count="5000000"):
 
         while len(finished) < int(count):
             idle = until("a job arrives", lambda: sum(in_parallel(work, NODES)) or not peaks and is_held_back(cluster))
-            if not peaks and idle > 0.4 and is_held_back(cluster):
+            if not peaks and (2 * len(finished) > int(count) or idle > 0.4 and is_held_back(cluster)):
                 peaks.append(cluster.peak_memory())
                 cluster.kill(*NODES)
                 cluster.start(*NODES)
-        return f"{count} jobs took at most {max([*peaks, cluster.peak_memory()])} MiB, with {len(peaks)} crash while held back"
+        return f"{count} jobs took at most {max([*peaks, cluster.peak_memory()])} MiB, with {len(peaks)} crash"
 
 
 def is_held_back(cluster):
     return any(partition.get("throttledBy") == "memory" for partition in cluster.call("n1", "/v1/groups/g")["partitions"])
+
+
+def stays_ready(cluster):
+    assert all(map(cluster.is_ready, NODES)), "a node is no longer ready"
+    return True
 
 
 def reconnects(count="5000"):
@@ -135,13 +140,13 @@ def reconnects(count="5000"):
                 if peaks:
                     cluster.kill(*NODES)
                     cluster.start(*NODES)
-                times.append(until("all workers are served", lambda: len(fleet.connected) == int(count)))
-                assert all(map(cluster.is_ready, NODES)), "a node is no longer ready"
+                times.append(until("all workers are served", lambda: stays_ready(cluster) and len(fleet.connected) == int(count)))
                 in_parallel(lambda number: publish_batch(cluster, number, 6), batches)
                 until("all jobs are delivered", lambda: len(fleet.finished) == batches.stop * 1000)
                 until("the lag is zero", lambda: not any(one["lag"] for one in cluster.call("n1", "/v1/groups/g")["partitions"]))
                 peaks.append(cluster.peak_memory())
-        return f"{count} workers were served after {times[0]:.0f} s, and {times[1]:.0f} s after a restart; at most {max(peaks)} MiB"
+        terms = cluster.call("n1", "/v1/admin/quorum")["term"]
+        return f"{count} workers served after {times[0]:.0f} s, and {times[1]:.0f} s after a restart; at most {max(peaks)} MiB; {terms} terms"
 
 
 def wrong_clock():
