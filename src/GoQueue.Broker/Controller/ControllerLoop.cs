@@ -142,7 +142,9 @@ internal sealed partial class ControllerLoop
         lock (livenessGate)
         {
             liveness.RecordHeartbeat(from, beat.Epoch, beat.Applied, beat.WantsToStop, Now);
-            clock = beat.Clock.IsNone ? ClockResponse.None : clocks.Report(from, beat.Clock, status, Now, previous);
+            clock = beat.Clock.IsNone
+                ? ClockResponse.None
+                : clocks.Report(from, beat.Clock, status, Now, previous, environment.Agreed.BeforeRestart);
         }
 
         bool isWaitingForUs = broker is not null && (broker.IsFenced || (beat.WantsToStop && !broker.IsStopping));

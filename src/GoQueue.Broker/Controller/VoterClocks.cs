@@ -18,7 +18,15 @@ internal sealed class VoterClocks
     /// <param name="quorum">A new term discards earlier reports, which may predate a suspend of this machine.</param>
     /// <param name="elapsed">The current monotonic time.</param>
     /// <param name="previous">The agreed time as this node knows it. It decides between clocks that disagree while a voter is absent.</param>
-    public ClockResponse Report(NodeId from, UnixMillis clock, QuorumStatus quorum, TimeSpan elapsed, UnixMillis? previous = null)
+    /// <param name="reached">A time that has passed. Without a previous time, the earliest clock that has reached it decides.</param>
+    public ClockResponse Report(
+        NodeId from,
+        UnixMillis clock,
+        QuorumStatus quorum,
+        TimeSpan elapsed,
+        UnixMillis? previous = null,
+        UnixMillis reached = default
+    )
     {
         if (quorum.Term != term)
         {
@@ -34,9 +42,11 @@ internal sealed class VoterClocks
         ];
         long[] known = [.. voters.Where(ahead.ContainsKey).Select(voter => ahead[voter]).OrderDescending()];
         int most = (voters.Length / 2) + 1;
-        if (previous is { } agreed && known.Length >= most)
+        if (known.Length >= most)
         {
-            long nearest = known.MinBy(offset => Math.Abs(offset + now - agreed.Value));
+            long nearest = previous is { } agreed
+                ? known.MinBy(offset => Math.Abs(offset + now - agreed.Value))
+                : known.LastOrDefault(offset => offset + now >= reached.Value - AgreedTime.MaxSkewMillis, known[^1]);
             known = [.. known.Concat(Enumerable.Repeat(nearest, (voters.Length | 1) - known.Length)).OrderDescending()];
         }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Controller;
+using GoQueue.Broker.Registration;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
@@ -74,6 +75,7 @@ internal sealed class NodeWatchdog
         this.quorum = quorum;
         this.peers = peers;
         this.replicas = replicas;
+        environment.Agreed.BeforeRestart = DiskProbe.ReadTime(data);
         probe =
             environment.Prober is { } prober
             && options.StallTimeout > TimeSpan.Zero
@@ -152,7 +154,11 @@ internal sealed class NodeWatchdog
         ]);
         if (isProbing)
         {
-            await probe!.TickAsync(elapsed, includesPartitions: HasSlowTurn());
+            bool storesTime = environment.Agreed.IsKnown && image.Level >= FormatLevel.Four;
+            UnixMillis time = storesTime
+                ? UnixMillis.From(new AgreedClock(environment.Time, environment.Agreed))
+                : environment.Agreed.BeforeRestart;
+            await probe!.TickAsync(elapsed, time, includesPartitions: HasSlowTurn());
             UpdateWithdrawal(probe, stuck, image);
         }
 

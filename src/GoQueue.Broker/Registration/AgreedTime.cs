@@ -19,6 +19,9 @@ public sealed class AgreedTime
     /// <summary>False until the controller has reported a time to this process.</summary>
     public bool IsKnown => Volatile.Read(ref ahead) != NotReported;
 
+    /// <summary>The last agreed time that the previous process of this node stored, or zero.</summary>
+    internal UnixMillis BeforeRestart { get; set; }
+
     /// <summary>Supplies the time that this node reports. Null uses the system clock.</summary>
     internal Func<UnixMillis>? Own { get; set; }
 

@@ -150,7 +150,7 @@ def reconnects(count="5000"):
 
 
 def wrong_clock():
-    """A node restarts with a clock that is two days ahead, and then two days behind."""
+    """A node restarts with a clock that is two days ahead, and then two days behind. Finally, it restarts with only one other node."""
     (library,) = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
     fake = {"LD_PRELOAD": library, "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0", "NO_FAKE_STAT": "1"}
     with Cluster(["maintenance.interval=1s"]) as cluster:
@@ -175,6 +175,10 @@ def wrong_clock():
             while jobs := cluster.call("n1", f"/v1/groups/g{len(ids)}/poll", {"topic": "t", "max": 100, "waitMs": 1000})["messages"]:
                 values += [int(job["value"]) for job in jobs]
             assert sorted(values) == ids, f"with a skew of {skew}, a group received {sorted(values)}"
+        cluster.kill(*NODES)
+        cluster.start("n1", "n2")
+        stamp = cluster.call("n1", "/v1/topics/t/publish", {"value": "x"})["timestamp"]
+        assert abs(stamp / 1000 - time.time()) < 200, "two restarted nodes agreed on the wrong clock"
         return "retention, TTLs and deduplication kept every message once"
 
 

@@ -24,6 +24,17 @@ public sealed class VoterClocksTests
         Assert.Equal(Time, clocks.Report(new NodeId("n2"), new UnixMillis(Time), Quorum(2, voters), TimeSpan.Zero, previous).Value);
     }
 
+    [Theory]
+    [InlineData(-Hour, Time - 60_000)]
+    [InlineData(Hour, Time - 60_000)]
+    [InlineData(Hour, Time + (2 * Hour))]
+    public void After_a_restart_the_earliest_clock_that_has_reached_the_stored_time_decides(long skew, long stored)
+    {
+        clocks.Report(new NodeId("n1"), new UnixMillis(Time + skew), Quorum(2, 3), TimeSpan.Zero, reached: new(stored));
+
+        Assert.Equal(Time, clocks.Report(new NodeId("n2"), new UnixMillis(Time), Quorum(2, 3), TimeSpan.Zero, reached: new(stored)).Value);
+    }
+
     [Fact]
     public void DL6_one_wrong_clock_of_three_counts_neither_ahead_nor_behind()
     {
