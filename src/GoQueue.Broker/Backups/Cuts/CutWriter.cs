@@ -33,6 +33,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     /// <summary>Doubles after a timeout: an unresponsive leader delays the backup briefly, but a large snapshot gets enough time.</summary>
     private TimeSpan callTimeout = 4 * PartitionCopier.TargetCallTime;
     private bool hasTimedOut;
+    private int attempts;
     private Generation generation;
     private long number;
     private UnixMillis passStarted;
@@ -123,6 +124,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     private async Task<CutManifest> CutAsync()
     {
         (callTimeout, hasTimedOut) = (hasTimedOut ? 2 * callTimeout : callTimeout, false);
+        attempts++;
         MetadataImage image;
         int passes = 0;
         long started;
@@ -135,7 +137,15 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
         TopicPartition[] partitions = PartitionsOf(image);
         await CopyAsync(partitions, async partition =>
         {
-            CopyCall finished = await CallAsync(CopyStep.Finish, partition);
+            Result<CopyCall> response = await BackupSteps.CatchAsync(() => CallAsync(CopyStep.Finish, partition));
+            if (!response.IsOk && attempts > 1 && IsDeleted(partition))
+            {
+                // Another attempt would meet the next deletion. The copy up to the mark has every message from before the backup.
+                copies[partition] = copies[partition] with { CutEnd = copies[partition].End };
+                return;
+            }
+
+            CopyCall finished = response.OrThrow();
             Offset end = finished
                 .Commits.Where(commit => !CutMetadata.HasDecided(image, commit.Marker) && !services.IgnoresCut)
                 .Select(static commit => commit.Offset)
@@ -196,7 +206,19 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
             }
 
             progress.Start(marked.Count, marked.Count - added.Length);
-            await CopyAsync(added, MarkAsync);
+            ConcurrentBag<TopicPartition> deleted = [];
+            await CopyAsync(added, async partition =>
+            {
+                try
+                {
+                    await MarkAsync(partition);
+                }
+                catch (BackupException) when (IsDeleted(partition))
+                {
+                    deleted.Add(partition);
+                }
+            });
+            marked.ExceptWith(deleted); // the topic can be restored before the next round
         }
 
         throw new BackupException(ErrorCode.OffsetNotAvailable, "partitions are being added faster than the backup copies them");
@@ -245,6 +267,8 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
 
         return response;
     }
+
+    private bool IsDeleted(TopicPartition partition) => services.Metadata.Image.IsDeleted(partition.Topic);
 
     private BackupException Failure(TopicPartition partition, Error error) =>
         new(

@@ -5,6 +5,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
 using GoQueue.Storage.Directories;
@@ -42,6 +43,39 @@ public sealed class StoredBackupTests
         await RestoreAsync(third);
         Assert.Equal(await second.ReadAllAsync(orders), await third.ReadAllAsync(orders));
         Assert.Contains("already been restored", (await RestoreAsync(third)).Warnings[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_backup_completes_while_other_topics_are_deleted_one_after_another()
+    {
+        await using TestBroker source = site.Open(tier: null, options: new() { Interval = TimeSpan.Zero, MaxConcurrency = 1 });
+        TopicPartition orders = await source.CreateAsync("orders");
+        Queue<TopicPartition> temporary = [];
+        for (int i = 0; i < 40; i++)
+        {
+            temporary.Enqueue(await source.CreateAsync($"temporary-{99 - i}"));
+        }
+
+        // Each step of each attempt uploads a new part of the first topic. Meanwhile, the last topic disappears.
+        await source.PublishAsync(orders, Batches.Of(new string('x', 600_000)));
+        site.Intercept = async key =>
+        {
+            if (key.Contains(BackupPart.Root, StringComparison.Ordinal) && temporary.TryDequeue(out TopicPartition last))
+            {
+                (await source.Metadata.ProposeAsync(new DeleteTopicCommand(last.Topic), default)).Require();
+                await source.PublishAsync(orders, Batches.Of(new string('x', 600_000)));
+            }
+
+            return null;
+        };
+        await BackUpAsync(source, OneOff);
+        Assert.InRange(temporary.Count, 1, 38);
+        temporary.Clear();
+
+        await using TestBroker target = site.Open(tier: null);
+        await RestoreAsync(target, OneOff);
+        Assert.NotEmpty(await target.ReadAllAsync(orders));
     }
 
     [Fact]
