@@ -114,12 +114,12 @@ internal sealed class JobRequests(
         JobCounts total = JobCounts.Zero;
         foreach (Result<JobCounts> counted in await EachAsync(asked, one => CountAsync(topic, one.Partition, one.Query, cancellationToken)))
         {
-            if (!counted.IsOk)
+            if (!counted.IsOk && counted.Error.Code != ErrorCode.UnknownTopic) // a topic that was just deleted has no jobs
             {
                 return counted;
             }
 
-            total = total.Plus(counted.Value);
+            total = total.Plus(counted.IsOk ? counted.Value : JobCounts.Zero);
         }
 
         return total;
@@ -412,7 +412,12 @@ internal sealed class JobRequests(
                 )
             )
             {
-                return error;
+                if (error.Code != ErrorCode.UnknownTopic)
+                {
+                    return error;
+                }
+
+                found = ([], null); // the topic was just deleted
             }
 
             if (left == 0 && found.Jobs.Length > 0)

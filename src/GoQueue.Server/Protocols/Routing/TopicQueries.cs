@@ -8,7 +8,7 @@ internal static class TopicQueries
 {
     private const int MaxConcurrency = 16;
 
-    /// <summary>Returns the results in topic order, or the error of the first topic that failed.</summary>
+    /// <summary>Returns the results in topic order, or the error of the first topic that failed. Omits a topic that was just deleted.</summary>
     public static async ValueTask<Result<(TopicImage Topic, T Answer)[]>> QueryAllAsync<T>(
         this IReadOnlyList<TopicImage> topics,
         Func<TopicImage, CancellationToken, ValueTask<Result<T>>> ask,
@@ -22,8 +22,11 @@ internal static class TopicQueries
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken },
             async (i, token) => responses[i] = await ask(topics[i], token)
         );
-        return Array.FindIndex(responses, static response => !response.IsOk) is >= 0 and int failed
+        return
+            Array.FindIndex(responses, static response => response.Error.Code is not (ErrorCode.None or ErrorCode.UnknownTopic))
+                is >= 0
+                    and int failed
             ? responses[failed].Error
-            : responses.Select((reply, i) => (topics[i], reply.Value)).ToArray();
+            : topics.Zip(responses).Where(static one => one.Second.IsOk).Select(static one => (one.First, one.Second.Value)).ToArray();
     }
 }

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
@@ -12,6 +13,24 @@ namespace GoQueue.Broker.Tests.Jobs;
 public sealed class JobListTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    [Fact]
+    public async Task A_topic_that_is_deleted_during_a_request_has_no_jobs()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.PublishAsync(await broker.CreateAsync("orders"), Batches.Of("a"));
+        TopicPartition temporary = await broker.CreateAsync("brief");
+        await broker.GroupAdmin.DeclareAsync(new() { Topics = ["brief", "orders"] });
+        IReadOnlyList<TopicImage> topics = (await broker.Api.Jobs.FindTopicsAsync("billing", null, default)).Require();
+        (await broker.Metadata.ProposeAsync(new DeleteTopicCommand(temporary.Topic), default)).Require();
+        await Eventually.TrueAsync(
+            async () => (await broker.PublishAsync(temporary, Batches.Of("b"))).Error.Code == ErrorCode.UnknownTopic,
+            "the partition is closed"
+        );
+
+        Assert.Equal(JobCounts.Zero, (await broker.Api.Jobs.CountAsync("billing", topics[0], countsDead: true, default)).Require());
+        Assert.Single((await broker.Api.Jobs.ListAsync("billing", topics, new JobSelection(JobState.Waiting, 10), default)).Require().Jobs);
+    }
 
     [Fact]
     public async Task Each_job_is_counted_and_listed_in_exactly_one_state()
