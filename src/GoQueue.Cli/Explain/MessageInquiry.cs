@@ -218,6 +218,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             ),
             "redriven" => new Finding("settled", $"it was redriven; {position}"),
             "dead-lettered" => new Finding("dead-lettered", $"the dead-letter topic does not have the copy; {position}"),
+            "cancelled" => new Finding("cancelled", $"the job was cancelled on request; {position}"),
             "discarded" => new Finding("discarded", $"the group dropped it without a dead letter; {position}"),
             _ => new Finding(
                 "settled",

@@ -39,8 +39,8 @@ public sealed record ConsumerGroupMessage(
 )
 {
     /// <summary>
-    /// For a done message: <c>acked</c>, <c>dead-lettered</c>, <c>discarded</c>, <c>redriven</c>, <c>skipped</c> (by an offset reset),
-    /// <c>replayed</c> (passed again after an offset reset, with no later trace) or <c>unknown</c>.
+    /// For a done message: <c>acked</c>, <c>dead-lettered</c>, <c>discarded</c>, <c>cancelled</c>, <c>redriven</c>,
+    /// <c>skipped</c> (by an offset reset), <c>replayed</c> (passed again after an offset reset, with no later trace) or <c>unknown</c>.
     /// Without a trace the outcome is unknown: the message may also have been purged, or may precede the group's start
     /// position. Null in other states, and from an older broker.
     /// </summary>

@@ -32,7 +32,8 @@ internal sealed class MessageStates(RestContext rest, BrokerPorts broker)
         return messages switch
         {
             { State: JobState.Dead } => state with { State = Done, Outcome = "dead-lettered" },
-            { State: JobState.Cancelled or JobState.Failed } => state with { State = Done, Outcome = "discarded" },
+            { State: JobState.Cancelled } => state with { State = Done, Outcome = "cancelled" },
+            { State: JobState.Failed } => state with { State = Done, Outcome = "discarded" },
             _ when messages.IsDone(offset) => state with { State = Done },
             { InWork: [var lease, ..] } => state with
             {

@@ -142,7 +142,7 @@ internal sealed record MessageInGroup
     public required string State { get; init; }
 
     [Description(
-        "For state done: acked, dead-lettered, discarded, redriven, skipped (by an offset reset), replayed (passed again after an "
+        "For state done: acked, dead-lettered, discarded, cancelled, redriven, skipped (by an offset reset), replayed (passed again after an "
             + "offset reset, with no later trace), or unknown. Without a trace the outcome "
             + "is unknown: the message may also have been purged, or may precede the group's start position."
     )]

@@ -28,7 +28,7 @@ public sealed class JobTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         Assert.Equal($"[{offset}]", (await RenewAsync()).GetProperty("cancelledOffsets").GetRawText());
         await node.SendAsync("POST", "/v1/groups/mails/nack", $$"""{"receipts":["{{receipt}}"]}""");
         Assert.Equal("cancelled", Fields(await JobAsync(), "state"));
-        Assert.Equal("done discarded", Fields(await StateAsync(), "state", "outcome"));
+        Assert.Equal("done cancelled", Fields(await StateAsync(), "state", "outcome"));
 
         async Task<JsonElement> StateAsync() =>
             (await node.SendAsync("GET", $"/v1/topics/mails/partitions/0/messages/{offset}/state")).Json.GetProperty("groups")[0];
