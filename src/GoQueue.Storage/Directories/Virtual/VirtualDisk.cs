@@ -34,6 +34,9 @@ public sealed class VirtualDisk(int seed = 0)
     /// <summary>The flush or sync, by <see cref="Flushes"/>, that fails with <see cref="FlushFailedException"/>.</summary>
     public long? FailFlush { get; set; }
 
+    /// <summary>Fails the flushes of the matching paths, so that a background flush cannot take the fault.</summary>
+    public Predicate<string>? FailsFlushOf { get; set; }
+
     /// <summary>The write, by <see cref="Writes"/>, that fails with <see cref="IOException"/>.</summary>
     public long? FailWrite { get; set; }
 
@@ -119,7 +122,7 @@ public sealed class VirtualDisk(int seed = 0)
 
     internal void CountFlush(string path, VirtualFileNode? file)
     {
-        if (++Flushes == FailFlush)
+        if (++Flushes == FailFlush || FailsFlushOf?.Invoke(path) is true)
         {
             file?.FailFlush(random);
             throw new FlushFailedException(path);

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Text.Json;
+using GoQueue.Server.Runtime;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Storage.Directories;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.Server.Tests.Hosting;
 
@@ -18,8 +20,11 @@ public sealed class BrokenDiskTests
             await node.CreateTopicAsync("broken");
             await node.CreateTopicAsync("sound");
             Assert.Equal(0, await node.PublishAsync("broken", """{"value":"kept"}"""));
-            disk.FailFlush = disk.Flushes + 1;
+            string id = node.Host.Services.GetRequiredService<BrokerPorts>().Api.Topics.Describe("broken").Value.Id.ToString();
+            disk.FailsFlushOf = path => path.Contains(id, StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal);
+            disk.Root.Sync(); // The disk probe also flushes, once a second.
             RestAnswer unknown = await node.SendAsync("POST", "/v1/topics/broken/publish", """{"value":"perhaps"}""");
+            disk.FailsFlushOf = null;
             Assert.Equal((HttpStatusCode.ServiceUnavailable, "OUTCOME_UNKNOWN"), (unknown.Status, unknown.Code));
             foreach (
                 (string method, string path, string? body) in ((string, string, string?)[])
