@@ -146,7 +146,9 @@ def reconnects(count="5000"):
                 until("the lag is zero", lambda: not any(one["lag"] for one in cluster.call("n1", "/v1/groups/g")["partitions"]))
                 peaks.append(cluster.peak_memory())
         terms = cluster.call("n1", "/v1/admin/quorum")["term"]
-        return f"{count} workers served after {times[0]:.0f} s, and {times[1]:.0f} s after a restart; at most {max(peaks)} MiB; {terms} terms"
+        return (
+            f"{count} workers served after {times[0]:.0f} s, and {times[1]:.0f} s after a restart; at most {max(peaks)} MiB; {terms} terms"
+        )
 
 
 def wrong_clock():
