@@ -149,15 +149,22 @@ internal sealed class DeliveryState : ITransitionHost
     }
 
     /// <summary>Repeats an attempt whenever the task that it returns completes, until it returns null. Returns false after the timeout.</summary>
-    public async Task<bool> AwaitAsync(Func<Task?> attempt, TimeSpan? timeout = null)
+    public async Task<bool> AwaitAsync(Func<TaskCompletionSource?> attempt)
+    {
+        bool isInTime = true;
+        for (TimeSpan deadline = Now + MaxWait; isInTime && attempt() is { } obstacle; )
+        {
+            isInTime = await CompletesAsync(obstacle.Task, TimeSpan.FromTicks(Math.Max(0, (deadline - Now).Ticks)));
+        }
+
+        return isInTime;
+    }
+
+    public async Task<bool> CompletesAsync(Task task, TimeSpan timeout)
     {
         try
         {
-            for (TimeSpan deadline = Now + (timeout ?? MaxWait); attempt() is { } obstacle; )
-            {
-                await obstacle.WithinAsync(TimeSpan.FromTicks(Math.Max(0, (deadline - Now).Ticks)), Services.Time, CancellationToken.None);
-            }
-
+            await task.WithinAsync(timeout, Services.Time, CancellationToken.None);
             return true;
         }
         catch (TimeoutException)

@@ -73,10 +73,15 @@ internal sealed class MessageTransitions
     /// <summary>Completes when the changes have ended or, in a client's transaction, are stored.</summary>
     public Task WhenStored(Func<PendingChange, bool> selects)
     {
-        using Lock.Scope held = Gate.EnterScope();
-        return TaskWaiting.AllAsync(
-            Pending.Of(ChangeKinds.All).Where(one => selects(one) && !one.AwaitsClient).Select(PendingChanges.WhenEnded)
-        );
+        lock (Gate)
+        {
+            return TaskWaiting.AllAsync(
+                Pending
+                    .Of(ChangeKinds.All)
+                    .Where(one => selects(one) && !one.AwaitsClient)
+                    .Select(static one => PendingChanges.EndOf(one).Task)
+            );
+        }
     }
 
     public bool IsExpiring(TimeSpan now)
@@ -374,7 +379,7 @@ internal sealed class MessageTransitions
 
     /// <summary>Keeps polls from leasing some messages. Returns null, or else the end of a change that the claim must wait for.</summary>
     /// <param name="holders">For late receipts, which wait for every kind of change: receives the leases of the messages.</param>
-    public Task? TryClaim(PendingChange claim, Dictionary<Offset, Lease>? holders = null)
+    public TaskCompletionSource? TryClaim(PendingChange claim, Dictionary<Offset, Lease>? holders = null)
     {
         using Lock.Scope held = Gate.EnterScope();
         if (Pending.Overlaps(holders is null ? ChangeKinds.Claimed : ChangeKinds.All, claim.Runs) is { } busy)
@@ -459,11 +464,11 @@ internal sealed class MessageTransitions
     /// </summary>
     /// <param name="blank">Has only the running jobs that the leases lack.</param>
     /// <param name="cancels">Decides one running job.</param>
-    public Task? TryCancelRunning(PendingChange claim, JobSnapshot blank, Func<Job, bool> cancels, TimeSpan now)
+    public TaskCompletionSource? TryCancelRunning(PendingChange claim, JobSnapshot blank, Func<Job, bool> cancels, TimeSpan now)
     {
         using Lock.Scope held = Gate.EnterScope();
         JobSnapshot jobs = Describe(blank, hasParked: false, now);
-        Task? busy = Pending.Overlaps(ChangeKinds.Appending, claim.Runs.FindAll(one => jobs.RunningAt(one.First) is null));
+        TaskCompletionSource? busy = Pending.Overlaps(ChangeKinds.Appending, claim.Runs.FindAll(one => jobs.RunningAt(one.First) is null));
         foreach (MessageRun one in claim.Runs.Where(one => busy is null && jobs.RunningAt(one.First) is not null))
         {
             if (cancels(jobs.Describe(one.First)))

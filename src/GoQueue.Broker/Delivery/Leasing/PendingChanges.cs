@@ -8,7 +8,8 @@ internal sealed class PendingChanges(Lock gate)
     private readonly LinkedList<PendingChange> changes = []; // claims come first, because polls look for them
     private int commits;
 
-    public static Task WhenEnded(PendingChange change) => (change.Signal ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+    public static TaskCompletionSource EndOf(PendingChange change) =>
+        change.Signal ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public PendingChange Begin(PendingChange change)
     {
@@ -72,9 +73,9 @@ internal sealed class PendingChanges(Lock gate)
         Of(kinds).SelectMany(static one => one.Runs, static (_, run) => run.Range);
 
     /// <summary>Returns the end of a change that has one of the sorted messages, or null if there is none.</summary>
-    public Task? Overlaps(ChangeKinds kinds, List<MessageRun> messages) =>
+    public TaskCompletionSource? Overlaps(ChangeKinds kinds, List<MessageRun> messages) =>
         Of(kinds).FirstOrDefault(one => one.Runs.Exists(run => MessageRun.Find(messages, run.Range) >= 0)) is { } found
-            ? WhenEnded(found)
+            ? EndOf(found)
             : null;
 
     public bool IsClaimed(OffsetRange range)

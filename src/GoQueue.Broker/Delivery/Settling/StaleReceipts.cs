@@ -27,7 +27,7 @@ internal static class StaleReceipts
         // An earlier request can have ended the lease in memory without having appended its record.
         HashSet<long> stale = [.. operation.Receipts.Where((_, i) => IsStale(outcomes[i])).Select(static receipt => receipt.Delivery)];
         Task stored = state.Transitions.WhenStored(one => one.Request?.Receipts.Any(receipt => stale.Contains(receipt.Delivery)) is true);
-        Error unsure = await state.AwaitAsync(() => stored.IsCompleted ? null : stored, RequestWait)
+        Error unsure = await state.CompletesAsync(stored, RequestWait)
             ? await state.Partition.ConfirmStateAsync(state.Leadership)
             : new Error(ErrorCode.OffsetNotAvailable, "another request is settling the message; retry");
         return unsure.Code == ErrorCode.None ? SettleReply.Of(outcomes)

@@ -157,7 +157,7 @@ public sealed class MessageTransitionsTests
             PendingChange claim = NewClaim();
             Assert.Null(transitions.TryClaim(claim));
             JobCommand cancel = new(JobAction.Cancel, JobState.Unknown, "billing", null);
-            Task? busy = transitions.TryCancelRunning(
+            TaskCompletionSource? busy = transitions.TryCancelRunning(
                 claim,
                 new(default, Unread, LogStart),
                 job => cancel.WhyNot(job, default) is null,
