@@ -93,7 +93,7 @@ internal static class BackupDecisions
         ("SubjectImage", Restored, "Name Versions Compatibility Mode"),
         ("SubjectImage", BackupOmissions.Identity, "Revision"),
         ("CursorPart", Restored, "cursors hidden"),
-        ("CursorPart", Derived, "purging UnsettledBytes"),
+        ("CursorPart", Derived, "purging UnsettledBytes SettledBytes"),
         ("GroupCursor", Restored, "Start Ahead Failed Purge Lost Rates Filter Outcomes"),
         ("GroupCursor", Derived, "MessagesAhead FailureCounts"),
         ("GroupCursor", BackupOmissions.Members, "Epoch Leases"),
@@ -105,7 +105,7 @@ internal static class BackupDecisions
         ("TierPart", Derived, "manifest LastRecords"),
         ("TransactionPart", Restored, "aborted"),
         ("TransactionPart", BackupOmissions.Producers, "open"),
-        ("TransactionPart", Derived, "gate firsts committed withdrawn stable firstOpen changedAt"),
+        ("TransactionPart", Derived, "gate firsts committed withdrawn stable firstOpen changedAt openIds"),
     ];
 
     /// <summary>The decisions by <see cref="NameOf"/>.</summary>
