@@ -21,7 +21,7 @@ public sealed class BrokenDiskTests
             await node.CreateTopicAsync("sound");
             Assert.Equal(0, await node.PublishAsync("broken", """{"value":"kept"}"""));
             string id = node.Host.Services.GetRequiredService<BrokerPorts>().Api.Topics.Describe("broken").Value.Id.ToString();
-            disk.FailsFlushOf = path => path.Contains(id, StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal);
+            disk.FailsFlushOf = path => path.Contains(id, StringComparison.Ordinal) && path.Contains(".log", StringComparison.Ordinal);
             disk.Root.Sync(); // The disk probe also flushes, once a second.
             RestAnswer unknown = await node.SendAsync("POST", "/v1/topics/broken/publish", """{"value":"perhaps"}""");
             disk.FailsFlushOf = null;
