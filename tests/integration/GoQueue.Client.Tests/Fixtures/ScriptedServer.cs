@@ -77,7 +77,8 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
         int port = 0,
         string node = "n1",
         ScriptedMetadata? cluster = null,
-        Action<ListenOptions>? encrypt = null
+        Action<ListenOptions>? encrypt = null,
+        Action<ScriptedServer>? prepare = null
     )
     {
         ScriptedServer server = new() { Node = node, Metadata = cluster ?? new ScriptedMetadata() };
@@ -100,6 +101,7 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
         builder.Services.AddRoutingCore();
         server.app = builder.Build();
         server.app.Run(server.HandleAsync);
+        prepare?.Invoke(server); // A client that is already retrying can connect immediately.
         await server.app.StartAsync();
         string bound = server
             .app.Services.GetRequiredService<IServer>()

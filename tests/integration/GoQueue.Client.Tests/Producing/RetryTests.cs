@@ -237,8 +237,8 @@ public sealed class RetryTests
         ConcurrentQueue<Task<DeliveryReport>> sent = new(
             BatchingTests.Messages(0, 20).Select(message => producer.SendAsync("t", message).AsTask())
         );
-        await using ScriptedServer second = await ScriptedServer.StartAsync(port);
-        ScriptedPartition[] stored = second.AddTopic("t");
+        ScriptedPartition[] stored = [];
+        await using ScriptedServer second = await ScriptedServer.StartAsync(port, prepare: server => stored = server.AddTopic("t"));
         await Task.WhenAll(sent).WaitAsync(TimeSpan.FromMinutes(1));
 
         Assert.Equal(Enumerable.Range(0, 20).Select(i => $"v{i}"), stored[0].Values());
@@ -260,8 +260,7 @@ public sealed class RetryTests
         );
         Assert.Equal(ErrorCode.Timeout, late.Code);
 
-        await using ScriptedServer second = await ScriptedServer.StartAsync(port);
-        second.AddTopic("t");
+        await using ScriptedServer second = await ScriptedServer.StartAsync(port, prepare: static server => server.AddTopic("t"));
         await Eventually.TrueAsync(
             async () =>
             {
