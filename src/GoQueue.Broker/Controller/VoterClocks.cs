@@ -18,7 +18,7 @@ internal sealed class VoterClocks
     /// <param name="quorum">A new term discards earlier reports, which may predate a suspend of this machine.</param>
     /// <param name="elapsed">The current monotonic time.</param>
     /// <param name="previous">The agreed time as this node knows it. It decides between clocks that disagree while a voter is absent.</param>
-    /// <param name="reached">A time that has passed. Without a previous time, the earliest clock that has reached it decides.</param>
+    /// <param name="reached">The agreed time before a restart. It replaces the previous time if some clock has reached it.</param>
     public ClockResponse Report(
         NodeId from,
         UnixMillis clock,
@@ -44,9 +44,8 @@ internal sealed class VoterClocks
         int most = (voters.Length / 2) + 1;
         if (known.Length >= most)
         {
-            long nearest = previous is { } agreed
-                ? known.MinBy(offset => Math.Abs(offset + now - agreed.Value))
-                : known.LastOrDefault(offset => offset + now >= reached.Value - AgreedTime.MaxSkewMillis, known[^1]);
+            long reference = previous?.Value ?? (known[0] + now >= reached.Value - AgreedTime.MaxSkewMillis ? reached.Value : 0);
+            long nearest = known.MinBy(offset => Math.Abs(offset + now - reference));
             known = [.. known.Concat(Enumerable.Repeat(nearest, (voters.Length | 1) - known.Length)).OrderDescending()];
         }
 

@@ -27,8 +27,9 @@ public sealed class VoterClocksTests
     [Theory]
     [InlineData(-Hour, Time - 60_000)]
     [InlineData(Hour, Time - 60_000)]
+    [InlineData(Hour, Time + 60_000)]
     [InlineData(Hour, Time + (2 * Hour))]
-    public void After_a_restart_the_earliest_clock_that_has_reached_the_stored_time_decides(long skew, long stored)
+    public void After_a_restart_the_clock_nearest_to_the_stored_time_decides(long skew, long stored)
     {
         clocks.Report(new NodeId("n1"), new UnixMillis(Time + skew), Quorum(2, 3), TimeSpan.Zero, reached: new(stored));
 
