@@ -22,6 +22,9 @@ internal interface ILeaderPartition
     /// <summary>Everything below may be read.</summary>
     Offset HighWatermark { get; }
 
+    /// <inheritdoc cref="ReplicaStatus.KnowsEnd"/>
+    bool KnowsEnd { get; }
+
     /// <summary>The last stable offset. No transaction is open below it, so groups may read up to it.</summary>
     Offset StableEnd { get; }
 

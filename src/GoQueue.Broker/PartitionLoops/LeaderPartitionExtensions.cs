@@ -28,6 +28,10 @@ internal static class LeaderPartitionExtensions
             : new Error(ErrorCode.OffsetNotAvailable, $"the latest records of partition {partition.Partition} are not replicated yet");
     }
 
+    /// <summary>Waits until a new leader's high watermark covers everything that earlier leaders exposed (R8).</summary>
+    public static ValueTask<Error> ConfirmEndAsync(this ILeaderPartition partition) =>
+        partition.KnowsEnd || partition.LeadingEpoch == LeaderEpoch.None ? default : partition.ConfirmStateAsync(partition.LeadingEpoch);
+
     /// <summary>Returns the timestamp of the first message at or after the offset, or None.</summary>
     public static async ValueTask<UnixMillis> TimeOfAsync(
         this ILeaderPartition partition,

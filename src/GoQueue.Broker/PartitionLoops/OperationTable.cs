@@ -17,6 +17,14 @@ internal sealed class OperationTable
 
     public void Add(OperationKind kind, Func<OperationCall, ValueTask<OperationReply>> handler) => handlers.Add(kind, handler);
 
+    /// <summary>Adds a handler that counts messages up to the high watermark, which is too low on a new leader.</summary>
+    public void AddCounting(OperationKind kind, Func<OperationCall, ValueTask<OperationReply>> handler) =>
+        Add(kind, async call =>
+            await call.Partition.ConfirmEndAsync() is { Code: not ErrorCode.None } error
+                ? OperationReply.Refused(error)
+                : await handler(call)
+        );
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<OperationReply> HandleAsync(OperationCall call)
     {

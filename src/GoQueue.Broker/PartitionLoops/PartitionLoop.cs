@@ -178,6 +178,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
 
     public Offset HighWatermark => Status.ReadableEnd;
 
+    public bool KnowsEnd => Status.KnowsEnd;
+
     public Offset StableEnd => Status.StableEnd;
 
     public Offset LogStart => Status.LogStart;

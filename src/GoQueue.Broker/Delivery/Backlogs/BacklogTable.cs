@@ -60,7 +60,7 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
     }
 
     public void AddOperations(OperationTable operations) =>
-        operations.Add(OperationKind.DescribeBacklog, call =>
+        operations.AddCounting(OperationKind.DescribeBacklog, call =>
             UnsettledQuery.Read(call.Body) is { } query ? DescribeAsync(call.Partition, query.Group, query.Before) : call.RejectAsync()
         );
 

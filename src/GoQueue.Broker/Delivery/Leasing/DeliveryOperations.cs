@@ -38,7 +38,7 @@ internal sealed class DeliveryOperations(DeliveryTable deliveries, DeliveryServi
                 ? deliveries.CommitAsync(call.Partition, positionOperation, call.Transaction)
                 : call.RejectAsync()
         );
-        operations.Add(OperationKind.DescribePosition, call =>
+        operations.AddCounting(OperationKind.DescribePosition, call =>
             GroupQuery.Read(call.Body) is { } group ? DescribeAsync(call.Partition, group, call.Cancellation) : call.RejectAsync()
         );
         operations.Add(OperationKind.AwaitMessages, call =>
@@ -104,7 +104,7 @@ internal sealed class DeliveryOperations(DeliveryTable deliveries, DeliveryServi
                 ? new(LeasedQuery.Reply(services.Poison.HasRetry(query.Group, query.Consumer, services.Time.GetElapsedTime(0)) ? 1 : 0))
                 : call.RejectAsync()
         );
-        operations.Add(OperationKind.DescribeLanes, call =>
+        operations.AddCounting(OperationKind.DescribeLanes, call =>
             LaneTable.DescribeAsync(
                 call.Partition,
                 services.Offsets,

@@ -328,6 +328,11 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             return new Error(ErrorCode.UnknownGroup, $"the group has not read partition {partition.Partition} yet");
         }
 
+        if (start == GroupStart.Latest && await partition.ConfirmEndAsync() is { Code: not ErrorCode.None } unknownEnd)
+        {
+            return unknownEnd;
+        }
+
         if (cursors.Admit(partition.Partition) is { } exceeded)
         {
             return exceeded;

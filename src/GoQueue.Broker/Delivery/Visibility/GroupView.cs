@@ -34,6 +34,8 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
 
     public Offset HighWatermark => partition.HighWatermark;
 
+    public bool KnowsEnd => partition.KnowsEnd;
+
     public Offset StableEnd => ReadsUncommitted ? partition.HighWatermark : partition.StableEnd;
 
     public Offset LogStart => partition.LogStart;
