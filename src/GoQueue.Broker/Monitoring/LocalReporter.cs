@@ -36,7 +36,9 @@ internal sealed class LocalReporter(
     {
         PartitionLoop[] led =
         [
-            .. partitions.InOrder().Where(loop => loop.LeadingEpoch != LeaderEpoch.None && (only is null || loop.Partition.Topic == only)),
+            .. partitions
+                .InOrder()
+                .Where(loop => loop.LeadingEpoch != LeaderEpoch.None && loop.KnowsEnd && (only is null || loop.Partition.Topic == only)),
         ];
         Measurement?[] measured = new Measurement?[led.Length];
         try

@@ -73,7 +73,10 @@ internal sealed class GroupLag(
                             .Select(cursor =>
                                 (
                                     cursor.Key,
-                                    new GroupBacklog(state, cursor.Value).Count(loop.LogStart, loop.StableEnd),
+                                    new GroupBacklog(state, cursor.Value).Count(
+                                        loop.LogStart,
+                                        loop.KnowsEnd ? loop.StableEnd : loop.LogEnd
+                                    ),
                                     cursor.Value.FailureCounts.Failed
                                 )
                             )
@@ -100,7 +103,9 @@ internal sealed class GroupLag(
             {
                 if (image.TryGetGroup(id, out GroupImage? group))
                 {
-                    long live = await Backlog.WithoutExpiredAsync(routes, led[i].Partition, id, messages, cancellationToken);
+                    long live = led[i].KnowsEnd
+                        ? await Backlog.WithoutExpiredAsync(routes, led[i].Partition, id, messages, cancellationToken)
+                        : messages;
                     lags[(group.Name, topic.Name)] = lags.GetValueOrDefault((group.Name, topic.Name)) + live;
                     retrying[(group.Name, topic.Name)] = retrying.GetValueOrDefault((group.Name, topic.Name)) + Math.Min(failed, live);
                     read.Add((id, led[i].Partition));

@@ -29,7 +29,9 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         }
 
         SortedDictionary<string, List<GroupReliability>> byTopic = new(StringComparer.Ordinal);
-        foreach ((string group, string topic, long lag, long inFlight) in await BacklogsAsync(only, context.RequestAborted))
+        foreach (
+            (string group, string topic, long lag, long inFlight, int unavailable) in await BacklogsAsync(only, context.RequestAborted)
+        )
         {
             if (
                 rest.Access.IsVisible(context, ResourceKind.Group, group)
@@ -45,6 +47,7 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
                             Group = context.ToExternal(group),
                             Ready = Math.Max(0, lag - inFlight),
                             InFlight = inFlight,
+                            UnavailablePartitions = unavailable > 0 ? unavailable : null,
                         }
                     );
             }
@@ -75,7 +78,7 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
             ? denied
             : rest.Topics.Describe(topic);
 
-    private async Task<List<(string Group, string Topic, long Lag, long InFlight)>> BacklogsAsync(
+    private async Task<List<(string Group, string Topic, long Lag, long InFlight, int Unavailable)>> BacklogsAsync(
         TopicImage? only,
         CancellationToken cancellationToken
     )
@@ -86,13 +89,13 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
             return
             [
                 .. cluster.Groups.SelectMany(static one =>
-                    one.Topics.Select(topic => (one.Group.Name, topic.Topic.Name, topic.Lag, topic.InFlight))
+                    one.Topics.Select(topic => (one.Group.Name, topic.Topic.Name, topic.Lag, topic.InFlight, topic.UnavailablePartitions))
                 ),
             ];
         }
 
         // Nodes of older releases send no monitoring reports, so each group is described separately.
-        List<(string, string, long, long)> backlogs = [];
+        List<(string, string, long, long, int)> backlogs = [];
         foreach (string name in broker.Image.Groups.Select(static group => group.Name))
         {
             if ((await broker.Api.Groups.DescribeAsync(name, cancellationToken)).TryGet(out GroupDescription? group, out _))
@@ -101,7 +104,15 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
                     group
                         .Partitions.Where(partition => only is null || partition.Topic == only.Name)
                         .GroupBy(static partition => partition.Topic)
-                        .Select(topic => (name, topic.Key, topic.Sum(static one => one.Lag), topic.Sum(static one => (long)one.InFlight)))
+                        .Select(topic =>
+                            (
+                                name,
+                                topic.Key,
+                                topic.Sum(static one => one.Lag),
+                                topic.Sum(static one => (long)one.InFlight),
+                                topic.Count(static one => one.Error.Code != ErrorCode.None)
+                            )
+                        )
                 );
             }
         }
@@ -150,4 +161,7 @@ internal sealed record GroupReliability
     public required long Ready { get; init; }
 
     public required long InFlight { get; init; }
+
+    [Description("The number of partitions that are not counted because they are unavailable. Absent if there are none.")]
+    public int? UnavailablePartitions { get; init; }
 }

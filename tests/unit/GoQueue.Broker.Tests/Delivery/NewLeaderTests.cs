@@ -28,10 +28,12 @@ public sealed class NewLeaderTests
         Assert.All(await Task.WhenAll(SendAsync(position), SendAsync(backlog), SendAsync(LanesReply.Query)), static code =>
             Assert.Equal(ErrorCode.OffsetNotAvailable, code)
         );
+        Assert.Empty((await next.Broker.Api.Monitoring.MeasureAsync(null, default)).Partitions);
 
         cluster.Network.Heal(cluster["n3"].Id);
         using OperationReply known = await next.Broker.Api.Routes.OperateAsync(cluster.Partition, position, default);
         Assert.Equal(2, PositionReply.Read(known.Body.Span)?.Lag);
+        Assert.Equal(2, (await next.Broker.Api.Monitoring.MeasureAsync(null, default)).Partitions[cluster.Partition].Messages);
 
         async Task<ErrorCode> SendAsync(PartitionOperation query)
         {
