@@ -7,7 +7,7 @@ namespace GoQueue.Broker.Tests.Delivery;
 
 public sealed class DeliveryPolicyTests
 {
-    /// <summary>The letters mean retry or dead letter: after the first failure, after the third, and for a deleted message.</summary>
+    /// <summary>The characters mean retry or dead letter: after the first failure, after the third, and for a deleted message.</summary>
     [Theory]
     [InlineData("native", 3, "Nack RDD, LeaseExpiry RDD, Snooze RRD, Rejection DDD, Ttl DDD")]
     [InlineData("standard", 3, "Nack RDR, LeaseExpiry RDR, Snooze RRR, Rejection DDD, Ttl DDD")]

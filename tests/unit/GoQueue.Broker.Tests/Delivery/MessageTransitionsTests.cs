@@ -13,7 +13,7 @@ namespace GoQueue.Broker.Tests.Delivery;
 
 /// <summary>
 /// Applies each event to one message in each state, without a broker. A cell has the state afterwards: leased, waiting, settled, or the
-/// first letters of the kind of change. "stale" is a rejected receipt, "busy" a request that must wait, and "!" a failed assertion.
+/// abbreviation of the kind of change. "stale" is a rejected receipt, "busy" a request that must wait, and "!" a failed assertion.
 /// </summary>
 public sealed class MessageTransitionsTests
 {
