@@ -9,6 +9,7 @@ using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
+using GoQueue.Replication;
 using GoQueue.Storage.Directories;
 
 namespace GoQueue.Broker.Controller;
@@ -56,7 +57,12 @@ public sealed class ClusterMember
         this.metadata = metadata;
         this.quorum = quorum;
         watchdog = new NodeWatchdog(controllerOptions, environment, data, metadata, quorum, peers, replicas);
-        requests = new ClusterRequests(self, metadata, quorum) { NodeProblems = watchdog.Problems, Levels = new LevelUpgrades(peers) };
+        requests = new ClusterRequests(self, metadata, quorum)
+        {
+            NodeProblems = watchdog.Problems,
+            Levels = new LevelUpgrades(peers),
+            HidesLaggingReplicas = controllerOptions.Replica.Has(DeliberateBugs.IgnoreStalledDisk),
+        };
         RestartElections restarts = new(self, controllerOptions, environment, peers, replicas);
         ControllerLoop controller = new(self, controllerOptions, environment, metadata, quorum, peers, restarts, watchdog);
         BrokerEpoch stoppedCleanly = CleanStopMarker.Take(data, options.Incarnation);

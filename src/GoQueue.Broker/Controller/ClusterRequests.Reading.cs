@@ -73,7 +73,7 @@ internal sealed partial class ClusterRequests
             FencedBrokers = [.. image.Brokers.Where(broker => broker.IsFenced).Select(broker => broker.Node)],
             OfflinePartitions = offline,
             UnderMinInSyncPartitions = underMin,
-            UnderReplicatedPartitions = underReplicated,
+            UnderReplicatedPartitions = HidesLaggingReplicas ? 0 : underReplicated,
             PartitionsWithTooFewReplicas = unassigned,
             NotPreferredPartitions = notPreferred,
             ReassigningPartitions = image.Reassigning.Count,

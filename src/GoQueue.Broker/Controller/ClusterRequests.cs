@@ -19,6 +19,9 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
     /// <summary>Describes the problems that running nodes report about themselves.</summary>
     public Func<IReadOnlyList<string>> NodeProblems { get; init; } = static () => [];
 
+    /// <summary>Set only by the deliberate bug that ignores a stalled disk (ADR 0015).</summary>
+    public bool HidesLaggingReplicas { get; init; }
+
     /// <summary>Null in a dry run, which has no connections to other nodes.</summary>
     public LevelUpgrades? Levels { get; init; }
 
