@@ -73,15 +73,17 @@ internal sealed class RestartElections
         );
 
         List<PartitionChange> elections = [];
+        bool electsFirst = options.Replica.Has(DeliberateBugs.ElectFirstToReturn);
         foreach ((TopicPartition id, Candidates candidates) in due)
         {
             TimeSpan waited = Now - waitingSince[id];
             ComparisonWait wait = new(
-                waited >= options.RestartWait || options.Replica.Has(DeliberateBugs.ElectFirstToReturn),
+                waited >= options.RestartWait || electsFirst,
                 isUnconfirmed || mustSkipEpochs,
                 isUnconfirmed && waited < options.UnconfirmedWait
             );
-            if (LogComparison.Elect(candidates.Topic, candidates.Partition, candidates.Logs, wait) is { } election)
+            Dictionary<NodeId, ReplicaLog> logs = electsFirst ? candidates.FirstLog() : candidates.Logs;
+            if (LogComparison.Elect(candidates.Topic, candidates.Partition, logs, wait) is { } election)
             {
                 elections.Add(election);
             }
@@ -185,6 +187,9 @@ internal sealed class RestartElections
         private readonly Lock gate = new();
 
         public Dictionary<NodeId, ReplicaLog> Logs { get; } = [];
+
+        public Dictionary<NodeId, ReplicaLog> FirstLog() =>
+            Partition.Eligible.Where(Logs.ContainsKey).Take(1).ToDictionary(static node => node, node => Logs[node]);
 
         public void Add(NodeId node, ReplicaLog? log)
         {
