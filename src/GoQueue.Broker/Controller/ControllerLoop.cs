@@ -372,13 +372,17 @@ internal sealed partial class ControllerLoop
                 break;
             case (AlterPartitionsCommand alter, MetadataOutcome.PartitionsAltered altered):
                 Log.PartitionsChanged(environment.Logger, altered.Applied, alter.Changes.Count);
-                foreach (PartitionChange change in alter.Changes.Where(change => change.Election != ElectionKind.Clean))
+                PartitionChange[] applied =
+                [
+                    .. alter.Changes.ExceptBy(altered.Rejections.Select(static one => one.Partition), static one => one.Partition),
+                ];
+                foreach (PartitionChange change in applied.Where(change => change.Election != ElectionKind.Clean))
                 {
                     Log.UncleanElection(environment.Logger, change.Partition, change.Leader ?? default, change.Election);
                     environment.UncleanElections?.Invoke(change);
                 }
 
-                foreach (PartitionChange change in alter.Changes.Where(static change => change.Verification == Verification.Inconclusive))
+                foreach (PartitionChange change in applied.Where(static change => change.Verification == Verification.Inconclusive))
                 {
                     DiskLog.UnverifiedElection(environment.Logger, change.Partition, change.Leader ?? default);
                 }
