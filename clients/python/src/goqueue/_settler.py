@@ -155,27 +155,24 @@ class Settler:
     async def _send_acks(self) -> None:
         await asyncio.sleep(0)
         acks, self._acks = self._acks, {}
+        await self._confirm_acks(acks)
+
+    async def _confirm_acks(self, acks: dict[str, asyncio.Future[None]]) -> None:
         errors: dict[str, Exception]
         try:
             response = await self.send("ack", list(acks))
             errors = {one["receipt"]: parse_error(one["error"]) for one in (response or {}).get("results") or [] if one.get("error")}
         except Exception as error:  # includes the errors of an api_key function
             errors = dict.fromkeys(acks, error)
+        # The partitions of these receipts were unavailable. If all receipts failed, send has already retried them.
+        retries = {receipt: confirmed for receipt, confirmed in acks.items() if getattr(errors.get(receipt), "retriable", False)}
+        if 0 < len(retries) < len(acks):
+            self.spawn(self._confirm_acks(retries))
+            acks = {receipt: confirmed for receipt, confirmed in acks.items() if receipt not in retries}
         for receipt, confirmed in acks.items():
             if confirmed.done():
                 continue
-            if receipt not in errors:
-                confirmed.set_result(None)
-            elif len(acks) > 1 and getattr(errors[receipt], "retriable", False):
-                self.spawn(self._retry_ack(receipt, confirmed))  # Its partition was unavailable.
-            else:
+            if receipt in errors:
                 confirmed.set_exception(errors[receipt])
-
-    async def _retry_ack(self, receipt: str, confirmed: asyncio.Future[None]) -> None:
-        try:
-            await self.send("ack", [receipt])
-        except Exception as error:
-            if not confirmed.done():
-                confirmed.set_exception(error)
-        if not confirmed.done():
-            confirmed.set_result(None)
+            else:
+                confirmed.set_result(None)
