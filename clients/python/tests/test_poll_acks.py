@@ -29,15 +29,15 @@ def requests(monkeypatch):
     return seen
 
 
-def work(client, topic):
+def work(client, topic, **options):
     client.publish_batch(topic, map(OutgoingMessage, range(3)))
     handled = []
-    with running(client, topic, handled.append, concurrency=1):
+    with running(client, topic, handled.append, concurrency=1, **options):
         until(lambda: len(handled) == 3 and lag(client, topic) == 0)
 
 
 def test_polls_carry_the_acknowledgements(client, topic, requests):
-    work(client, topic)
+    work(client, topic, prefetch=0)
     assert requests == ["poll"] * 3
 
 
@@ -54,5 +54,5 @@ def test_a_carried_acknowledgement_that_fails_is_reported(client, url, topic, re
         return body
 
     requests.change = acknowledge_twice
-    work(client, topic)
+    work(client, topic, prefetch=0)
     assert caplog.text.count("UNKNOWN_RECEIPT") == 3

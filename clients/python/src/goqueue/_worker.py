@@ -13,6 +13,7 @@ from typing import Any, Concatenate, Literal
 from ._delivery import AsyncHandler, Delivery
 from ._errors import GoQueueError
 from ._messages import LeasedMessage, decode
+from ._prefetch import MAX_WAIT_SECONDS, PrefetchQueue
 from ._router import UnknownTypes
 from ._session import FIRST_ATTEMPT_SECONDS, Session, T, fields, log, path
 from ._settler import Settler
@@ -47,6 +48,7 @@ class WorkerOptions:
     start, keep_key_order: the settings of the group, if this worker creates it.
     unknown_type_timeout: how long a message that a Router cannot handle is left to other workers before it is dead-lettered.
     name: the consumer name that operators see.
+    prefetch: the number of messages to which polls grow while the handlers are fast. With 0, the worker polls only for free handler slots.
     """
 
     def __init__(
@@ -62,13 +64,17 @@ class WorkerOptions:
         keep_key_order: bool = False,
         name: str | None = None,
         unknown_type_timeout: Duration = 300,
+        prefetch: int = 1000,
     ) -> None:
         if not isinstance(concurrency, int) or not 1 <= concurrency <= 1000:
             raise ValueError(f"concurrency is {concurrency!r}; it must be an integer from 1 to 1000")
+        if not isinstance(prefetch, int) or not 0 <= prefetch <= _MAX_POLL_MESSAGES:
+            raise ValueError(f"prefetch is {prefetch!r}; it must be an integer from 0 to {_MAX_POLL_MESSAGES}")
         if not topics or not group:
             raise ValueError("topics and group must not be empty")
         self.group = group
         self.concurrency = concurrency
+        self.prefetch = prefetch
         self.visibility = None if visibility is None else seconds("visibility", visibility)
         self.handler_timeout = seconds("handler_timeout", handler_timeout)
         if self.handler_timeout == 0:
@@ -132,7 +138,7 @@ class AsyncWorker:
 
 
 class _Run:
-    """Keeps messages only for free handler slots, so a worker never holds messages that an idle worker could process."""
+    """Keeps only the messages that it can start soon, so that idle workers receive the rest. Each running task is one handler slot."""
 
     def __init__(
         self, session: Session, transport: AsyncTransport, options: WorkerOptions, handler: AsyncHandler, is_stopping: Callable[[], bool]
@@ -147,6 +153,7 @@ class _Run:
         self._name = options.name or f"{socket.gethostname()}-{os.getpid()}-{uuid.uuid4().hex[:4]}"
         self._abandon: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._running: set[asyncio.Task[None]] = set()
+        self._prefetched = PrefetchQueue(options.prefetch)
         self._is_ordered = options.keep_key_order
         self._has_polled = False
         self._awaits_topic = False
@@ -165,7 +172,9 @@ class _Run:
                     self._settler.release_acks()
                     await asyncio.sleep(delay)
                 else:
-                    await self._start(await self._keep_startable(await self._poll()))
+                    # With key order, a large poll could put long chains into the slots, where each message renews its own lease.
+                    demand = 0 if self._is_ordered else self._prefetched.take_demand()
+                    await self._start(await self._keep_startable(await self._poll(demand), demand))
         finally:
             self._settler.release_acks()
 
@@ -173,13 +182,27 @@ class _Run:
         chains: dict[object, deque[Delivery]] = {}
         for delivery in deliveries:
             chains.setdefault(self._chain_of(delivery.message), deque()).append(delivery)
-        started = [asyncio.create_task(self._process_in_order(chain)) for chain in chains.values()]
-        for task in started:
-            self._running.add(task)
-            task.add_done_callback(self._running.discard)
+        ready, free_slots = list(chains.values()), self._options.concurrency - len(self._running)
+        started = [asyncio.create_task(self._run_slot(chain)) for chain in ready[:free_slots]]
+        self._running.update(started)
+        self._prefetched.fill(ready[free_slots:])
         self._settler.hold_acks()
+        if len(ready) > free_slots:
+            await self._await_prefetched()
         if started and self._was_quick:
             await asyncio.wait(started, timeout=_QUICK_HANDLER_SECONDS)
+
+    async def _await_prefetched(self) -> None:
+        """Waits until a slot finds no message to start or the time is over, and releases the rest."""
+        try:
+            freed, _ = await asyncio.wait(self._running, timeout=MAX_WAIT_SECONDS, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            rest = self._prefetched.take_rest()
+            releasing = self._release(rest) if rest else None
+        if releasing or not freed:
+            self._settler.release_acks()  # No poll follows immediately, and the leases of finished messages are not renewed.
+        if releasing:
+            await asyncio.wait([releasing], timeout=_MAX_RELEASE_WAIT_SECONDS)
 
     async def drain(self, polling: asyncio.Task[None]) -> None:
         """The handlers and the last settlements share one stop timeout, so that a broker outage does not extend it."""
@@ -200,10 +223,10 @@ class _Run:
     def _chain_of(self, message: LeasedMessage) -> object:
         return (message.topic, message.partition, message.key) if self._is_ordered and message.key is not None else message.receipt
 
-    async def _keep_startable(self, deliveries: list[Delivery]) -> list[Delivery]:
-        """Leaves messages of unknown types to other workers, and releases the messages that exceed the free slots."""
+    async def _keep_startable(self, deliveries: list[Delivery], demand: int) -> list[Delivery]:
+        """Leaves messages of unknown types to other workers, and releases the messages that exceed the free slots and the demand."""
         kept: list[Delivery] = []
-        surplus: list[str] = []
+        surplus: list[Delivery] = []
         left: dict[object, str] = {}
         seen: set[object] = set()
         for delivery in deliveries:
@@ -211,33 +234,43 @@ class _Run:
             if chain not in seen and self._unknown_types.is_still_unknown(message):
                 delivery.stop_renewing()
                 left[chain] = message.receipt
-            elif chain in left or len(kept) + len(self._running) >= self._options.concurrency:
-                delivery.stop_renewing()
-                surplus.append(message.receipt)
+            elif chain in left or len(kept) >= max(self._options.concurrency - len(self._running), demand):
+                surplus.append(delivery)
             else:
                 kept.append(delivery)
             seen.add(chain)
         if surplus:
-            await asyncio.wait([self._settler.spawn(self._release(surplus))], timeout=_MAX_RELEASE_WAIT_SECONDS)
+            await asyncio.wait([self._release(surplus)], timeout=_MAX_RELEASE_WAIT_SECONDS)
         for receipt in left.values():
             self._settler.release_to_others(receipt)
         has_more_work = len(seen) > len(left) + len(kept)
         self._extra_demand = 0 if has_more_work else len(left) * _POLL_GROWTH
         return kept
 
-    async def _release(self, receipts: list[str]) -> None:
-        with suppress(Exception):  # The broker has already ended these leases, or they expire.
-            await self._settler.release_unstarted(receipts)
+    def _release(self, deliveries: list[Delivery]) -> asyncio.Task[None]:
+        async def send() -> None:
+            with suppress(Exception):  # The broker has already ended these leases, or they expire.
+                await self._settler.release_unstarted([delivery.message.receipt for delivery in deliveries])
+
+        for delivery in deliveries:
+            delivery.stop_renewing()
+        return self._settler.spawn(send())
+
+    async def _run_slot(self, chain: deque[Delivery] | None) -> None:
+        try:
+            while chain:
+                await self._process_in_order(chain)
+                chain = None if self._is_stopping() else self._prefetched.take()
+        finally:
+            self._running -= {asyncio.current_task()}  # With a callback, _start could count on a slot that has ended.
 
     async def _process_in_order(self, chain: deque[Delivery]) -> None:
         """After a message that did not finish, the broker must redeliver it before the rest of the chain."""
 
         async def release_rest() -> None:
-            receipts = [delivery.message.receipt for delivery in chain]
-            while chain:
-                chain.pop().stop_renewing()
-            if receipts:
-                await self._release(receipts)
+            if rest := list(chain):
+                chain.clear()
+                await self._release(rest)
 
         try:
             while chain:
@@ -255,15 +288,19 @@ class _Run:
     async def _run_handler(self, message: LeasedMessage) -> None:
         started_at = time.monotonic()
         await self._handler(message)
-        self._was_quick = time.monotonic() - started_at <= _QUICK_HANDLER_SECONDS
+        elapsed = time.monotonic() - started_at
+        self._was_quick = elapsed <= _QUICK_HANDLER_SECONDS
+        self._prefetched.count_handler(elapsed)
 
-    async def _poll(self) -> list[Delivery]:
+    async def _poll(self, demand: int) -> list[Delivery]:
         group = self._options.group
-        wanted = self._options.concurrency - len(self._running) + self._extra_demand + self._settler.take_released_count()
+        wanted = max(self._options.concurrency - len(self._running), demand) + self._extra_demand + self._settler.take_released_count()
         if self._missing_topics and time.monotonic() - self._topics_checked_at >= _POLL_SECONDS:
             await self._check_topics(list(self._missing_topics))
         topics = [topic for topic in self._options.topics if topic not in self._missing_topics] or self._options.topics
         body = self._options.poll_body | {"topics": topics, "consumer": self._name, "max": min(wanted, _MAX_POLL_MESSAGES)}
+        if demand > 2 * self._options.concurrency:
+            body["waitMs"] = 0  # A large poll that waits would take a whole burst of slow jobs away from the other workers.
         started_at = time.monotonic()
         try:
             if not self._has_polled and not self._is_ordered:
