@@ -61,7 +61,7 @@ public sealed class ClusterMember
         {
             NodeProblems = watchdog.Problems,
             Levels = new LevelUpgrades(peers),
-            HidesLaggingReplicas = controllerOptions.Replica.Has(DeliberateBugs.IgnoreStalledDisk),
+            HidesStalls = controllerOptions.Replica.Has(DeliberateBugs.IgnoreStalledDisk),
         };
         RestartElections restarts = new(self, controllerOptions, environment, peers, replicas);
         ControllerLoop controller = new(self, controllerOptions, environment, metadata, quorum, peers, restarts, watchdog);

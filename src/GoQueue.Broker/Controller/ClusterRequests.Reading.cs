@@ -57,7 +57,7 @@ internal sealed partial class ClusterRequests
         {
             HasController = status.Leader is not null,
             UnverifiedPartitions = unverified,
-            NodeProblems = NodeProblems(),
+            NodeProblems = HidesStalls ? [] : NodeProblems(),
             PossibleLosses = losses.Length,
             HasLostRecords = losses.Any(static lost =>
                 lost
@@ -73,7 +73,7 @@ internal sealed partial class ClusterRequests
             FencedBrokers = [.. image.Brokers.Where(broker => broker.IsFenced).Select(broker => broker.Node)],
             OfflinePartitions = offline,
             UnderMinInSyncPartitions = underMin,
-            UnderReplicatedPartitions = HidesLaggingReplicas ? 0 : underReplicated,
+            UnderReplicatedPartitions = HidesStalls ? 0 : underReplicated,
             PartitionsWithTooFewReplicas = unassigned,
             NotPreferredPartitions = notPreferred,
             ReassigningPartitions = image.Reassigning.Count,

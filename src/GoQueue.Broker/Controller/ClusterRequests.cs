@@ -20,7 +20,7 @@ internal sealed partial class ClusterRequests(NodeId self, IMetadataLog metadata
     public Func<IReadOnlyList<string>> NodeProblems { get; init; } = static () => [];
 
     /// <summary>Set only by the deliberate bug that ignores a stalled disk (ADR 0015).</summary>
-    public bool HidesLaggingReplicas { get; init; }
+    public bool HidesStalls { get; init; }
 
     /// <summary>Null in a dry run, which has no connections to other nodes.</summary>
     public LevelUpgrades? Levels { get; init; }

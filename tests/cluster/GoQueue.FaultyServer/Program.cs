@@ -29,7 +29,13 @@ return await ServerProcess.RunAsync(
     options =>
         options with
         {
-            Controller = options.Controller with { Replica = options.Controller.Replica with { Bugs = bug } },
+            Controller = options.Controller with
+            {
+                Replica = options.Controller.Replica with { Bugs = bug },
+
+                // A node with a hung disk also loses contact with the controller. Fencing would then end the outage.
+                FenceAfter = bug == DeliberateBugs.IgnoreStalledDisk ? TimeSpan.FromMinutes(1) : options.Controller.FenceAfter,
+            },
             Broker = options.Broker with
             {
                 Replication = options.Broker.Replication with { Replica = options.Broker.Replication.Replica with { Bugs = bug } },
