@@ -39,7 +39,6 @@ public sealed class QueueFailoverTests
             options with
             {
                 Forwarding = options.Forwarding with { LeaderWait = TimeSpan.Zero },
-                Replication = options.Replication with { ProofTimeout = TimeSpan.FromMilliseconds(100) },
             }
         );
         await cluster.CreateAsync();
