@@ -330,6 +330,7 @@ internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
             options.Incarnation,
             clusterId,
             Features: FormatLevel.Newest
+                | PeerIdentity.SparseKeepAlivesFeature
                 | (options.Gate.Secrets is null ? 0 : PeerIdentity.SecretFeature)
                 | (options.HoldsLevel ? PeerIdentity.HoldsLevelFeature : 0),
             options.AdvertisedHost,

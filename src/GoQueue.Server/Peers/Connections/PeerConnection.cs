@@ -20,6 +20,9 @@ internal sealed partial class PeerConnection : IAsyncDisposable
     /// <summary>Small enough for many connections, large enough that a burst of small frames is one system call.</summary>
     private const int ReceiveBufferBytes = 32 << 10;
 
+    /// <summary>The control channel detects a silent node. The other channels use one of this many ticks.</summary>
+    private const int SparseTicks = 4;
+
     private readonly PeerWire wire;
     private readonly IFrameReceiver receiver;
     private readonly ILogger log;
@@ -38,6 +41,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
     private long receivedAtTick;
     private long addedAtTick;
     private int silentTicks;
+    private int skippedTicks;
 
     public PeerConnection(PeerWire wire, PeerChannel channel, PeerIdentity peer, bool sharesCluster, IFrameReceiver receiver, ILogger log)
     {
@@ -169,6 +173,12 @@ internal sealed partial class PeerConnection : IAsyncDisposable
     /// <summary>Sends a keep-alive if needed and detects silence. Call once per keep-alive interval.</summary>
     public void Tick(int ticksOfSilence)
     {
+        if (Channel != PeerChannel.Control && Peer.HasSparseKeepAlives && ++skippedTicks < SparseTicks)
+        {
+            return;
+        }
+
+        skippedTicks = 0;
         long added = queue.Added;
         if (added == addedAtTick && isRunning)
         {

@@ -16,6 +16,11 @@ internal sealed record PeerIdentity(NodeId Node, Guid Incarnation, string? Clust
     /// <summary>The node keeps the cluster's format level from rising automatically. Older programs ignore the bit.</summary>
     public const ulong HoldsLevelFeature = 1 << 9;
 
+    /// <summary>The node expects frequent keep-alives only on the control channel. Older programs ignore the bit.</summary>
+    public const ulong SparseKeepAlivesFeature = 1 << 10;
+
+    public bool HasSparseKeepAlives => (Features & SparseKeepAlivesFeature) != 0;
+
     public bool HoldsLevel => (Features & HoldsLevelFeature) != 0;
 
     public bool HasSecret => (Features & SecretFeature) != 0;

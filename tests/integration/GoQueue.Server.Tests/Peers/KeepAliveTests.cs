@@ -25,6 +25,26 @@ public sealed class KeepAliveTests
         Assert.Equal(1, wire.Sends);
     }
 
+    [Theory]
+    [InlineData(PeerChannel.Control, PeerIdentity.SparseKeepAlivesFeature, 8)]
+    [InlineData(PeerChannel.Request, PeerIdentity.SparseKeepAlivesFeature, 2)]
+    [InlineData(PeerChannel.Bulk, PeerIdentity.SparseKeepAlivesFeature, 2)]
+    [InlineData(PeerChannel.Bulk, 0UL, 8)]
+    public async Task Only_the_control_channel_and_older_peers_get_a_keep_alive_per_tick(PeerChannel channel, ulong features, int expected)
+    {
+        CountingWire wire = new();
+        PeerIdentity peer = new(new NodeId("n2"), Guid.NewGuid(), null, features, "localhost", 7000);
+        await using PeerConnection connection = new(wire, channel, peer, true, ReplyReceiver.Instance, NullLogger.Instance);
+        connection.Run();
+
+        for (int tick = 0; tick < 8; tick++)
+        {
+            connection.Tick(ticksOfSilence: int.MaxValue);
+        }
+
+        Assert.Equal(expected, wire.Sends);
+    }
+
     private sealed class CountingWire() : PeerWire("test")
     {
         private readonly TaskCompletionSource<int> closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
