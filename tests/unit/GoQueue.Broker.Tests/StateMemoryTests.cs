@@ -263,6 +263,21 @@ public sealed class StateMemoryTests
     }
 
     [Fact]
+    public void Consecutive_settled_leases_leave_the_expiry_queue_together()
+    {
+        LeaseExpiries expiries = new();
+        for (int i = 1; i <= 10; i++)
+        {
+            Lease lease = new(i, new Offset(i), 1, default, "a");
+            expiries.Schedule(lease, TimeSpan.FromSeconds(i));
+            lease.Count = i / 10;
+        }
+
+        Assert.Null(expiries.TakeExpired(TimeSpan.FromSeconds(1)));
+        Assert.Equal(new Offset(10), expiries.Peek().First);
+    }
+
+    [Fact]
     public void Settled_leases_leave_the_expiry_queue_before_their_visibility_timeout()
     {
         LeaseExpiries expiries = new();

@@ -28,8 +28,11 @@ internal sealed class LeaseExpiries : PriorityQueue<Lease, TimeSpan>
     /// <summary>Removes and returns the first expired lease, or null.</summary>
     public Lease? TakeExpired(TimeSpan now)
     {
-        while (TryPeek(out Lease? lease, out TimeSpan at) && at <= now)
+        // The outdated entries after a due one go too, because each would wake the delivery.
+        bool wasDue = false;
+        while (TryPeek(out Lease? lease, out TimeSpan at) && (at <= now || (wasDue && !IsCurrent(lease, at))))
         {
+            wasDue = true;
             Dequeue();
             if (IsCurrent(lease, at))
             {
