@@ -29,6 +29,12 @@ public sealed record ReplicationOptions
     /// </summary>
     public TimeSpan HighWatermarkDelay { get; init; } = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>
+    /// A follower that stores small responses within this time renews its long poll only after each fsync. That halves its requests, but
+    /// the leader's other partitions wait meanwhile, for at most <see cref="RetryBackoff"/>. Default 3 ms.
+    /// </summary>
+    public TimeSpan QuickWrite { get; init; } = TimeSpan.FromMilliseconds(3);
+
     /// <summary>The fetch response timeout, in addition to the long-poll time. Default 10 s.</summary>
     public TimeSpan FetchTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

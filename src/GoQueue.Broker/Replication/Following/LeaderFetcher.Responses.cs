@@ -14,6 +14,7 @@ internal sealed partial class LeaderFetcher
     private async Task ExchangeAsync(ReplicaFetchRequest request, Exchange exchange)
     {
         bool isFine = false;
+        bool isSmall = false;
         int fed = 0;
         try
         {
@@ -30,6 +31,7 @@ internal sealed partial class LeaderFetcher
             if (reply.TryGet(out SharedBuffer? response, out Error error))
             {
                 isFine = Take(response, exchange, out fed);
+                isSmall = response.Length <= SmallResponseBytes;
                 response.Release();
             }
             else
@@ -46,11 +48,11 @@ internal sealed partial class LeaderFetcher
             Log.FetcherFailed(environment.Logger, failure, leader);
         }
 
-        Ended(isFine, exchange, fed);
+        Ended(isFine, exchange, fed, isSmall);
     }
 
     /// <param name="fed">The number of partitions that received data.</param>
-    private void Ended(bool isFine, Exchange exchange, int fed = 0)
+    private void Ended(bool isFine, Exchange exchange, int fed = 0, bool isSmall = false)
     {
         lock (gate)
         {
@@ -68,6 +70,11 @@ internal sealed partial class LeaderFetcher
             else if (fed >= partitions.Count && dirty.Count == 0 && forgotten.Count == 0)
             {
                 return; // The leader sends nothing until it gets new positions. If none follow, the next tick sends a request.
+            }
+            else if (fed > 0 && isSmall && wasWriteQuick && dirty.Count == 0 && forgotten.Count == 0 && !isStopped)
+            {
+                RetryWithin(options.RetryBackoff); // in case the fsync hangs
+                return; // The request that reports the fsync is the next long poll.
             }
         }
 
@@ -117,6 +124,7 @@ internal sealed partial class LeaderFetcher
         {
             loop = partitions.TryGetValue(entry.Partition, out FollowedPartition? followed) ? followed.Loop : null;
             followed?.IsBlocked = entry.Response.Error == ErrorCode.CorruptLog && !followed.Loop.IsDamaged;
+            followed?.FedAt = entry.DataBytes > 0 ? Now : followed.FedAt;
         }
 
         if (loop is null)

@@ -24,6 +24,7 @@ namespace GoQueue.Broker.Replication.Following;
 internal sealed partial class LeaderFetcher
 {
     private const int MaxInFlight = 2;
+    private const int SmallResponseBytes = 16 << 10;
 
     private readonly NodeId leader;
     private readonly ReplicationOptions options;
@@ -43,6 +44,7 @@ internal sealed partial class LeaderFetcher
     private List<FollowedPartition> retrying = [];
     private long session;
     private int sequence;
+    private bool wasWriteQuick;
     private bool isPaused;
     private bool isStopped;
     private bool isRetryScheduled;
@@ -116,6 +118,8 @@ internal sealed partial class LeaderFetcher
         {
             if (partitions.TryGetValue(loop.Partition, out FollowedPartition? followed) && followed.Loop == loop)
             {
+                wasWriteQuick = followed.FedAt is { } fedAt ? Now - fedAt <= options.QuickWrite : wasWriteQuick;
+                followed.FedAt = null;
                 MarkDirty(followed);
             }
         }
