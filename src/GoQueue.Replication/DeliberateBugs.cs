@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace GoQueue.Replication;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace GoQueue.Replication;
 /// host enables <see cref="GoQueue.Core.DeliberateBugSwitch"/>. Broker configuration cannot enable them (ADR 0015).
 /// </summary>
 [Flags]
+[SuppressMessage("Usage", "CA2217", Justification = "The analyzer does not accept the sign bit as a flag.")]
 public enum DeliberateBugs
 {
     None = 0,
@@ -101,4 +104,7 @@ public enum DeliberateBugs
 
     /// <summary>The task that requeues the messages of expired leases throws.</summary>
     ThrowAfterExpiry = 1 << 28,
+
+    /// <summary>A commit from before a poll confirms the leadership for that poll.</summary>
+    TrustOldCommit = 1 << 31,
 }

@@ -69,6 +69,9 @@ internal interface ILeaderPartition
     /// </summary>
     Task<bool> ProveLeadershipAsync(LeaderEpoch epoch);
 
+    /// <summary>Returns whether a commit proves that every replica followed this leader after the monotonic time.</summary>
+    bool WasFollowedAfter(LeaderEpoch epoch, TimeSpan moment);
+
     /// <summary>Returns the start and end offsets after confirming leadership.</summary>
     ValueTask<Result<PartitionOffsets>> OffsetsAsync(CancellationToken cancellationToken);
 

@@ -527,6 +527,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         return seen;
     }
 
+    public bool WasFollowedAfter(LeaderEpoch epoch, TimeSpan moment) => Synchronized.WasFollowedAfter(epoch, moment);
+
     public Task<bool> ProveLeadershipAsync(LeaderEpoch epoch) =>
         replication.Proofs.AreNeeded ? replication.Proofs.ConfirmAsync(Partition, epoch) : Task.FromResult(true);
 

@@ -114,6 +114,15 @@ internal sealed partial class SynchronizedReplica
         }
     }
 
+    /// <summary>See <see cref="PartitionReplica.WasFollowedAfter"/>.</summary>
+    public bool WasFollowedAfter(LeaderEpoch epoch, TimeSpan time)
+    {
+        lock (gate)
+        {
+            return replica.WasFollowedAfter(epoch, time);
+        }
+    }
+
     /// <summary>See <see cref="PartitionReplica.CatchUpOf"/>.</summary>
     public CatchUpPosition? CatchUpOf(NodeId node, TimeSpan now)
     {

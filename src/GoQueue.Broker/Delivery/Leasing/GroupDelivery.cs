@@ -29,6 +29,9 @@ internal sealed class GroupDelivery : IHeldMessages
     /// <summary>A group that was polled this recently passes its unwanted messages itself.</summary>
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>An older commit confirms no lease. A deposed leader could otherwise serve a long poll throughout its wait.</summary>
+    private static readonly TimeSpan MaxProofAge = TimeSpan.FromMilliseconds(100);
+
     private readonly DeliveryState state;
     private readonly Lock gate;
     private readonly GroupLeases leases;
@@ -407,6 +410,7 @@ internal sealed class GroupDelivery : IHeldMessages
     /// <summary>The lease pipeline. Every failure after the selection goes through <see cref="AbortAsync"/>.</summary>
     private async ValueTask<OperationReply> RunAsync(Poll poll, GroupSettings settings)
     {
+        TimeSpan calledBy = state.Now - poll.Request.CallAge;
         Error error = await ConfirmFilterAsync(poll, settings);
         if (error.Code == ErrorCode.None)
         {
@@ -421,7 +425,7 @@ internal sealed class GroupDelivery : IHeldMessages
         }
 
         UnixMillis replicatedAt = state.Wall;
-        error = poll.Request.IsSweep ? default : await ReplicateAsync(poll, settings);
+        error = poll.Request.IsSweep ? default : await ReplicateAsync(poll, settings, calledBy);
         if (error.Code == ErrorCode.None && TryStart(poll))
         {
             return Respond(poll, settings.DurableLeases ? replicatedAt : state.Wall);
@@ -480,9 +484,14 @@ internal sealed class GroupDelivery : IHeldMessages
     }
 
     /// <summary>Confirms the leadership, and commits what a successor must know about the leases.</summary>
-    private async ValueTask<Error> ReplicateAsync(Poll poll, GroupSettings settings)
+    /// <param name="calledBy">A time at which the client's call had already started.</param>
+    private async ValueTask<Error> ReplicateAsync(Poll poll, GroupSettings settings, TimeSpan calledBy)
     {
-        if (!await partition.ProveLeadershipAsync(state.Leadership))
+        TimeSpan after = new(Math.Max(calledBy.Ticks, (state.Now - MaxProofAge).Ticks));
+
+        // A leader that lacks the group needs the quorum read anyway, to learn the group's settings.
+        bool isProved = services.Image.TryGetGroup(state.Group, out _) && partition.WasFollowedAfter(state.Leadership, after);
+        if (!isProved && !await partition.ProveLeadershipAsync(state.Leadership))
         {
             return LeadershipProofs.NotProved(partition.Partition, state.Leadership);
         }

@@ -42,6 +42,9 @@ internal sealed record LeaseRequest(
     /// <summary>Null in a request to a node below format level 3, and from one.</summary>
     public LeaseOrigin? Origin { get; init; }
 
+    /// <summary>A lower bound of the time since the client's call arrived. A value other than zero requires format level 4.</summary>
+    public TimeSpan CallAge { get; init; }
+
     /// <summary>Set by the leader itself: the request only passes the messages that no consumer will receive, and keeps no lease.</summary>
     public bool IsSweep { get; init; }
 
@@ -55,6 +58,7 @@ internal sealed record LeaseRequest(
 
     private const int HasMessagesBit = 0x80;
     private const int HasOriginBit = 0x40;
+    private const int HasCallAgeBit = 0x20;
     private const long ForeverMillis = -2;
     private const int MaxConsumerBytes = 1024;
 
@@ -76,7 +80,8 @@ internal sealed record LeaseRequest(
         ArrayBufferWriter<byte> to = new(64);
         to.WriteGuid(Group.Value);
         to.WriteInt32(Epoch);
-        to.WriteByte((byte)((int)Start | ((int)Order << 1) | (HasMessages ? HasMessagesBit : 0) | (Origin is null ? 0 : HasOriginBit)));
+        int flags = (HasMessages ? HasMessagesBit : 0) | (Origin is null ? 0 : HasOriginBit) | (CallAge.Ticks > 0 ? HasCallAgeBit : 0);
+        to.WriteByte((byte)((int)Start | ((int)Order << 1) | flags));
         to.WriteInt32(MaxMessages);
         to.WriteInt32(MaxBytes);
         to.WriteInt32(MaxInFlight);
@@ -87,6 +92,11 @@ internal sealed record LeaseRequest(
         );
         to.WriteBlob(Encoding.UTF8.GetBytes(Consumer));
         Origin?.Write(to);
+        if (CallAge.Ticks > 0)
+        {
+            to.WriteInt64(CallAge.Ticks);
+        }
+
         if (Received is { } received)
         {
             to.WriteInt64(received);
@@ -102,17 +112,19 @@ internal sealed record LeaseRequest(
         int epoch = from.ReadInt32();
         int begins = from.ReadByte();
         GroupStart start = (GroupStart)(begins & 1);
-        GroupOrder order = (GroupOrder)((begins & ~(HasMessagesBit | HasOriginBit)) >> 1);
+        GroupOrder order = (GroupOrder)((begins & ~(HasMessagesBit | HasOriginBit | HasCallAgeBit)) >> 1);
         int maxMessages = from.ReadInt32();
         int maxBytes = from.ReadInt32();
         int maxInFlight = from.ReadInt32();
         long visibility = from.ReadInt64();
         string consumer = Encoding.UTF8.GetString(from.ReadBlob(MaxConsumerBytes));
         LeaseOrigin? origin = (begins & HasOriginBit) == 0 ? null : LeaseOrigin.Read(ref from);
+        long callAge = (begins & HasCallAgeBit) == 0 ? 0 : from.ReadInt64();
         long? received = from.IsAtEnd ? null : from.ReadInt64();
         bool fits =
             from.IsAtEnd
             && epoch >= 0
+            && callAge >= 0
             && Enum.IsDefined(order)
             && maxMessages > 0
             && maxBytes > 0
@@ -140,6 +152,7 @@ internal sealed record LeaseRequest(
                 HasMessages = (begins & HasMessagesBit) != 0,
                 Received = received,
                 Origin = origin,
+                CallAge = new TimeSpan(callAge),
             };
     }
 }

@@ -22,6 +22,9 @@ internal sealed class PartitionWalker(
     DeliveryServices services
 )
 {
+    /// <summary>The lowest assumed rate of a leader's monotonic clock, relative to this node's.</summary>
+    private const double MinClockRatio = 0.99;
+
     private readonly UnresponsivePartitions unresponsive = new(services.Time);
 
     private TimeSpan Now => services.Time.GetElapsedTime(0);
@@ -137,6 +140,7 @@ internal sealed class PartitionWalker(
             HasMessages = walk.Messages > 0 && services.Image.Level >= FormatLevel.Two,
             MaxBytes = (int)(poll.Request.MaxBytes - walk.Bytes),
             Origin = isNew ? new LeaseOrigin(services.Notices.Self, services.Ids.Next(), visit.Lane, visit.MayFill) : null,
+            CallAge = services.Image.Level >= FormatLevel.Four ? (Now - poll.ArrivedAt) * MinClockRatio : TimeSpan.Zero,
         };
         Result<LeaseReply>? outcome = null;
         long[] costs = [];

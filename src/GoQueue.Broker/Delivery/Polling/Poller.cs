@@ -36,7 +36,7 @@ internal sealed class Poller(
     public async ValueTask<Result<PollResult>> PollAsync(PollRequest request, CancellationToken cancellationToken)
     {
         long started = services.Time.GetTimestamp();
-        using RunningPoll poll = new(request);
+        using RunningPoll poll = new(request, services.Time.GetElapsedTime(0, started));
         while (true)
         {
             if (await BindAsync(poll, cancellationToken) is { Code: not ErrorCode.None } refused)

@@ -3,11 +3,14 @@ using GoQueue.Broker.Groups;
 namespace GoQueue.Broker.Delivery.Polling;
 
 /// <summary>One poll from its arrival to its response. Disposing it removes the poll from its dispatcher.</summary>
-internal sealed class RunningPoll(PollRequest request) : IDisposable
+internal sealed class RunningPoll(PollRequest request, TimeSpan startedAt) : IDisposable
 {
     private GroupDispatcher? dispatcher;
 
     public PollRequest Request { get; set; } = request;
+
+    /// <summary>The monotonic time at which the client's call arrived.</summary>
+    public TimeSpan ArrivedAt { get; } = startedAt - request.Age;
 
     public PollTicket Ticket { get; } = new();
 

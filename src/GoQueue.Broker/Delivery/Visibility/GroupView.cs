@@ -103,6 +103,8 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
     public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn) =>
         partition.AppendStateAsync(batch, decidedIn);
 
+    public bool WasFollowedAfter(LeaderEpoch epoch, TimeSpan moment) => partition.WasFollowedAfter(epoch, moment);
+
     public Task<bool> ProveLeadershipAsync(LeaderEpoch epoch) => partition.ProveLeadershipAsync(epoch);
 
     public ValueTask<Result<PartitionOffsets>> OffsetsAsync(CancellationToken cancellationToken) =>

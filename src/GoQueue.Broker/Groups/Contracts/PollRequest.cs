@@ -55,6 +55,9 @@ public sealed record PollRequest(
     /// <summary>The number of messages that the same request has just acknowledged.</summary>
     public long Acknowledged { get; init; }
 
+    /// <summary>The time that the same request has spent on its acknowledgements.</summary>
+    public TimeSpan Age { get; init; }
+
     /// <summary>The member's identity; null for a caller that has not joined.</summary>
     public MemberIdentity? Member { get; init; }
 }

@@ -29,6 +29,7 @@ internal sealed partial class GroupService
         }
 
         List<Receipt?> acks = Receipts(request.AckReceipts, request.AckLeases);
+        long arrived = time.GetTimestamp();
         IReadOnlyList<SettleOutcome> acked = (await pollAcks.SettleAsync(http, request.Group, acks, cancellationToken)).OrThrowRpc();
         PollRequest poll = new(
             request.Group,
@@ -45,6 +46,7 @@ internal sealed partial class GroupService
             MayRedrive = true, // the server cannot distinguish the redrive of an older .NET client from other polls
             Received = received,
             Acknowledged = PollAcknowledgements.CountMessages(acks),
+            Age = time.GetElapsedTime(arrived),
             Consumer = request.Consumer.Length > 0 ? request.Consumer : GroupMapping.HostOf(http),
             Member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null,
         };

@@ -19,6 +19,7 @@ internal sealed partial class GroupService(
     BrokerPorts broker,
     MessageLeasing leasing,
     PollAcknowledgements pollAcks,
+    TimeProvider time,
     GroupMapping mapping,
     MessageStates states,
     TransactionLookup transactions,

@@ -18,6 +18,7 @@ internal sealed class PollEndpoint(
     RestContext rest,
     MessageLeasing leasing,
     PollAcknowledgements pollAcks,
+    TimeProvider time,
     LongPolls polls,
     ResponseMemory memory
 )
@@ -43,7 +44,9 @@ internal sealed class PollEndpoint(
             return;
         }
 
+        long arrived = time.GetTimestamp();
         Result<IReadOnlyList<SettleOutcome>> acked = await pollAcks.SettleAsync(context, request.Group, acks, context.RequestAborted);
+        request = request with { Age = time.GetElapsedTime(arrived) };
         Result<PollResult> result =
             !acked.IsOk ? acked.Error
             : PollAcknowledgements.AllSucceeded(acked.Value) ? await PollAsync(context, request)

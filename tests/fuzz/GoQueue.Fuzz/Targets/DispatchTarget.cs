@@ -22,6 +22,7 @@ internal sealed class DispatchTarget : IFuzzTarget
         new LeaseRequest(default, 0, GroupStart.Earliest, 1, 1, 1, null, "worker")
         {
             Origin = new LeaseOrigin(new NodeId("n1"), 7, PriorityLane.High, MayFill: true),
+            CallAge = TimeSpan.FromMilliseconds(3),
         }
             .ToOperation()
             .Body.ToArray(),
