@@ -1,4 +1,5 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
@@ -14,19 +15,24 @@ public sealed class JobCostTests
     private static readonly string[] Nodes = ["n1", "n2", "n3"];
 
     /// <summary>
-    /// Node n1 leads the partition, and the worker polls n2. Background work can only add to a count, so the test takes the lowest of
+    /// Node n1 leads both partitions, and the worker polls n2. Background work can only add to a count, so the test takes the lowest of
     /// several jobs. Without a delay for high watermarks, a response that carries only a high watermark would always be counted.
     /// </summary>
     [Fact]
-    public async Task A_job_costs_two_replicated_writes_and_no_readiness_query()
+    public async Task A_job_costs_two_replicated_writes_and_no_quorum_read()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(configure: static options =>
             TestBroker.WithoutJournal(options) with
             {
-                Replication = options.Replication with { HighWatermarkDelay = TimeSpan.Zero, TickInterval = TimeSpan.FromSeconds(1) },
+                Replication = options.Replication with
+                {
+                    HighWatermarkDelay = TimeSpan.Zero,
+                    TickInterval = TimeSpan.FromSeconds(1),
+                    QuickWrite = TimeSpan.MaxValue,
+                },
             }
         );
-        await cluster.CreateAsync();
+        await cluster.CreateAsync(partitions: 2);
         await CreateOtherTopicAsync(cluster);
         IGroupRequests groups = cluster["n2"].Broker.Api.Groups;
         Worker worker = new(groups, "billing", "orders");
@@ -48,6 +54,8 @@ public sealed class JobCostTests
             "fsyncs 6, replica fetches 4, forwarded requests 2, readiness queries 0",
             $"fsyncs {Lowest(0)}, replica fetches {Lowest(1)}, forwarded requests {Lowest(2)}, readiness queries {Lowest(3)}"
         );
+        Assert.Equal("quorum reads 0", $"quorum reads {Lowest(4)}");
+        Assert.InRange(Lowest(5), 12, 16); // peer frames
 
         // The first job includes the start of the group.
         long Lowest(int kind) => costs.Skip(1).Min(cost => cost[kind]);
@@ -68,6 +76,40 @@ public sealed class JobCostTests
             };
             using PollResult result = (await groups.PollAsync(request, stop.Token)).Require();
             return Worker.Read(result);
+        }
+    }
+
+    [Fact]
+    public async Task A_partition_that_stalls_on_a_follower_does_not_stop_the_other_partitions()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(configure: static options =>
+            TestBroker.WithoutJournal(options) with
+            {
+                Replication = options.Replication with { TickInterval = TimeSpan.FromHours(1), QuickWrite = TimeSpan.MaxValue },
+            }
+        );
+        await cluster.CreateAsync(partitions: 2);
+        await cluster["n1"].PublishAsync(Batches.Of("a"));
+        using ManualResetEventSlim resume = new();
+        Task stall = cluster["n2"]
+            .Broker.Replicas.Single(one => one.Partition == cluster.Partition)
+            .InspectAsync(_ => resume.Wait(Timeout.Infinite));
+        long received = cluster["n2"].Peers.BulkBytes;
+        Task<PublishReceipt> stalled = cluster["n1"].PublishAsync(Batches.Of(new string('b', 8000)));
+        try
+        {
+            await Eventually.TrueAsync(() => cluster["n2"].Peers.BulkBytes >= received + 8000, "n2 has fetched the message");
+            PublishRequest other = new(cluster.Partition with { Partition = new PartitionIndex(1) }, Batches.Of("c"), Acks.All);
+            Task<PublishReceipt> published = cluster["n1"].Broker.Api.Partitions.PublishAsync(other).AsTask();
+
+            await Eventually.TrueAsync(() => published.IsCompleted, "the other partition commits");
+            Assert.Equal(3, (await published).Replicas);
+            Assert.False(stalled.IsCompleted);
+        }
+        finally
+        {
+            resume.Set();
+            await Task.WhenAll(stall, stalled);
         }
     }
 
@@ -105,6 +147,8 @@ public sealed class JobCostTests
             Nodes.Sum(node => cluster[node].Peers.CallsOf(PeerMessageKind.ReplicaFetch)),
             Nodes.Sum(node => cluster[node].Peers.CallsOf(PeerMessageKind.ForwardedFetch)),
             Nodes.Sum(node => cluster[node].Peers.CallsOf(PeerMessageKind.ReadinessQuery)),
+            Nodes.Sum(node => cluster[node].Metadata.Reads),
+            Nodes.Sum(node => cluster[node].Peers.Frames),
         ];
 
     /// <summary>With a second leader, the polled node enforces the in-flight limit, as in any real cluster.</summary>

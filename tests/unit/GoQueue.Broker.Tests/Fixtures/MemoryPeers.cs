@@ -46,6 +46,7 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
     private readonly ConcurrentDictionary<PeerMessageKind, int> callsByKind = new();
 
     private readonly ConcurrentDictionary<PeerMessageKind, Action<PeerMessage>> messages = new();
+    private int messageCount;
     private Task sent = Task.CompletedTask;
 
     public NodeId Self { get; } = self;
@@ -56,6 +57,9 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
     public long BulkBytes { get; private set; }
 
     public int CallCount { get; private set; }
+
+    /// <summary>The one-way messages of this node, and two frames for each of its calls.</summary>
+    public int Frames => Volatile.Read(ref messageCount) + (2 * callsByKind.Values.Sum());
 
     /// <summary>Calls of one kind that this node made and that reached somebody.</summary>
     public int CallsOf(PeerMessageKind kind) => callsByKind.GetValueOrDefault(kind);
@@ -85,6 +89,7 @@ internal sealed class MemoryPeers(MemoryNetwork network, NodeId self, Guid incar
 
         lock (messages)
         {
+            messageCount++;
             sent = sent.ContinueWith(
                 _ =>
                 {
