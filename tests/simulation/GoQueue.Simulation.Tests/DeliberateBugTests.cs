@@ -99,7 +99,7 @@ public sealed class DeliberateBugTests
             { "cluster", "ReadNeighbour", 20, ["L3", "L5"] },
             { "groups", "SettleUnseen", 20, ["Q1"] },
             { "groups", "ForgetSettledMessages", 60, ["Q2"] },
-            { "groups", "TrustOldCommit", 60, ["Q2"] },
+            { "deposed", "TrustOldCommit", 20, ["Q2"] },
             { "groups", "LeaseTwice", 20, ["Q3"] },
             { "groups", "AcceptOldReceipt", 20, ["Q4"] },
             { "groups", "ForgetAttempts", 20, ["Q5", "Q6"] },

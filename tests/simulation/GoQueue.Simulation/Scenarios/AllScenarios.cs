@@ -22,6 +22,7 @@ internal static class AllScenarios
         BrokerScenarios.Queues,
         BrokerScenarios.Limits,
         BrokerScenarios.Settling,
+        BrokerScenarios.Deposed,
         BrokerScenarios.Jobs,
         BrokerScenarios.Streams,
         BrokerScenarios.Journal,

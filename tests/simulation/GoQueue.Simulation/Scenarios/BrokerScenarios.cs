@@ -127,6 +127,22 @@ internal static class BrokerScenarios
     );
 
     /// <inheritdoc cref="Queues"/>
+    public static readonly Scenario Deposed = new(
+        "deposed",
+        "three whole brokers, a worker polls an isolated leader after its successor has confirmed an acknowledgement",
+        (seed, options, built) =>
+            Run(
+                "deposed",
+                3,
+                seed,
+                options,
+                built,
+                mix => new FaultMix { CutBothWays = true, LostAnswers = mix.LostAnswers },
+                static run => run.UseDeposedLeaders()
+            )
+    );
+
+    /// <inheritdoc cref="Queues"/>
     public static readonly Scenario Jobs = new(
         "jobs",
         "three whole brokers, workers that wait in long polls for jobs with one attempt",

@@ -235,9 +235,14 @@ internal sealed class ClusterRun
     }
 
     /// <inheritdoc cref="UseDeclaredQueues"/>
-    public void UseJobQueue()
+    public void UseJobQueue() => UseOnly(new JobClient(world, FirstQueueClient));
+
+    /// <inheritdoc cref="UseDeclaredQueues"/>
+    public void UseDeposedLeaders() => UseOnly(new DeposingClient(world, FirstQueueClient));
+
+    private void UseOnly(QueueClient queue)
     {
-        clients.Add(new JobClient(world, FirstQueueClient));
+        clients.Add(queue);
         clients.RemoveAll(static client => client is ProducerClient or ConsumerClient);
         nemesis.HasRests = true;
     }

@@ -21,6 +21,9 @@ internal abstract class QueueClient(ClientWorld world, int number, string name) 
 
     public int Acknowledged { get; protected set; }
 
+    /// <summary>The node that receives the requests instead of a random one.</summary>
+    protected int? Host { get; set; }
+
     protected Error LastError { get; private set; }
 
     protected static void Complete(ClientHistory.RecordedCall call, Error error, Func<OperationValue, OperationValue>? response = null)
@@ -56,7 +59,7 @@ internal abstract class QueueClient(ClientWorld world, int number, string name) 
     {
         ClientAnswer<Result<T>> response = await World.Network.CallAsync(
             Process,
-            AnyHost(),
+            Host ?? AnyHost(),
             node => request(((ClusterBroker)node).Broker!.Api),
             Timeout
         );
