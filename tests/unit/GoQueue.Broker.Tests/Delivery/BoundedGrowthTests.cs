@@ -81,7 +81,7 @@ public sealed class BoundedGrowthTests
                 () =>
                 {
                     broker.Time.Advance(TimeSpan.FromSeconds(10));
-                    return !broker.Metadata.Image.Transactions.Idle.Any();
+                    return broker.Metadata.Image.Transactions.Count == 0;
                 },
                 "the transactional id of the dead letter expires"
             );
