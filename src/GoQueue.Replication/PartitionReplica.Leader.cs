@@ -6,7 +6,6 @@ namespace GoQueue.Replication;
 public sealed partial class PartitionReplica
 {
     private FollowerProgress[] followers = [];
-    private RecentAppends appends;
     private int committedInSync = 1;
     private int minInSync = 1;
 
@@ -46,23 +45,6 @@ public sealed partial class PartitionReplica
     /// <summary>Some replica is not in sync.</summary>
     public bool IsUnderReplicated => Role == ReplicaRole.Leader && committedInSync < View.Replicas.Count;
 
-    /// <summary>
-    /// Returns whether a commit proves that every replica still followed this leader after the time (ADR 0092). Replicas outside the ISR
-    /// count too, because an unclean or forced election can choose them.
-    /// </summary>
-    public bool WasFollowedAfter(LeaderEpoch epoch, TimeSpan time)
-    {
-        Offset stored = HighWatermark;
-        foreach (FollowerProgress follower in followers)
-        {
-            stored = Offset.Min(stored, follower.DurableEnd);
-        }
-
-        return Role == ReplicaRole.Leader
-            && Epoch == epoch
-            && (options.Has(DeliberateBugs.TrustOldCommit) ? stored > EpochStart : appends.NewestUpTo(stored) > time);
-    }
-
     /// <summary>Returns a follower's catch-up progress, or null if this node is not the leader or has no such follower.</summary>
     public CatchUpPosition? CatchUpOf(NodeId node, TimeSpan now) =>
         Role == ReplicaRole.Leader && Find(node) is { } follower
@@ -82,7 +64,6 @@ public sealed partial class PartitionReplica
         LogEnd = logEnd;
         DurableEnd = durableEnd;
         EpochStart = logEnd;
-        appends = default;
         ForgetProposal();
         proposeNotBefore = TimeSpan.MinValue;
         followers = [];

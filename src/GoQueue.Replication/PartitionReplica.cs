@@ -69,7 +69,6 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
             follower.CaughtUpAt = follower.View.IsInSync && follower.DurableEnd >= LogEnd ? now : follower.CaughtUpAt;
         }
 
-        appends = logEnd > LogEnd ? appends.Add(logEnd, now) : appends;
         isResponseExpected &= logEnd == LogEnd;
         LogEnd = logEnd;
     }

@@ -114,12 +114,12 @@ internal sealed partial class SynchronizedReplica
         }
     }
 
-    /// <summary>See <see cref="PartitionReplica.WasFollowedAfter"/>.</summary>
+    /// <summary>See <see cref="CommitProof.WasFollowedAfter"/>.</summary>
     public bool WasFollowedAfter(LeaderEpoch epoch, TimeSpan time)
     {
         lock (gate)
         {
-            return replica.WasFollowedAfter(epoch, time);
+            return proof.WasFollowedAfter(epoch, time);
         }
     }
 

@@ -19,6 +19,7 @@ internal sealed partial class SynchronizedReplica
     private readonly Lock gate = new();
     private readonly TopicPartition partition;
     private readonly PartitionReplica replica;
+    private readonly CommitProof proof;
     private readonly IEpochHistory epochs;
     private readonly Func<Offset, Offset> stableEnd;
     private readonly SeqLock<ReplicaStatus> seqLock;
@@ -41,6 +42,7 @@ internal sealed partial class SynchronizedReplica
         this.partition = partition;
         this.replica = replica;
         this.epochs = epochs;
+        proof = new CommitProof(replica);
         notLeaderError = new Error(ErrorCode.NotLeader, $"{replica.Self} is not the leader of partition {partition} yet");
         seqLock = new SeqLock<ReplicaStatus>(Describe());
     }
@@ -115,6 +117,7 @@ internal sealed partial class SynchronizedReplica
             }
 
             ordered.Clear();
+            proof.RecordAppend(logEnd, now);
             replica.LogAppended(logEnd, now);
             return Settle(moved: false);
         }

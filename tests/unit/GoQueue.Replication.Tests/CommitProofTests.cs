@@ -17,14 +17,14 @@ public sealed class CommitProofTests
         scene.Now += TimeSpan.FromSeconds(1);
         scene.Append(1);
         scene.Fetch(N2, 7);
-        Assert.False(scene.Replica.WasFollowedAfter(Epoch, Earlier));
+        Assert.False(scene.Proof.WasFollowedAfter(Epoch, Earlier));
 
         scene.Fetch(N3, 6);
-        Assert.True(scene.Replica.WasFollowedAfter(Epoch, Earlier));
-        Assert.False(scene.Replica.WasFollowedAfter(Epoch, Start));
+        Assert.True(scene.Proof.WasFollowedAfter(Epoch, Earlier));
+        Assert.False(scene.Proof.WasFollowedAfter(Epoch, Start));
 
         scene.Fetch(N3, 7);
-        Assert.True(scene.Replica.WasFollowedAfter(Epoch, Start));
+        Assert.True(scene.Proof.WasFollowedAfter(Epoch, Start));
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class CommitProofTests
         scene.Fetch(N2, 6);
 
         Assert.Equal(6, scene.HighWatermark);
-        Assert.False(scene.Replica.WasFollowedAfter(Epoch, Earlier));
+        Assert.False(scene.Proof.WasFollowedAfter(Epoch, Earlier));
     }
 
     [Fact]
@@ -45,22 +45,22 @@ public sealed class CommitProofTests
         scene.Now += TimeSpan.FromSeconds(1);
         scene.Append(0);
 
-        Assert.False(scene.Replica.WasFollowedAfter(Epoch, Start));
+        Assert.False(scene.Proof.WasFollowedAfter(Epoch, Start));
     }
 
     [Fact]
     public void A_proof_ends_with_its_leader_epoch()
     {
         LeaderScene scene = Committed();
-        Assert.False(scene.Replica.WasFollowedAfter(LeaderEpoch.Zero, Earlier));
+        Assert.False(scene.Proof.WasFollowedAfter(LeaderEpoch.Zero, Earlier));
 
         scene.Replica.Stop(scene.View);
-        Assert.False(scene.Replica.WasFollowedAfter(Epoch, Earlier));
+        Assert.False(scene.Proof.WasFollowedAfter(Epoch, Earlier));
 
         scene.Replica.BecomeLeader(View(2, 2, N1, [N1, N2, N3]), new Offset(6), new Offset(6), Start);
         scene.Fetch(N2, 6, epoch: 2);
         scene.Fetch(N3, 6, epoch: 2);
-        Assert.False(scene.Replica.WasFollowedAfter(new LeaderEpoch(2), Earlier));
+        Assert.False(scene.Proof.WasFollowedAfter(new LeaderEpoch(2), Earlier));
     }
 
     private static LeaderScene Committed()
@@ -69,7 +69,7 @@ public sealed class CommitProofTests
         scene.Append(1);
         scene.Fetch(N2, 6);
         scene.Fetch(N3, 6);
-        Assert.True(scene.Replica.WasFollowedAfter(Epoch, Earlier));
+        Assert.True(scene.Proof.WasFollowedAfter(Epoch, Earlier));
         return scene;
     }
 }

@@ -63,6 +63,7 @@ internal sealed class LeaderScene
     {
         Log = Fixtures.LogOf((0, records));
         Replica = new PartitionReplica(Fixtures.N1, options ?? new ReplicaOptions { MaxLag = TimeSpan.FromSeconds(10) });
+        Proof = new CommitProof(Replica);
         Replica.Open(Offset.Zero, new Offset(records), Offset.Zero, new Offset(promised), new Offset(told));
         View = view ?? Fixtures.View(1, 1, Fixtures.N1, [Fixtures.N1, Fixtures.N2, Fixtures.N3]);
         Log.Assign(View.LeaderEpoch.Value);
@@ -72,6 +73,8 @@ internal sealed class LeaderScene
     public ModelLog Log { get; }
 
     public PartitionReplica Replica { get; }
+
+    public CommitProof Proof { get; }
 
     public PartitionView View { get; private set; }
 
@@ -86,6 +89,7 @@ internal sealed class LeaderScene
             Log.Append(View.LeaderEpoch.Value, 100 + index);
         }
 
+        Proof.RecordAppend(new Offset(Log.End), Now);
         Replica.LogAppended(new Offset(Log.End), Now);
         if (flush)
         {

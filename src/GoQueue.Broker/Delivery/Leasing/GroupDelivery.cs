@@ -487,7 +487,9 @@ internal sealed class GroupDelivery : IHeldMessages
     /// <param name="calledBy">A time at which the client's call had already started.</param>
     private async ValueTask<Error> ReplicateAsync(Poll poll, GroupSettings settings, TimeSpan calledBy)
     {
-        TimeSpan after = new(Math.Max(calledBy.Ticks, (state.Now - MaxProofAge).Ticks));
+        TimeSpan after = services.Has(DeliberateBugs.TrustOldCommit)
+            ? TimeSpan.MinValue
+            : new(Math.Max(calledBy.Ticks, (state.Now - MaxProofAge).Ticks));
 
         // A leader that lacks the group needs the quorum read anyway, to learn the group's settings.
         bool isProved = services.Image.TryGetGroup(state.Group, out _) && partition.WasFollowedAfter(state.Leadership, after);
