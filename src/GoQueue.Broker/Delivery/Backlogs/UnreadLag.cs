@@ -82,6 +82,7 @@ internal sealed class UnreadLag(IPartitionRoutes routes, GroupPositions position
         int firstLocal = isSubscribed ? 0 : local.Min(static index => index.Value);
         int withOffset = local.Count;
         long messages = 0;
+        bool isReportedElsewhere = false;
         IEnumerable<PartitionImage> others = topic.Partitions.Where(one => !local.Contains(one.Index) && one.Leader is not null);
         foreach (PartitionImage[] some in others.Chunk(MaxConcurrentQueries))
         {
@@ -100,12 +101,12 @@ internal sealed class UnreadLag(IPartitionRoutes routes, GroupPositions position
             {
                 if (reply is { Committed.IsNone: false })
                 {
-                    if (partition.Index.Value < firstLocal)
-                    {
-                        return (null, false);
-                    }
-
+                    isReportedElsewhere |= partition.Index.Value < firstLocal;
                     withOffset++;
+                }
+                else if (isReportedElsewhere)
+                {
+                    return (null, false);
                 }
                 else if (GroupPosition.StartOf(group, topic, partition.Index) == GroupStart.Earliest)
                 {
@@ -120,6 +121,6 @@ internal sealed class UnreadLag(IPartitionRoutes routes, GroupPositions position
             }
         }
 
-        return (messages, withOffset == topic.Partitions.Count);
+        return (isReportedElsewhere ? null : messages, withOffset == topic.Partitions.Count);
     }
 }

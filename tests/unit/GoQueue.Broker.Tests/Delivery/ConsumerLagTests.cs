@@ -4,6 +4,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
@@ -101,6 +102,20 @@ public sealed class ConsumerLagTests
         }
 
         Assert.Equal([0, 2, 0], unread);
+
+        // Once every partition has an offset, a node that does not report the topic stops querying the other leaders.
+        (
+            await cluster["n1"].Broker.Api.Groups.PollAsync(poll with { Partitions = partitions[..1] }, CancellationToken.None)
+        ).Value.Dispose();
+        UnreadLag last = new(cluster["n3"].Broker.Api.Routes, cluster["n3"].Broker.Services.Leader.Positions);
+        Assert.Empty(await last.CountAsync(cluster.Metadata.Image, [(group, partitions[2])], CancellationToken.None));
+        long before = cluster["n3"].Peers.CallsOf(PeerMessageKind.ForwardedFetch);
+        for (int i = 0; i < 10; i++)
+        {
+            Assert.Empty(await last.CountAsync(cluster.Metadata.Image, [(group, partitions[2])], CancellationToken.None));
+        }
+
+        Assert.InRange(cluster["n3"].Peers.CallsOf(PeerMessageKind.ForwardedFetch) - before, 0, 4); // the node's own metrics can query too
     }
 
     [Fact]
