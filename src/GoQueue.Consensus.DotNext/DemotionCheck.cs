@@ -37,7 +37,7 @@ internal sealed class DemotionCheck
         {
             while (environment.Peers is { } peers)
             {
-                await Task.Delay(Interval, environment.Time, cancellationToken);
+                await Task.Delay(Interval, environment.LoopTimers, cancellationToken);
                 foreach (NodeId node in targets().Where(target => target != environment.Node))
                 {
                     await AskAsync(peers, node, cancellationToken);

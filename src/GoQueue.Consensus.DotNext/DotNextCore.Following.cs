@@ -1,3 +1,4 @@
+using DotNext.Threading;
 using GoQueue.Consensus.Core;
 using GoQueue.Consensus.State;
 using GoQueue.Core;
@@ -23,6 +24,7 @@ internal sealed partial class DotNextCore
     private bool needsSnapshot;
     private ArrivingSnapshot? arriving;
     private readonly DemotionCheck demotion = new();
+    private readonly AsyncManualResetEvent mustFollow = new(initialState: true);
     private readonly Dictionary<MemberId, RaftSnapshot> sending = []; // A transfer finishes even if a newer snapshot exists.
 
     /// <summary>False from the moment a demotion is logged, because DotNext may stop replicating before it reports the commit.</summary>
@@ -135,6 +137,7 @@ internal sealed partial class DotNextCore
         {
             try
             {
+                await mustFollow.WaitAsync(LongPollTimeout * 2, ended.Token);
                 (MemberId To, FollowLogRequest Request)? next = await InvokeAsync<(MemberId, FollowLogRequest)?>(response =>
                     response.SetResult(BuildFollowRequest(turn))
                 );

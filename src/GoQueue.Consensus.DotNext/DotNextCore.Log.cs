@@ -121,7 +121,7 @@ internal sealed partial class DotNextCore
                     Volatile.Write(ref written, Log.LastIndex); // Entries that did not fit on disk have already left the log.
                     if (leadingTerm == hard.Term)
                     {
-                        RequestRound();
+                        rounds.Request();
                     }
                 }
             })
@@ -247,7 +247,7 @@ internal sealed partial class DotNextCore
             RaiseCommit(index);
             if (needsRound)
             {
-                RequestRound();
+                rounds.Request();
             }
         }
 

@@ -1,6 +1,5 @@
 using System.Net;
 using DotNext.Net.Cluster.Consensus.Raft;
-using DotNext.Threading;
 using GoQueue.Consensus.Core;
 
 namespace GoQueue.Consensus.DotNext;
@@ -11,7 +10,7 @@ internal sealed partial class DotNextCore
 {
     private readonly PeerStreams streams;
     private readonly Abstention abstention;
-    private readonly AsyncAutoResetEvent roundRequested = new(initialState: false);
+    private readonly RoundTimer rounds;
     private readonly List<(long Ticket, long Round)> reads = [];
     private RaftCluster? cluster;
     private Task running = Task.CompletedTask;
@@ -40,18 +39,18 @@ internal sealed partial class DotNextCore
         }
 
         cluster.LeaderChanged += (_, _) => wake();
-        cluster.LeaderChanged += (_, _) => RequestRound(); // A new leader may act only after its first round.
+        cluster.LeaderChanged += (_, _) => rounds.Request(); // A new leader may act only after its first round.
         ServeFollowers();
         Task following = Task.WhenAll(FollowAsync(), demotion.RunAsync(environment, MembersToAskAboutDemotion, ended.Token));
         ElectionTimer timer = new(cluster);
         Task early = new EarlyElection(cluster, timer, options, environment).RunAsync(ended.Token);
-        running = Task.WhenAll(RunAsync(cluster), following, early, timer.FollowAsync(Timeouts, environment.Time, ended.Token));
+        running = Task.WhenAll(RunAsync(cluster), following, early, timer.FollowAsync(Timeouts, environment.LoopTimers, ended.Token));
     }
 
     public void Abstain(bool abstains)
     {
         abstention.IsWanted = abstains;
-        RequestRound();
+        rounds.Request();
     }
 
     public void End()
@@ -82,7 +81,7 @@ internal sealed partial class DotNextCore
             while (!ended.IsCancellationRequested)
             {
                 await abstention.ApplyAsync(raft, mayVote, ended.Token);
-                await roundRequested.WaitAsync(options.HeartbeatInterval * 2, ended.Token);
+                await rounds.WaitAsync(ended.Token);
                 _ = raft.ConsensusToken; // Throws once DotNext has failed permanently on this member.
                 await RoundAsync(raft);
             }
@@ -146,7 +145,7 @@ internal sealed partial class DotNextCore
             return;
         }
 
-        LeaseUntil = now - environment.Time.GetElapsedTime(began) + Timeouts.Lease;
+        LeaseUntil = now - environment.Time.GetElapsedTime(began) + Timeouts.Lease + rounds.Extension;
         if (!HasCommittedInTerm)
         {
             return;
@@ -178,7 +177,7 @@ internal sealed partial class DotNextCore
             else
             {
                 reads.Add((ticket, startedRound + 1));
-                RequestRound();
+                rounds.Request();
             }
         }
     }
@@ -188,8 +187,6 @@ internal sealed partial class DotNextCore
         effects.AddRange(reads.Select(read => new RaftEffect.ReadRejected(read.Ticket)));
         reads.Clear();
     }
-
-    private void RequestRound() => roundRequested.Set();
 
     /// <summary>A member that abstains because of its disk gets only one election timeout.</summary>
     private bool IsStalled() => pendingWork.IsOlderThan(abstention.IsWanted ? options.ElectionTimeoutMax : PendingWork.MaxStall);

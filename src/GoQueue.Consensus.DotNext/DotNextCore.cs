@@ -63,6 +63,7 @@ internal sealed partial class DotNextCore : IRaftEngine
         written = durable;
         commit = Math.Max(start.Snapshot?.Index ?? 0, Math.Min(start.Commit, durable));
         announcedApply = start.Snapshot?.Index ?? 0;
+        rounds = new RoundTimer(options, environment.LoopTimers);
         streams = new PeerStreams(environment, Self, new ElectionTimeouts(options, new Random(environment.Seed)));
     }
 
@@ -122,6 +123,7 @@ internal sealed partial class DotNextCore : IRaftEngine
             RefreshRole();
             AnnounceApply();
             AnnounceDeadline();
+            _ = IsPushedTo && !needsSnapshot && Leader is not null ? mustFollow.Reset() : mustFollow.Set();
         }
     }
 

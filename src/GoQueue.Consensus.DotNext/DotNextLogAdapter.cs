@@ -72,7 +72,11 @@ internal sealed class DotNextLogAdapter : WriteAheadLog, IPersistentState
 
     ValueTask<long> IAuditTrail.CommitAsync(long endIndex, CancellationToken token)
     {
-        core.ReportLeaderCommit(endIndex);
+        if (endIndex > core.Commit)
+        {
+            core.ReportLeaderCommit(endIndex);
+        }
+
         return new ValueTask<long>(0L);
     }
 

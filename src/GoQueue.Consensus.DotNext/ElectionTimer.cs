@@ -12,7 +12,7 @@ internal sealed class ElectionTimer(RaftCluster cluster)
 {
     private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
 
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
 
     private readonly FieldInfo lastLeaderContact = Field("lastUpdated");
     private readonly FieldInfo timeoutMillis = Field("electionTimeout");

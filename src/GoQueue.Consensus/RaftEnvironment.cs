@@ -23,6 +23,11 @@ public sealed record RaftEnvironment
 
     public required TimeProvider Time { get; init; }
 
+    /// <summary>Provides timers that may fire early so that they can be coalesced. Null uses <see cref="Time"/>.</summary>
+    public TimeProvider? EarlyTimers { get; init; }
+
+    internal TimeProvider LoopTimers => EarlyTimers ?? Time;
+
     /// <summary>
     /// The peer transport; null for a cluster that will always have one node. The log handles message kinds 1 to 99 and watches connection
     /// changes. The host chooses the peers (<see cref="IPeerTransport.SetPeers"/>), including the members in the quorum status.

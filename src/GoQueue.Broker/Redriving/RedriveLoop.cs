@@ -79,7 +79,7 @@ internal sealed class RedriveLoop(
             running.Remove(id);
         }
 
-        return await metadata.TryReachAsync(image.Version + 1, PollInterval, Time, stopping);
+        return await metadata.TryReachAsync(image.Version + 1, PollInterval, environment.EarlyTimers ?? Time, stopping);
     }
 
     private async ValueTask BeginAsync(MetadataImage image, Redrive redrive, RedriveCallbacks callbacks, CancellationToken stopping)

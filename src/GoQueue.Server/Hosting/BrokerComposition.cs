@@ -90,7 +90,7 @@ internal static class BrokerComposition
                 Time = services.GetRequiredService<NodeClocks>().Messages,
                 Sessions = time,
                 Agreed = services.GetRequiredService<AgreedTime>(),
-                EarlyTimers = services.GetRequiredService<NodeClocks>() == NodeClocks.System ? new CoalescingTimeProvider() : null,
+                EarlyTimers = services.GetRequiredService<NodeClocks>().EarlyTimers,
                 IsMachineBusy = new CpuLoad(TimeProvider.System, ProcFiles.ReadCpuTimes).IsBusy,
                 NewId = Guid.NewGuid,
                 Logger = logging.CreateLogger("GoQueue.Broker"),

@@ -207,6 +207,7 @@ internal sealed class ClusterComposition(
             Background = background,
             Time = time,
             Peers = transport,
+            EarlyTimers = services.GetRequiredService<NodeClocks>().EarlyTimers,
             Seed = Random.Shared.Next(),
             Logger = logging.CreateLogger("GoQueue.Metadata"),
             Meters = services.GetRequiredService<IMeterFactory>(),

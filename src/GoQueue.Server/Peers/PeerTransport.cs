@@ -15,7 +15,7 @@ namespace GoQueue.Server.Peers;
 internal sealed class PeerTransport : IPeerTransport, IAsyncDisposable
 {
     /// <summary>The number of keep-alive intervals per silence timeout.</summary>
-    private const int TicksOfSilence = 4;
+    private const int TicksOfSilence = 5; // With the default timeout, the ticks coincide with those of the node's other loops.
 
     private readonly PeerTransportOptions options;
     private readonly TimeProvider time;

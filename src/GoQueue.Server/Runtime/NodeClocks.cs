@@ -7,5 +7,10 @@ namespace GoQueue.Server.Runtime;
 /// </param>
 internal sealed record NodeClocks(TimeProvider Calls, TimeProvider Messages)
 {
-    public static readonly NodeClocks System = new(TimeProvider.System, TimeProvider.System);
+    private static readonly CoalescingTimeProvider Punctual = new(mayFireEarly: false);
+
+    public static readonly NodeClocks System = new(Punctual, Punctual) { EarlyTimers = new CoalescingTimeProvider(mayFireEarly: true) };
+
+    /// <summary>The timers of polling loops; null if a test controls the clocks.</summary>
+    public TimeProvider? EarlyTimers { get; private init; }
 }
