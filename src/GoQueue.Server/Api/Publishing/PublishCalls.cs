@@ -33,6 +33,9 @@ internal sealed class PublishCalls(PublishMethods grpc, PublishEndpoint single, 
 
         publish.Rest("POST /v1/topics/{topic}/batch", PublishDocs.Batch, batch.HandleAsync);
 
+        calls
+            .Grpc<V1.PublishSequenceRequest>(grpc.PublishSequence)
+            .Needs(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler);
         calls.Grpc<V1.PublishStreamRequest>(grpc.PublishStream).Needs(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler);
 
         calls

@@ -50,16 +50,25 @@ internal sealed class AccessInterceptor(Authorizer authorizer) : Interceptor
         }
     }
 
-    public override async Task ServerStreamingServerHandler<TRequest, TResponse>(
+    public override Task ServerStreamingServerHandler<TRequest, TResponse>(
         TRequest request,
         IServerStreamWriter<TResponse> responseStream,
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation
-    )
+    ) => TranslateErrorAsync(context, () => continuation(request, responseStream, context));
+
+    public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
+        IAsyncStreamReader<TRequest> requestStream,
+        IServerStreamWriter<TResponse> responseStream,
+        ServerCallContext context,
+        DuplexStreamingServerMethod<TRequest, TResponse> continuation
+    ) => TranslateErrorAsync(context, () => continuation(requestStream, responseStream, context));
+
+    private static async Task TranslateErrorAsync(ServerCallContext context, Func<Task> stream)
     {
         try
         {
-            await continuation(request, responseStream, context);
+            await stream();
         }
         catch (RpcException refused) when (context.GetHttpContext().Caller().Names != TenantNames.Default)
         {

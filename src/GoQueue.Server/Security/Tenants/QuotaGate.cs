@@ -76,7 +76,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
         return (int)Math.Ceiling(wait.TotalMilliseconds);
     }
 
-    /// <summary>Waits for quota in a unary call and reports the delay in a response header. Returns null to proceed.</summary>
+    /// <summary>Waits for quota, and reports the delay unless the response headers have been sent. Returns null to proceed.</summary>
     public async ValueTask<Error?> EnterAsync(HttpContext http, QuotaResource rate, long amount)
     {
         if (!IsOn)
@@ -89,7 +89,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
             return error;
         }
 
-        if (waited > 0)
+        if (waited > 0 && !http.Response.HasStarted)
         {
             _ = int.TryParse(http.Response.Headers[Header], CultureInfo.InvariantCulture, out int before);
             http.Response.Headers[Header] = (before + waited).ToString(CultureInfo.InvariantCulture);

@@ -58,6 +58,33 @@ public sealed class GrpcPublishTests
     }
 
     [Fact]
+    public async Task A_sequence_publishes_in_order_and_ends_at_the_first_failure()
+    {
+        await using GrpcHost host = await StartAsync(partitions: 1);
+        await using GrpcDuplex call = await host.Client.OpenAsync(Publish + "Sequence");
+        await call.Response; // The headers precede the first request.
+        string[] topics = ["t", "t", "missing", "t"];
+        await call.WriteAsync([
+            .. topics.SelectMany(topic =>
+                GrpcWireClient.Frame(new PublishSequenceRequest { Topic = topic, Messages = { Message(null, "a") } })
+            ),
+        ]);
+
+        Assert.Equal(0, (await call.ReadAsync<PublishSequenceResponse>())!.Results.Single().Offset);
+        Assert.Equal(1, (await call.ReadAsync<PublishSequenceResponse>())!.Results.Single().Offset);
+        Assert.Equal(StatusCode.NotFound, (await call.EndAsync()).Status);
+        PublishRequest next = new() { Topic = "t", Messages = { Message(null, "b") } };
+        Assert.Equal(2, (await host.Client.UnaryAsync<PublishResponse>("Publish", next)).Results.Single().Offset);
+    }
+
+    [Fact]
+    public void A_sequence_has_the_messages_of_a_unary_publish()
+    {
+        Assert.Equal(PublishRequest.Descriptor.ToProto().Field, PublishSequenceRequest.Descriptor.ToProto().Field);
+        Assert.Equal(PublishResponse.Descriptor.ToProto().Field, PublishSequenceResponse.Descriptor.ToProto().Field);
+    }
+
+    [Fact]
     public async Task Everything_of_a_message_comes_back()
     {
         await using GrpcHost host = await StartAsync(partitions: 1);

@@ -17,7 +17,7 @@ using Microsoft.Extensions.ObjectPool;
 namespace GoQueue.Server.Api.Publishing.Grpc;
 
 /// <summary>
-/// Implements <c>Publish</c> and <c>PublishStream</c>. One pooled object is both request and response, and returns to its pool after the
+/// Implements the three publish methods. One pooled object is both request and response, and returns to its pool after the
 /// response is written.
 /// </summary>
 internal sealed class PublishMethods(
@@ -52,6 +52,15 @@ internal sealed class PublishMethods(
         ServerServiceDefinition
             .CreateBuilder()
             .AddMethod(HotMethod.Of<UnaryPublish, UnaryPublish>(MethodType.Unary, "Publish", Read, Write), PublishAsync)
+            .Build();
+
+    public ServerServiceDefinition PublishSequence =>
+        ServerServiceDefinition
+            .CreateBuilder()
+            .AddMethod(
+                HotMethod.Of<UnaryPublish, UnaryPublish>(MethodType.DuplexStreaming, "PublishSequence", Read, Write),
+                PublishSequenceAsync
+            )
             .Build();
 
     public ServerServiceDefinition PublishStream =>
@@ -116,6 +125,28 @@ internal sealed class PublishMethods(
         {
             Return(publish);
             throw;
+        }
+    }
+
+    private async Task PublishSequenceAsync(
+        IAsyncStreamReader<UnaryPublish> requests,
+        IServerStreamWriter<UnaryPublish> stream,
+        ServerCallContext call
+    )
+    {
+        HttpContext http = call.GetHttpContext();
+        GrpcResponseStream<UnaryPublish> responses = new(stream, call, new WriteTimeout(http, limits, watchdog, memory));
+        await responses.StartAsync([]);
+        while (await requests.MoveNext(call.CancellationToken))
+        {
+            if ((stale.Admit(http) ?? await quotas.AdmitAsync(http)) is { } rejection)
+            {
+                Return(requests.Current);
+                throw GrpcErrors.Of(rejection);
+            }
+
+            responses.Write(await PublishAsync(requests.Current, call));
+            await responses.FlushAsync();
         }
     }
 

@@ -26,6 +26,7 @@ internal static class GrpcCalls
         Method("GoQueue/InitProducer", Authenticated),
         Method("GoQueue/Publish", Producers, """{"topic":"$topic","messages":[{"value":"YQ=="}]}"""),
         Method("GoQueue/Publish", Producers, In("""{"topic":"$topic","messages":[{"value":"YQ=="}]}""")),
+        Method("GoQueue/PublishSequence", Producers, """{"topic":"$topic","messages":[{"value":"YQ=="}]}"""),
         Method("GoQueue/PublishStream", Producers, $$"""{"topic":"$topic","batch":"{{Convert.ToBase64String(KafkaCalls.Batch())}}"}"""),
         Method("GoQueue/Fetch", Consumers, """{"topic":"$topic","offset":0}""").Read(),
         Method("GoQueue/Subscribe", Consumers, """{"topic":"$topic","offset":0,"maxMessages":1}""").Read(),
