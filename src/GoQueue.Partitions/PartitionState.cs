@@ -2,6 +2,7 @@ using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Lanes;
 using GoQueue.Partitions.MessageIds;
 using GoQueue.Partitions.Parts;
@@ -41,6 +42,7 @@ public sealed class PartitionState
 
     private const int CursorsAt = 1;
     private const int TransactionsAt = 3;
+    private const int JobsAt = 7;
 
     private readonly ProducerPart producers;
     private readonly IStatePart[] parts; // the producers first
@@ -48,13 +50,24 @@ public sealed class PartitionState
     private readonly bool[] isRead; // per part: whether the snapshot had its section
     private readonly List<StateSnapshot.Section> unknownSections = [];
     private Offset unknownFrom = Offset.None; // the first state record of an unknown type
+    private JobRecorder? recorder;
     private int recordsSinceSnapshot; // not replicated state; used only by the leader
 
     public PartitionState(int maxProducers = DefaultMaxProducers)
     {
         Invariant.Check(maxProducers > 0, "a partition remembers at least one producer");
         producers = new ProducerPart(maxProducers);
-        parts = [producers, new CursorPart(), new SchedulePart(), new TransactionPart(), MessageIds, new LanePart(), new TierPart()];
+        parts =
+        [
+            producers,
+            new CursorPart(),
+            new SchedulePart(),
+            new TransactionPart(),
+            MessageIds,
+            new LanePart(),
+            new TierPart(),
+            new JobHistoryPart(),
+        ];
         foldedTo = new Offset[parts.Length];
         isRead = new bool[parts.Length];
     }
@@ -82,21 +95,24 @@ public sealed class PartitionState
     /// <summary>The ranges in the object store. Do not cache: a snapshot record replaces the instance.</summary>
     public TierPart Tier => (TierPart)parts[6];
 
+    /// <summary>The ids and outcomes of jobs.</summary>
+    public JobHistoryPart Jobs => (JobHistoryPart)parts[JobsAt];
+
     /// <summary>The parts' long-lived entries by section number. The caller writes their seals to files.</summary>
     public IEnumerable<(short Part, PendingSeals Entries)> Pending =>
         parts.Where(static part => part.Pending is not null).Select(static part => (part.Section, part.Pending!));
 
     /// <inheritdoc cref="PendingSeals.UnsealedBytes"/>
-    public long UnsealedBytes => MessageIds.UnsealedBytes + Schedule.Entries.UnsealedBytes;
+    public long UnsealedBytes => MessageIds.UnsealedBytes + Schedule.Entries.UnsealedBytes + Jobs.Entries.UnsealedBytes;
 
     /// <inheritdoc cref="PendingSeals.UnwrittenBytes"/>
-    public long UnwrittenBytes => MessageIds.UnwrittenBytes + Schedule.Entries.UnwrittenBytes;
+    public long UnwrittenBytes => MessageIds.UnwrittenBytes + Schedule.Entries.UnwrittenBytes + Jobs.Entries.UnwrittenBytes;
 
     /// <summary>An estimate of the memory that <see cref="WriteMerge"/> reduces.</summary>
     public long RangeBytes => (Cursors.HiddenRanges + Lanes.Ranges) * 48L;
 
     /// <inheritdoc cref="PendingSeals.SealCount"/>
-    public long SealCount => MessageIds.SealCount + Schedule.Entries.SealCount;
+    public long SealCount => MessageIds.SealCount + Schedule.Entries.SealCount + Jobs.Entries.SealCount;
 
     /// <summary>Whether any sealed entries are not in a file yet. Checked after every batch.</summary>
     public bool HasUnwritten
@@ -178,6 +194,11 @@ public sealed class PartitionState
     public void ApplyAppended(ReadOnlySpan<byte> batch)
     {
         RecordBatchHeader header = new(batch);
+        if (!header.IsControl)
+        {
+            RecorderAt(header.BaseOffset)?.Index(header, batch);
+        }
+
         for (int i = 1; i < parts.Length; i++)
         {
             if (header.BaseOffset >= foldedTo[i])
@@ -219,12 +240,14 @@ public sealed class PartitionState
     public bool HasProducer(ProducerId id) => producers.Contains(id);
 
     /// <summary>
-    /// Returns the record that moves the message ids or the delayed messages to a file, whichever use more memory. It needs format level 4,
+    /// Returns the record that moves the entries of the part that uses the most memory to a file. It needs format level 4,
     /// and its own group. The caller owns the buffer.
     /// </summary>
     public SharedBuffer WriteSeal(UnixMillis now) =>
         StateRecord.Write(
-            MessageIds.UnsealedBytes >= Schedule.Entries.UnsealedBytes ? StateRecordTypes.IdsSealed : StateRecordTypes.ScheduleSealed,
+            Jobs.Entries.UnsealedBytes > Math.Max(MessageIds.UnsealedBytes, Schedule.Entries.UnsealedBytes) ? StateRecordTypes.HistorySealed
+                : MessageIds.UnsealedBytes >= Schedule.Entries.UnsealedBytes ? StateRecordTypes.IdsSealed
+                : StateRecordTypes.ScheduleSealed,
             now,
             [0]
         );
@@ -353,6 +376,8 @@ public sealed class PartitionState
         return true;
     }
 
+    private JobRecorder? RecorderAt(Offset batch) => Jobs.IsOn && batch >= foldedTo[JobsAt] ? recorder ??= new JobRecorder(this) : null;
+
     private void ApplyRecords(in RecordBatchHeader header, ReadOnlySpan<byte> batch)
     {
         using RecordBatchReader reader = RecordBatchReader.Open(batch, RecordReadLimits.Default, out Error? error);
@@ -417,7 +442,10 @@ public sealed class PartitionState
         {
             unknownFrom = unknownFrom.IsNone ? header.BaseOffset : unknownFrom;
         }
-        else if (header.BaseOffset >= foldedTo[index] && !parts[index].TryApply(record))
+        else if (
+            header.BaseOffset >= foldedTo[index]
+            && !(RecorderAt(header.BaseOffset)?.TryApply(parts[index], record) ?? parts[index].TryApply(record))
+        )
         {
             MalformedRecordCount++;
         }

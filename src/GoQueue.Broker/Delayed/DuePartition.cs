@@ -6,6 +6,7 @@ using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
@@ -251,6 +252,16 @@ internal sealed class DuePartition(
         DueChunk chunk = DueChunk.Of(view.Value, new UnixMillis(Volatile.Read(ref now)), schedule =>
             Log.UnknownTimeZone(environment.Logger, partition.Partition, schedule.Name)
         );
+        if (
+            chunk.Runs.Count > 0
+            && partition.Topic.JobHistoryMillis > 0
+            && await ExclusivelyAsync(() => SkipRunsAsync(chunk, epoch)) is { } changed
+        )
+        {
+            readAhead = null;
+            return changed;
+        }
+
         if (await quota.HoldsAsync(chunk))
         {
             return new UnixMillis(Volatile.Read(ref now) + (long)Backoff.TotalMilliseconds);
@@ -295,6 +306,42 @@ internal sealed class DuePartition(
 
         await quota.ChargeAsync(chunk);
         return chunk.Next;
+    }
+
+    /// <summary>Skips the runs of unique schedules whose previous runs are pending. Returns null if the chunk is still valid.</summary>
+    private async Task<Error?> SkipRunsAsync(DueChunk chunk, LeaderEpoch epoch)
+    {
+        Result<List<(RecurringSchedule Schedule, UnixMillis Next)>> skipped = await JobHistoryReader.QueryAsync(
+            partition,
+            environment.Time,
+            history =>
+                (
+                    from run in chunk.Runs
+                    let current = history.State.Schedule.Recurring.GetValueOrDefault(run.Schedule.Id.Value)
+                    where current?.Run == run.Schedule.Run && new UniqueJobs(history).HasPendingRun(current)
+                    select (current, run.DueAt)
+                ).ToList()
+        );
+        if (skipped is not { IsOk: true, Value.Count: > 0 })
+        {
+            return skipped.IsOk ? null : skipped.Error;
+        }
+
+        Error result = new(ErrorCode.PreconditionFailed, "a schedule has skipped a run");
+        await TaskWaiting.AllAsync(
+            skipped.Value.Select(async one =>
+            {
+                PublishReceipt receipt = await partition.AppendStateAsync(
+                    ScheduleRecords.RunSkipped(one.Schedule, one.Next, UnixMillis.From(environment.Time)),
+                    epoch
+                );
+                if (!receipt.IsOk)
+                {
+                    result = receipt.Error;
+                }
+            })
+        );
+        return result;
     }
 
     /// <summary>

@@ -207,10 +207,15 @@ internal sealed class ScheduleTable(
         ProducerIdentity? transaction
     )
     {
+        if (transaction is not null && messages.Any(static message => UniqueJob.TokenOf(message.Batch.Span) != 0))
+        {
+            return OperationReply.Refused(UniqueJobs.InTransaction);
+        }
+
         IEnumerable<DelayedMessage> withIds = transaction is null ? messages.Where(static message => !message.Id.IsNone) : [];
         Result<Dictionary<IdHash, DeduplicatedMessage>?> moved = await movedIds.FindAsync(
             partition.Partition,
-            withIds.Select(static message => (message.Id, RoutingKeys.OfDelayed(message.Batch.Span)))
+            withIds.Select(static message => (message.Id, UniqueJob.TokenOf(message.Batch.Span), RoutingKeys.OfDelayed(message.Batch.Span)))
         );
         if (!moved.IsOk)
         {
@@ -270,9 +275,13 @@ internal sealed class ScheduleTable(
     private static BatchIds IdsOf(IReadOnlyList<DelayedMessage> messages, int replaced)
     {
         BatchIds ids = new();
-        foreach (IdHash id in Enumerable.Repeat(IdHash.OfNext, replaced).Concat(messages.Select(static message => message.Id)))
+        foreach (
+            (IdHash id, long token) in Enumerable
+                .Repeat((IdHash.OfNext, 0L), replaced)
+                .Concat(messages.Select(static message => (message.Id, UniqueJob.TokenOf(message.Batch.Span))))
+        )
         {
-            Error? full = ids.Add(id);
+            Error? full = ids.Add(id, token);
             Invariant.Check(full is null, "a request has fewer messages than a batch may have ids", BatchIds.MaxRecords, messages.Count);
         }
 

@@ -12,6 +12,9 @@ internal static class JobFields
 {
     private const int MaxTextBytes = 16 << 10;
 
+    /// <summary>Set in the state byte if the fields of the job history follow the job.</summary>
+    private const int HistoryFlag = 0x80;
+
     public static Error Unexpected(TopicPartition partition) =>
         new(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request about jobs");
 
@@ -27,7 +30,7 @@ internal static class JobFields
     public static void WriteJob(this IBufferWriter<byte> to, Job job)
     {
         WritePosition(to, job.Partition, job.Offset);
-        to.WriteByte((byte)job.State);
+        to.WriteByte((byte)((int)job.State | (job.EndedAt.IsNone ? 0 : HistoryFlag)));
         to.WriteInt32(job.Attempts);
         to.WriteInt32(job.MaxAttempts);
         to.WriteOptional(job.Error);
@@ -55,12 +58,20 @@ internal static class JobFields
         {
             WriteMessage(to, message);
         }
+
+        if (!job.EndedAt.IsNone)
+        {
+            to.WriteInt64(job.EndedAt.Value);
+            to.WriteInt64(job.Stamp);
+            to.WriteOptional(job.Result);
+        }
     }
 
     public static Job ReadJob(this ref FieldReader from)
     {
         (TopicPartition partition, Offset offset) = ReadPosition(ref from);
-        return new Job(partition, offset, (JobState)from.ReadByte())
+        int state = from.ReadByte();
+        Job job = new(partition, offset, (JobState)(state & ~HistoryFlag))
         {
             Attempts = from.ReadInt32(),
             MaxAttempts = from.ReadInt32(),
@@ -80,6 +91,14 @@ internal static class JobFields
             DeadLetter = from.ReadBoolean() ? ReadPosition(ref from) : null,
             Message = from.ReadBoolean() ? ReadMessage(ref from) : null,
         };
+        return (state & HistoryFlag) == 0
+            ? job
+            : job with
+            {
+                EndedAt = new UnixMillis(from.ReadInt64()),
+                Stamp = from.ReadInt64(),
+                Result = from.ReadOptional(),
+            };
     }
 
     private static void WritePosition(IBufferWriter<byte> to, TopicPartition partition, Offset offset)

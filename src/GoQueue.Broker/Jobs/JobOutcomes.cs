@@ -47,5 +47,26 @@ internal static class JobOutcomes
         ];
     }
 
+    /// <summary>Like <see cref="OfId"/>, for a topic with a job history: the pending jobs, or else the job that ended last.</summary>
+    public static JobResult[] OfIdInHistory(JobResult[] found, TopicId topic)
+    {
+        if (Array.Exists(found, IsCurrent))
+        {
+            return Array.FindAll(found, IsCurrent);
+        }
+
+        // Offsets order the jobs of one partition. A skipped job can lack an end time.
+        JobResult? newest = found
+            .Where(static one => one.Job is not ({ State: JobState.Unknown } or { State: JobState.Settled, EndedAt.IsNone: true }))
+            .GroupBy(static one => one.Job.Partition, static (_, some) => some.MaxBy(static one => one.Job.Offset)!)
+            .MaxBy(static one => one.Job.EndedAt.Value);
+        return
+        [
+            Array.Find(found, static one => one.Error.Code != ErrorCode.None)
+                ?? newest
+                ?? new JobResult(Nowhere(topic), false, "no job has this id, or the job ended before the topic's job history begins"),
+        ];
+    }
+
     private static bool IsCurrent(JobResult result) => result.IsChanged || IsPending(result.Job);
 }

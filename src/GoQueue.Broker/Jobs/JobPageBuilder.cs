@@ -21,6 +21,7 @@ internal sealed class JobPageBuilder(JobQuery query, JobReader reader)
 
     public static long SizeOf(Job job) =>
         (job.Error?.Length ?? 0)
+        + (job.Result?.Length ?? 0)
         + (
             job.Message is { } message
                 ? (message.Key?.Length ?? 0)
@@ -47,5 +48,7 @@ internal sealed class JobPageBuilder(JobQuery query, JobReader reader)
         return true;
     }
 
-    public bool Matches(Job job) => job.State == query.Selection.State && JobSnapshot.Contains(job.Error, query.Selection.ErrorText);
+    public bool Matches(Job job) =>
+        (query.IgnoresLimits ? job.State is JobState.Waiting or JobState.Throttled : job.State == query.Selection.State)
+        && JobSnapshot.Contains(job.Error, query.Selection.ErrorText);
 }

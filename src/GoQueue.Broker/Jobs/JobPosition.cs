@@ -37,6 +37,10 @@ internal readonly record struct JobPosition(Offset Offset, UnixMillis DueAt)
 internal readonly record struct JobPageToken(JobState State, TopicId Topic, int Partition, JobPosition Position)
 {
     private const int Size = 1 + 16 + 4 + 8 + 8;
+    private const int IgnoresLimitsFlag = 0x80;
+
+    /// <inheritdoc cref="JobQuery.IgnoresLimits"/>
+    public bool IgnoresLimits { get; init; }
 
     public static JobPageToken? Parse(string text)
     {
@@ -46,14 +50,20 @@ internal readonly record struct JobPageToken(JobState State, TopicId Topic, int 
         }
 
         FieldReader from = new(Base64Url.DecodeFromChars(text));
-        JobPageToken token = new((JobState)from.ReadByte(), new TopicId(from.ReadGuid()), from.ReadInt32(), JobPosition.Read(ref from));
-        return from.IsAtEnd && token.Partition >= 0 ? token : null;
+        int state = from.ReadByte();
+        JobPageToken token = new(
+            (JobState)(state & ~IgnoresLimitsFlag),
+            new TopicId(from.ReadGuid()),
+            from.ReadInt32(),
+            JobPosition.Read(ref from)
+        );
+        return from.IsAtEnd && token.Partition >= 0 ? token with { IgnoresLimits = (state & IgnoresLimitsFlag) != 0 } : null;
     }
 
     public override string ToString()
     {
         ArrayBufferWriter<byte> to = new(Size);
-        to.WriteByte((byte)State);
+        to.WriteByte((byte)((int)State | (IgnoresLimits ? IgnoresLimitsFlag : 0)));
         to.WriteGuid(Topic.Value);
         to.WriteInt32(Partition);
         Position.Write(to);

@@ -16,6 +16,9 @@ internal sealed record JobQuery(GroupId Group, JobSelection Selection)
 
     public bool HasMessages { get; init; }
 
+    /// <summary>Whether both waiting and throttled jobs match. Requires format level 4.</summary>
+    public bool IgnoresLimits { get; init; }
+
     /// <summary>For dead jobs, the topic in which they failed.</summary>
     public TopicId Source { get; init; }
 
@@ -34,9 +37,11 @@ internal sealed record JobQuery(GroupId Group, JobSelection Selection)
             HasMessages = from.ReadBoolean(),
             Source = new TopicId(from.ReadGuid()),
             SourceGroup = from.ReadOptional(),
+            IgnoresLimits = !from.IsAtEnd && from.ReadBoolean(),
         };
         return
-            from.IsAtEnd && query.Selection is { State: >= JobState.Waiting and <= JobState.Dead, MaxJobs: > 0 and <= JobSelection.MaxPage }
+            from.IsAtEnd
+            && query.Selection is { State: >= JobState.Waiting and <= JobState.Finished, MaxJobs: > 0 and <= JobSelection.MaxPage }
             ? query
             : null;
     }
@@ -53,6 +58,11 @@ internal sealed record JobQuery(GroupId Group, JobSelection Selection)
         to.WriteBoolean(HasMessages);
         to.WriteGuid(Source.Value);
         to.WriteOptional(SourceGroup);
+        if (IgnoresLimits)
+        {
+            to.WriteBoolean(true);
+        }
+
         return new PartitionOperation(kind, to.WrittenMemory) { IsIdempotent = true, WaitsForOpening = true };
     }
 

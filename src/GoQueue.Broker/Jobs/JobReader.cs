@@ -42,6 +42,9 @@ internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliverySer
     /// <summary>The offsets that the last scan requested, and that hold a message of an open transaction.</summary>
     public HashSet<Offset> Uncommitted { get; } = [];
 
+    /// <summary>The offsets that the last scan requested and whose TTL has ended, with the time of that end.</summary>
+    public Dictionary<Offset, UnixMillis> Expired { get; } = [];
+
     /// <summary>Copies the beginning of a record.</summary>
     public static JobMessage ToMessage(in Record record, PriorityLane lane)
     {
@@ -102,6 +105,7 @@ internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliverySer
     {
         StateRecords.Clear();
         Uncommitted.Clear();
+        Expired.Clear();
         Offset stableEnd = partition.StableEnd;
         Offset end = PassesTransactions && !services.SettingsOf(group).ReadUncommitted ? partition.HighWatermark : stableEnd;
         UnstableLog? unstable = null;
@@ -193,6 +197,11 @@ internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliverySer
                 wanted = wanted < record.Offset ? skip(record.Offset) : wanted;
                 bool isLive =
                     wanted == record.Offset && !RecordTtl.IsExpired(record, now) && applied?.Matches(record, header.Lane) is not false;
+                if (!isLive && wanted == record.Offset && RecordTtl.IsExpired(record, now) && RecordTtl.TryGet(record, out long ttl))
+                {
+                    Expired[wanted] = new UnixMillis(record.Timestamp.Value + ttl);
+                }
+
                 if (isLive && !visit(record, header))
                 {
                     return record.Offset;

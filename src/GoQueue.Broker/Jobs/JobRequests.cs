@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Actions;
 using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Limits;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
@@ -33,6 +34,8 @@ internal sealed class JobRequests(
 
     /// <summary>A page ends after this many responses that continue a partition, so that a selective filter has a bounded cost.</summary>
     private const int MaxContinuations = 16;
+
+    private readonly JobWaits waits = new(routes, services.Time);
 
     private delegate T? Parser<T>(ReadOnlySpan<byte> body)
         where T : struct;
@@ -158,14 +161,10 @@ internal sealed class JobRequests(
             BoundedText.Cut(reason, JobSelection.MaxTextLength)
         );
         JobOperation operation = new(group.Id, command, request.IsDryRun, [], []);
-        if (request.MessageIds.Count > 0)
-        {
-            return new JobResults(await ApplyAsync(topic, operation, request.MessageIds, cancellationToken), null);
-        }
-
         if (request.Selection is not { } selection)
         {
-            return new JobResults(await ApplyAsync(topic, operation, request.Positions, cancellationToken), null);
+            bool asksLeader = metadata.Image.Level >= FormatLevel.Four;
+            return new JobResults(await waits.LookUpAsync(ApplyOnceAsync, group.Id, request.Wait, asksLeader, cancellationToken), null);
         }
 
         return (await ListAsync(group, [topic], selection, hasMessages: false, cancellationToken)).TryGet(out JobPage? page, out error)
@@ -179,13 +178,27 @@ internal sealed class JobRequests(
                 page.NextToken
             )
             : error;
+
+        async Task<JobResult[]> ApplyOnceAsync()
+        {
+            if (request.MessageIds.Count == 0)
+            {
+                return await ApplyAsync(topic, operation, request.Positions, cancellationToken);
+            }
+
+            // A job looks failed if it was redriven between the requests to its partition and to the dead-letter topic.
+            JobResult[] results = await ApplyAsync(topic, operation, request.MessageIds, cancellationToken);
+            return results is [{ Job.State: JobState.Failed }]
+                ? await ApplyAsync(topic, operation, request.MessageIds, cancellationToken)
+                : results;
+        }
     }
 
     private static Error Invalid(string detail) => new(ErrorCode.InvalidArgument, detail);
 
     private static Error? Validate(JobSelection selection) =>
-        selection.State is < JobState.Waiting or > JobState.Dead
-            ? Invalid("the state must be waiting, running, retrying, delayed, throttled or dead")
+        selection.State is < JobState.Waiting or > JobState.Finished
+            ? Invalid("the state must be waiting, running, retrying, delayed, throttled, dead, cancelled or finished")
         : selection.MaxJobs is < 1 or > JobSelection.MaxPage
             ? Invalid($"a page of {selection.MaxJobs} jobs: use 1 to {JobSelection.MaxPage}")
         : selection.Key?.Length > JobSelection.MaxTextLength || selection.ErrorText?.Length is 0 or > JobSelection.MaxTextLength
@@ -211,6 +224,11 @@ internal sealed class JobRequests(
             return Invalid("dead jobs are messages of the dead-letter topic: redrive or discard them there");
         }
 
+        if (request.Selection?.State > JobState.Dead)
+        {
+            return Invalid("an action cannot select jobs that have ended");
+        }
+
         if (request.Positions.Any(one => (uint)one.Partition.Value >= topic.Partitions.Count))
         {
             return new Error(ErrorCode.UnknownPartition, $"a position names a partition that topic {topic.Name} does not have");
@@ -221,11 +239,11 @@ internal sealed class JobRequests(
             return Invalid("an offset is out of range");
         }
 
-        if (request.MessageIds.Count > 0 && topic.Settings.DeduplicationWindowMillis <= 0)
+        if (request.MessageIds.Count > 0 && topic.Settings is { DeduplicationWindowMillis: <= 0, JobHistoryMillis: 0 })
         {
             return new Error(
                 ErrorCode.PreconditionFailed,
-                $"topic {topic.Name} has no deduplication window, so it remembers no message ids"
+                $"topic {topic.Name} has neither a job history nor a deduplication window, so it remembers no message ids"
             );
         }
 
@@ -370,9 +388,17 @@ internal sealed class JobRequests(
             return invalid;
         }
 
+        bool hasEnded = selection.State > JobState.Dead;
+        if (hasEnded && topics.Count > 0 && topics.All(static topic => topic.Settings.JobHistoryMillis == 0))
+        {
+            return Invalid("a list of finished or cancelled jobs needs a topic with a job history: set jobHistoryMs");
+        }
+
         List<(TopicId Topic, TopicPartition Partition, JobQuery Query)> sources =
         [
-            .. topics.SelectMany(topic => QueriesOf(group, topic, selection), static (topic, one) => (topic.Id, one.Partition, one.Query)),
+            .. topics
+                .Where(topic => !hasEnded || topic.Settings.JobHistoryMillis > 0)
+                .SelectMany(topic => QueriesOf(group, topic, selection), static (topic, one) => (topic.Id, one.Partition, one.Query)),
         ];
         JobPageToken? token = selection.PageToken is null ? null : JobPageToken.Parse(selection.PageToken);
         int at = selection.PageToken is null
@@ -385,13 +411,29 @@ internal sealed class JobRequests(
             return Invalid("the page token does not belong to this list: send the token of the previous page unchanged, or start again");
         }
 
+        if (hasEnded)
+        {
+            return await ListEndedAsync(
+                selection,
+                [.. sources.Select((one, i) => (one.Partition, one.Query with { From = EndedJobPages.StartOf(token, i - at) }))],
+                cancellationToken
+            );
+        }
+
+        // A limit moves a whole backlog between waiting and throttled at any time, and that must not end a selection.
+        bool mayIgnoreLimits = selection.State is JobState.Waiting or JobState.Throttled && metadata.Image.Level >= FormatLevel.Four;
+        bool ignoresLimits = mayIgnoreLimits && (token?.IgnoresLimits is true || (selection.State == JobState.Waiting && !hasMessages));
         List<Job> jobs = [];
         JobPosition from = token?.Position ?? JobPosition.First;
+        bool hasKeyLimits = services.SettingsOf(group.Id).HasKeyLimits();
         long bytes = 0;
         for (int continuations = 0; at < sources.Count; )
         {
             (TopicId topic, TopicPartition partition, JobQuery query) = sources[at];
-            string here = new JobPageToken(selection.State, topic, partition.Partition.Value, from).ToString();
+            string here = new JobPageToken(selection.State, topic, partition.Partition.Value, from)
+            {
+                IgnoresLimits = ignoresLimits,
+            }.ToString();
             if (continuations == MaxContinuations)
             {
                 return new JobPage(jobs, here);
@@ -403,6 +445,7 @@ internal sealed class JobRequests(
             {
                 Selection = selection with { MaxJobs = Math.Max(1, left) },
                 From = from,
+                IgnoresLimits = ignoresLimits,
                 HasMessages = hasMessages && left > 0,
             };
             if (
@@ -425,6 +468,11 @@ internal sealed class JobRequests(
                 return new JobPage(jobs, here);
             }
 
+            ignoresLimits |=
+                mayIgnoreLimits
+                && found.Jobs.Any(job =>
+                    selection.Key is not null || !hasKeyLimits || job.Limit is DeliveryLimit.Rate or DeliveryLimit.Concurrency
+                );
             jobs.AddRange(found.Jobs);
             bytes += found.Jobs.Sum(JobPageBuilder.SizeOf);
             from = found.Next ?? JobPosition.First;
@@ -432,6 +480,39 @@ internal sealed class JobRequests(
         }
 
         return new JobPage(jobs, null);
+    }
+
+    private async Task<Result<JobPage>> ListEndedAsync(
+        JobSelection selection,
+        (TopicPartition Partition, JobQuery Query)[] sources,
+        CancellationToken cancellationToken
+    )
+    {
+        // Each partition provides a few times its share, so that many partitions do not multiply the cost of a page.
+        JobSelection share = selection with
+        {
+            MaxJobs = Math.Min(selection.MaxJobs, 10 + (4 * selection.MaxJobs / Math.Max(1, sources.Length))),
+        };
+        Result<(Job[] Jobs, JobPosition? Next)>[] found = await EachAsync(sources, one =>
+            SendAsync(
+                one.Partition,
+                (one.Query with { Selection = share }).ToOperation(OperationKind.ListJobs),
+                JobQuery.ReadJobs,
+                cancellationToken
+            )
+        );
+        Error error = found
+            .Select(static one => one.Error)
+            .FirstOrDefault(static one => one.Code is not (ErrorCode.None or ErrorCode.UnknownTopic));
+        return error.Code != ErrorCode.None
+            ? error
+            : EndedJobPages.Merge(
+                selection,
+                sources
+                    .Zip(found)
+                    .Where(static one => one.Second.IsOk)
+                    .Select(static one => (one.First.Partition, one.Second.Value.Jobs, one.Second.Value.Next))
+            );
     }
 
     private async Task<JobResult[]> ApplyAsync(
@@ -480,7 +561,9 @@ internal sealed class JobRequests(
     )
     {
         JobResult[][] found = await ApplyEverywhereAsync(topic, operation, ids, cancellationToken);
-        int[] open = [.. Enumerable.Range(0, ids.Count).Where(i => JobOutcomes.NeedsSearch(found[i]))];
+        bool hasHistory = topic.Settings.JobHistoryMillis > 0;
+        Func<JobResult[], TopicId, JobResult[]> choose = hasHistory ? JobOutcomes.OfIdInHistory : JobOutcomes.OfId;
+        int[] open = [.. Enumerable.Range(0, ids.Count).Where(i => !hasHistory && JobOutcomes.NeedsSearch(found[i]))];
         JobResult[][] searched =
             open.Length == 0
                 ? []
@@ -502,12 +585,7 @@ internal sealed class JobRequests(
         ILookup<int, JobResult> current = (await dead.CheckAsync([.. found.SelectMany(static results => results)], cancellationToken))
             .Index()
             .ToLookup(one => owners[one.Index], static one => one.Item);
-        return
-        [
-            .. ids.SelectMany(
-                (id, index) => JobOutcomes.OfId([.. current[index]], topic.Id).Select(result => result with { MessageId = id })
-            ),
-        ];
+        return [.. ids.SelectMany((id, index) => choose([.. current[index]], topic.Id).Select(result => result with { MessageId = id }))];
     }
 
     /// <summary>Asks every partition, because the key of the message, which the request lacks, has chosen one.</summary>

@@ -5,6 +5,8 @@ using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Jobs;
 
 namespace GoQueue.Broker.Jobs;
 
@@ -25,6 +27,106 @@ internal sealed class JobResolver(TimeProvider time)
             return new ResolvedJobs([.. operation.Offsets.Index()], []);
         }
 
+        if (partition.Topic.JobHistoryMillis == 0)
+        {
+            return await ResolveInWindowAsync(partition, operation, describe);
+        }
+
+        ResolvedJobs resolved = new([], []);
+        HashSet<int> unindexed = [];
+        foreach ((int index, IdHash id) in operation.Ids.Index())
+        {
+            if (
+                !(await JobHistoryReader.QueryAsync(partition, time, history => FindInHistory(history, operation, id))).TryGet(
+                    out (List<IdEntry> Pending, Offset Ended, bool MayBeOlder) found,
+                    out Error failed
+                )
+            )
+            {
+                return failed;
+            }
+
+            resolved.Targets.AddRange(
+                found
+                    .Pending.Select(static one => one.Offset)
+                    .Append(found.Ended)
+                    .Where(static one => !one.IsNone)
+                    .Select(offset => (index, offset))
+            );
+            resolved.Delayed.AddRange(found.Pending.Where(static one => one.IsDelayed).Select(static one => one.Offset));
+            if (found.MayBeOlder)
+            {
+                unindexed.Add(index);
+            }
+        }
+
+        // The history is ahead of the high watermark, and a job that is not committed would be described as unknown.
+        if (
+            resolved.Targets.Exists(one => one.Offset >= partition.HighWatermark)
+            && await partition.ConfirmStateAsync(partition.LeadingEpoch) is { Code: not ErrorCode.None } unsure
+        )
+        {
+            return unsure;
+        }
+
+        if (unindexed.Count > 0)
+        {
+            if (
+                !(await ResolveInWindowAsync(partition, operation with { SearchesLog = true }, describe)).TryGet(
+                    out ResolvedJobs? older,
+                    out Error error
+                )
+            )
+            {
+                return error;
+            }
+
+            resolved.Targets.AddRange(older.Targets.Where(one => unindexed.Contains(one.Index)));
+            resolved.Results.AddRange(older.Results.Where(one => unindexed.Contains(one.Index)));
+            resolved.Delayed.AddRange(older.Delayed.Intersect(resolved.Targets.Select(static one => one.Offset)));
+        }
+
+        return Bounded(resolved);
+    }
+
+    /// <summary>Returns the unsettled messages with an id and the newest other one. The caller chooses among their states.</summary>
+    /// <returns>Also whether the deduplication window can have the id from before the history.</returns>
+    private static (List<IdEntry> Pending, Offset Ended, bool MayBeOlder) FindInHistory(
+        JobHistoryReader history,
+        JobOperation operation,
+        IdHash id
+    )
+    {
+        GroupCursor cursor = history.CursorOf(operation.Group);
+        long group = IdEntry.HashOfGroup(TenantName.Unqualified(operation.Command.GroupName));
+        List<IdEntry> all = history.Find(id, cursor.Start).FindAll(one => one.IsFor(group));
+        List<IdEntry> pending = all.FindAll(one =>
+            one.IsDelayed
+                ? history.IsScheduled(one) || history.IsUncommitted(one)
+                : one.Offset >= history.Loop.LogStart && !cursor.IsSettled(one.Offset) && !history.IsAborted(one)
+        );
+        IEnumerable<IdEntry> ended = all.Except(pending)
+            .Where(one =>
+                one.IsDelayed
+                    ? history.FindCancellation(cursor, one.Offset) is not null
+                    : !history.IsAborted(one) && (all.Count == 1 || history.FindOutcome(cursor, one.Offset) is not { EndedAt.IsNone: true })
+            );
+        JobHistoryPart part = history.State.Jobs;
+        long window = history.Loop.Topic.DeduplicationWindowMillis;
+        bool isYoung = !part.IsOn || (part.From > Offset.Zero && history.Now.Value - part.Since.Value < 2 * window);
+        return (pending, ended.Select(static one => one.Offset).FirstOrDefault(Offset.None), all.Count == 0 && window > 0 && isYoung);
+    }
+
+    private static Result<ResolvedJobs> Bounded(ResolvedJobs resolved) =>
+        resolved.Targets.Count + resolved.Results.Count <= JobOperation.MaxResults
+            ? resolved
+            : new Error(
+                ErrorCode.PreconditionFailed,
+                $"more than {JobOperation.MaxResults} jobs of a partition have these ids: use a selection"
+            );
+
+    private async Task<Result<ResolvedJobs>> ResolveInWindowAsync(PartitionLoop partition, JobOperation operation, Describer describe)
+    {
         if (
             !(await partition.InspectAsync(_ => partition.FindIds([.. operation.Ids], null))).TryGet(
                 out List<DeduplicatedMessage>? known,
@@ -137,13 +239,7 @@ internal sealed class JobResolver(TimeProvider time)
             }
         }
 
-        ResolvedJobs resolved = Choose(partition, candidates, indexed, found, incomplete);
-        return resolved.Targets.Count + resolved.Results.Count <= JobOperation.MaxResults
-            ? resolved
-            : new Error(
-                ErrorCode.PreconditionFailed,
-                $"more than {JobOperation.MaxResults} jobs of a partition have these ids: use a selection"
-            );
+        return Bounded(Choose(partition, candidates, indexed, found, incomplete));
 
         List<Offset>[] Candidates()
         {

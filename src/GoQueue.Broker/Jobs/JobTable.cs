@@ -45,6 +45,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
 
     public void AddOperations(OperationTable operations)
     {
+        JobWaits.AddOperation(operations, services.Time);
         operations.Add(OperationKind.CountJobs, call =>
             JobQuery.Read(call.Body) is { } query
                 ? RespondAsync(call.Partition, query.Group, () => CountAsync(call.Partition, query))
@@ -135,14 +136,14 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
 
     /// <summary>
     /// Returns whether the backlog alone cannot tell the waiting and the throttled jobs. That is so with per-key limits, with messages after
-    /// an open transaction, and with committed transactions, which may be redrives for other groups.
+    /// an open transaction, with committed transactions, which may be redrives for other groups, and with the gaps of unique duplicates.
     /// </summary>
     private static async Task<bool> NeedsScanAsync(PartitionLoop partition, JobSnapshot jobs) =>
         jobs.KeyLimits is not null
         || partition.StableEnd < partition.HighWatermark
         || await partition.InspectAsync(state =>
-            new GroupBacklog(state, jobs.Cursor).First(partition.LogStart, state.Transactions.EndOfCommitted)
-            < state.Transactions.EndOfCommitted
+            Offset.Max(state.Transactions.EndOfCommitted, state.Jobs.EndOfGaps) is var end
+            && new GroupBacklog(state, jobs.Cursor).First(partition.LogStart, end) < end
         )
             is not { IsOk: true, Value: false };
 
@@ -151,6 +152,11 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         JobReader reader = ReaderOf(partition, query);
         JobPageBuilder page = new(query, reader);
         JobState state = query.Selection.State;
+        if (state > JobState.Dead)
+        {
+            return await new EndedJobs(partition, query.Group, reader, services).ListAsync(query);
+        }
+
         JobSnapshot? jobs = null;
         if (state != JobState.Dead)
         {
@@ -169,8 +175,9 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
 
         Result<Offset> scanned =
             jobs is null ? await ScanDeadAsync(partition, query, reader, page.Offer)
-            : !query.From.DueAt.IsNone || (state == JobState.Waiting && jobs.IsThrottled) ? Offset.None
-            : state == JobState.Waiting || (state == JobState.Throttled && (jobs.IsThrottled || jobs.KeyLimits is not null))
+            : !query.From.DueAt.IsNone || (state == JobState.Waiting && jobs.IsThrottled && !query.IgnoresLimits) ? Offset.None
+            : state == JobState.Waiting
+            || (state == JobState.Throttled && (jobs.IsThrottled || jobs.KeyLimits is not null || query.IgnoresLimits))
                 ? await reader.ScanAsync(query.From.Offset, jobs.NextReady, MaxScanBytes, (in record, in batch) =>
                     page.Offer(jobs.Describe(record), record, batch.Lane)
                 )
@@ -283,7 +290,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
             return OperationReply.Refused(error);
         }
 
-        if (resolved.Delayed.Exists(offset => found.Jobs[offset].State == JobState.Unknown))
+        if (resolved.Delayed.Exists(offset => !found.Jobs[offset].IsScheduled && !found.Uncommitted.Contains(offset)))
         {
             return OperationReply.Refused(JobResolver.BecameDue);
         }
@@ -438,7 +445,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
                 .Values.Where(job =>
                     !job.IsScheduled
                     && job.State != JobState.Unknown
-                    && (job.State != JobState.Finished || cursor?.IsSettled(job.Offset) is true)
+                    && (job.State is not (JobState.Finished or JobState.Skipped) || cursor?.IsSettled(job.Offset) is true)
                 )
                 .Select(static job => job.Offset),
         ];
@@ -519,7 +526,11 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
                 );
         }
 
-        return new DescribedJobs(jobs, uncommitted);
+        error =
+            partition.Topic.JobHistoryMillis > 0
+                ? await new EndedJobs(partition, operation.Group, reader, services).CompleteAsync(jobs, hasMessages)
+                : default;
+        return error.Code == ErrorCode.None ? new DescribedJobs(jobs, uncommitted) : error;
     }
 
     /// <summary>Returns the offsets of state records and aborted messages, and those of the delayed messages of open transactions.</summary>

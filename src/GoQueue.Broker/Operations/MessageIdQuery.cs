@@ -12,6 +12,9 @@ internal sealed record MessageIdQuery(int Partitions, IReadOnlyList<IdHash> Ids)
     private const int IdBytes = 4 + 8;
     private const int ResultBytes = 4 + 8 + 8;
 
+    /// <summary>Empty, or for each id its token if the message is unique, and otherwise 0. Requires format level 4.</summary>
+    public IReadOnlyList<long> Tokens { get; init; } = [];
+
     public PartitionOperation ToOperation()
     {
         ArrayBufferWriter<byte> to = new(8 + (Ids.Count * IdBytes));
@@ -21,6 +24,11 @@ internal sealed record MessageIdQuery(int Partitions, IReadOnlyList<IdHash> Ids)
         {
             to.WriteUInt32(id.High);
             to.WriteInt64(id.Low);
+        }
+
+        foreach (long token in Tokens)
+        {
+            to.WriteInt64(token);
         }
 
         return new PartitionOperation(OperationKind.FindMessageIds, to.WrittenMemory) { IsIdempotent = true };
@@ -36,7 +44,13 @@ internal sealed record MessageIdQuery(int Partitions, IReadOnlyList<IdHash> Ids)
             ids[i] = new IdHash(from.ReadUInt32(), from.ReadInt64());
         }
 
-        return from.IsAtEnd && !ids.Contains(IdHash.OfNext) ? new MessageIdQuery(partitions, ids) : null;
+        long[] tokens = new long[from.IsAtEnd ? 0 : ids.Length];
+        for (int i = 0; i < tokens.Length; i++)
+        {
+            tokens[i] = from.ReadInt64();
+        }
+
+        return from.IsAtEnd && !ids.Contains(IdHash.OfNext) ? new MessageIdQuery(partitions, ids) { Tokens = tokens } : null;
     }
 
     /// <param name="found">The stored messages, each with the index of its id in the query.</param>

@@ -69,6 +69,9 @@ public enum OperationKind
     /// <summary>Returns which messages of a dead-letter topic are neither redriven, discarded nor deleted.</summary>
     CheckDeadLetters = 43,
 
+    /// <summary>Waits until a group has settled a message. Requires format level 4.</summary>
+    AwaitJob = 44,
+
     /// <summary>Returns a group's delivery state for individual messages.</summary>
     DescribeMessages = 85,
 

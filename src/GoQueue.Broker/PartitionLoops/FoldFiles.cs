@@ -20,7 +20,7 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
     private const int MaxWaiting = 4;
 
     private readonly SortedDictionary<short, PendingFiles> byPart = new(
-        new PartitionState().Pending.ToDictionary(static part => part.Part, part => log.OpenPending(part.Part, part.Entries.IsSearched))
+        new PartitionState().Pending.ToDictionary(static part => part.Part, part => Open(log, part.Part, part.Entries))
     );
     private readonly Dictionary<short, long> taken = []; // each part's last seal queued for writing
     private readonly Queue<(PendingFiles Files, SealedEntries Entries)> waiting = []; // also its own lock
@@ -202,6 +202,13 @@ internal sealed class FoldFiles(PartitionLog log) : IDisposable
         {
             files.Dispose();
         }
+    }
+
+    private static PendingFiles Open(PartitionLog log, short part, PendingSeals entries)
+    {
+        PendingFiles files = log.OpenPending(part, entries.IsSearched);
+        files.MaxBlockEntries = entries.MaxBlockEntries;
+        return files;
     }
 
     private bool TryWriteNext()

@@ -5,6 +5,7 @@ using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Producers;
 using GoQueue.Replication;
 using GoQueue.Storage;
@@ -67,6 +68,7 @@ internal sealed class GroupCommit(
         split.HoldEarly(taken, takenNext);
         while (takenNext < taken.Count && !loop.HasFailed)
         {
+            MarkHistory();
             MarkIds(taken[takenNext]);
             CommitGroup();
             ShrinkStateIfDue();
@@ -128,6 +130,7 @@ internal sealed class GroupCommit(
             }
 
             isTaken = true;
+            MarkHistory();
             CommitInternalBatches(batches);
             outcome =
                 fold.State.Schedule.Delivered >= last
@@ -397,6 +400,15 @@ internal sealed class GroupCommit(
         }
 
         ordered.RemoveRange(kept, ordered.Count - kept);
+    }
+
+    /// <summary>Turns the job history on or off before the first write under a changed setting.</summary>
+    private void MarkHistory()
+    {
+        if (fold.State.Jobs.IsOn != (loop.Topic.JobHistoryMillis > 0))
+        {
+            CommitInternalBatches(JobHistoryPart.WriteMark(UnixMillis.From(environment.Time), !fold.State.Jobs.IsOn));
+        }
     }
 
     /// <summary>Appends a deduplication mark, if one is due, before the group that starts with this batch.</summary>

@@ -2,6 +2,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.MessageIds;
 using GoQueue.Partitions.Transactions;
 using GoQueue.Replication;
@@ -31,10 +32,15 @@ internal sealed class MessageDeduplicator(
 
     private readonly Dictionary<IdHash, int> idsOfBatch = []; // ids of the batch being checked
     private readonly Dictionary<IdHash, KnownMessage> inFiles = []; // those of them that the files hold
+    private readonly Dictionary<IdHash, KnownMessage> uniqueInGroup = []; // the history has them only after the append
     private bool hasMetCorruption;
     private bool hasTransactionIds; // the current group has ids that the state sees only after the append
 
-    public void BeginGroup() => hasTransactionIds = false;
+    public void BeginGroup()
+    {
+        hasTransactionIds = false;
+        uniqueInGroup.Clear();
+    }
 
     /// <summary>Returns whether the batch needs a window or time bucket that is not yet recorded in the log.</summary>
     public bool IsIdMarkDue(PublishOperation next) =>
@@ -48,6 +54,11 @@ internal sealed class MessageDeduplicator(
     public bool TakeIds(PublishOperation operation, Offset end)
     {
         duplicates.Clear();
+        if (operation.Ids?.Tokens is not null)
+        {
+            return TakeUniqueIds(operation, end);
+        }
+
         if (operation.Ids is { HasAny: true } && new RecordBatchHeader(operation.Batch.Span).IsTransactional)
         {
             return TakeTransactionIds(operation, end);
@@ -123,7 +134,9 @@ internal sealed class MessageDeduplicator(
     {
         RecordBatchHeader header = new(operation.Batch.Span);
         DeduplicatedMessage[]? stored =
-            header.BaseSequence < 0 && !header.IsTransactional ? DuplicatesOf(operation, new Offset(long.MaxValue / 2)) : null;
+            header.BaseSequence < 0 && !header.IsTransactional && operation.Ids?.Tokens is null
+                ? DuplicatesOf(operation, new Offset(long.MaxValue / 2))
+                : null;
         if (stored?.Length == header.RecordCount)
         {
             RemoveDuplicates(operation, stored.Length);
@@ -153,7 +166,7 @@ internal sealed class MessageDeduplicator(
     public DeduplicatedMessage[]? DuplicatesOf(PublishOperation operation, Offset stored)
     {
         duplicates.Clear();
-        List<DeduplicatedMessage> found = NeedsDeduplication(operation) ? FindIds(operation.Ids!.Hashes, operation.Moved) : [];
+        List<DeduplicatedMessage> found = FindOriginals(operation) is { IsOk: true } known ? known.Value : [];
         duplicates.AddRange(found.Where(one => one.Partition is not null || one.Offset < stored + one.Index));
         return duplicates.Count == 0 ? null : [.. duplicates];
     }
@@ -314,6 +327,101 @@ internal sealed class MessageDeduplicator(
         }
 
         return duplicateRewriter.Build();
+    }
+
+    /// <summary>Returns the stored originals of a batch's messages, in order. The window does not apply to unique messages.</summary>
+    private Result<List<DeduplicatedMessage>> FindOriginals(PublishOperation operation)
+    {
+        List<DeduplicatedMessage> inWindow = NeedsDeduplication(operation) ? FindIds(operation.Ids!.Hashes, operation.Moved) : [];
+        if (operation.Ids is not { Tokens: { } tokens } ids)
+        {
+            return inWindow;
+        }
+
+        JobHistoryReader history = new(loop, fold.State, UnixMillis.From(environment.Time));
+        if (!UniqueJobs.FindOriginals(history, ids.Hashes.ToArray(), tokens).TryGet(out List<DeduplicatedMessage>? found, out Error error))
+        {
+            return error;
+        }
+
+        foreach (int index in tokens.Keys)
+        {
+            if (uniqueInGroup.TryGetValue(ids.Hashes[index], out KnownMessage first))
+            {
+                found.Add(new DeduplicatedMessage(index, first.Offset, first.Timestamp));
+            }
+            else if (operation.Moved is { } moved && moved.TryGetValue(ids.Hashes[index], out DeduplicatedMessage original))
+            {
+                found.Add(original with { Index = index });
+            }
+        }
+
+        found.AddRange(inWindow.Where(one => !tokens.ContainsKey(one.Index) && ids.Hashes[one.Index] != IdHash.OfNext));
+        found.AddRange([
+            .. found
+                .Where(one => one.Index > 0 && ids.Hashes[one.Index - 1] == IdHash.OfNext)
+                .Select(static one => one with { Index = one.Index - 1 }),
+        ]);
+        return found.DistinctBy(static one => one.Index).OrderBy(static one => one.Index).ToList();
+    }
+
+    /// <summary><see cref="TakeIds"/> for a batch with unique messages.</summary>
+    private bool TakeUniqueIds(PublishOperation operation, Offset end)
+    {
+        RecordBatchHeader header = new(operation.Batch.Span);
+        bool hasWindow = NeedsDeduplication(operation);
+        Result<List<DeduplicatedMessage>> found =
+            header.IsTransactional ? UniqueJobs.InTransaction
+            : loop.Topic.JobHistoryMillis == 0 ? UniqueJobs.NeedsHistory
+            : !fold.State.Jobs.IsOn || (hasWindow && fold.State.MessageIds.WindowMillis == 0)
+                ? new Error(ErrorCode.DiskFull, $"not enough disk space for partition {loop.Partition}")
+            : FindOriginals(operation);
+        if (!found.IsOk)
+        {
+            environment.Metrics.PublishRejected(found.Error.Code);
+            operation.Complete(PublishReceipt.Refused(found.Error.Code, found.Error.Detail));
+            return false;
+        }
+
+        Dictionary<int, DeduplicatedMessage> stored = found.Value.ToDictionary(static one => one.Index);
+        ReadOnlySpan<IdHash> hashes = operation.Ids!.Hashes;
+        idsOfBatch.Clear();
+        for (int i = 0; i < hashes.Length; i++)
+        {
+            bool isUnique = operation.Ids.Tokens!.ContainsKey(i);
+            if (stored.TryGetValue(i, out DeduplicatedMessage original))
+            {
+                duplicates.Add(original);
+                continue;
+            }
+
+            if (hashes[i].IsNone || hashes[i] == IdHash.OfNext || !(isUnique || hasWindow))
+            {
+                continue;
+            }
+
+            if (!idsOfBatch.TryAdd(hashes[i], i))
+            {
+                duplicates.Add(new DeduplicatedMessage(i, end + idsOfBatch[hashes[i]], UnixMillis.None));
+                continue;
+            }
+
+            uniqueInGroup[hashes[i]] = new KnownMessage(end + i, header.MaxTimestamp);
+            if (hasWindow)
+            {
+                fold.State.MessageIds.Add(hashes[i], end + i);
+            }
+        }
+
+        if (duplicates.Count < hashes.Length || header.BaseSequence >= 0)
+        {
+            return RemoveDuplicates(operation, hashes.Length);
+        }
+
+        // The job may have ended under another leader. The commit of a record without effect proves that there is none.
+        environment.Metrics.MessagesDeduplicated(duplicates.Count);
+        operation.Replace(CursorRecords.Closed(default, UnixMillis.From(environment.Time)));
+        return true;
     }
 
     private bool TakeTransactionIds(PublishOperation operation, Offset end)

@@ -13,7 +13,8 @@ namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
 /// Deduplicates messages whose key has moved because partitions were added. The ids stay in the previous owner of the key, so for one
-/// deduplication window the new owner's leader asks that partition before it appends (ADR 0025). Thread-safe.
+/// deduplication window the new owner's leader asks that partition before it appends (ADR 0025). For a unique job it always asks.
+/// Thread-safe.
 /// </summary>
 internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable partitions, Func<IPartitionRoutes> routes, TimeProvider time)
 {
@@ -38,7 +39,11 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
     /// <summary>Returns whether a publish needs a lookup, or must not overtake a publish that does.</summary>
     public bool Concerns(in PublishRequest request) =>
         (queued > 0 && lastQueued.ContainsKey(request.Partition))
-        || (HasIds(request.Batch.Span) && RecentlyGrown(request.Partition.Topic) is not null);
+        || (
+            HasIds(request.Batch.Span)
+            && Grown(request.Partition.Topic) is { } topic
+            && (IsRecent(topic) || IdsOf(request.Batch.Span).Exists(static one => one.Token != 0))
+        );
 
     /// <summary>Publishes a batch without its duplicates. Lookups run concurrently, but batches keep their order.</summary>
     public async ValueTask<PublishReceipt> PublishAsync(PartitionLoop loop, PublishRequest request)
@@ -88,24 +93,28 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
     /// <summary>Returns the originals that previous owners have stored, or null if there are none. Errors: MetadataUnavailable.</summary>
     public async ValueTask<Result<Dictionary<IdHash, DeduplicatedMessage>?>> FindAsync(
         TopicPartition partition,
-        IEnumerable<(IdHash Id, byte[] RoutingKey)> messages
+        IEnumerable<(IdHash Id, long Token, byte[] RoutingKey)> messages
     )
     {
         Dictionary<IdHash, DeduplicatedMessage>? originals = null;
-        if (RecentlyGrown(partition.Topic) is not { } topic)
+        if (Grown(partition.Topic) is not { } topic)
         {
             return originals;
         }
 
         long since = WindowStart(topic);
-        IEnumerable<IGrouping<PartitionIndex, IdHash>> byOwner =
+        IEnumerable<IGrouping<PartitionIndex, (IdHash Id, long Token)>> byOwner =
             from message in messages
-            where topic.PartitionOf(message.RoutingKey) == partition.Partition
-            from owner in KeyOwners.Previous(topic, message.RoutingKey, since)
-            group message.Id by owner;
-        foreach (IGrouping<PartitionIndex, IdHash> ids in byOwner)
+            let token = topic.Settings.JobHistoryMillis > 0 ? message.Token : 0
+            where (token != 0 || IsRecent(topic)) && topic.PartitionOf(message.RoutingKey) == partition.Partition
+            from owner in KeyOwners.Previous(topic, message.RoutingKey, token == 0 ? since : 0)
+            group (message.Id, token) by owner;
+        foreach (IGrouping<PartitionIndex, (IdHash Id, long Token)> ids in byOwner)
         {
-            MessageIdQuery query = new(topic.Partitions.Count, [.. ids]);
+            MessageIdQuery query = new(topic.Partitions.Count, [.. ids.Select(static one => one.Id)])
+            {
+                Tokens = ids.Any(static one => one.Token != 0) ? [.. ids.Select(static one => one.Token)] : [],
+            };
             using OperationReply reply = await routes()
                 .OperateAsync(new TopicPartition(topic.Id, ids.Key), query.ToOperation(), CancellationToken.None);
             if (query.ReadReply(reply.Body.Span) is not { } found)
@@ -147,19 +156,37 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
 
         await partitions.ReachedAsync(image.Version);
         LeaderEpoch epoch = loop.LeadingEpoch;
-        Result<List<DeduplicatedMessage>> found = await loop.InspectAsync(_ => loop.FindIds([.. query.Ids], null));
-        Error error = found is { IsOk: true, Value.Count: > 0 } ? await ScheduleTable.CheckCommittedAsync(loop, epoch) : found.Error;
+        Result<Result<List<DeduplicatedMessage>>> read = await JobHistoryReader.QueryAsync(loop, time, history => Find(history, query));
+        Result<List<DeduplicatedMessage>> found = read.IsOk ? read.Value : read.Error;
+        Error error =
+            found.IsOk && found.Value.Count + query.Tokens.Count > 0 ? await ScheduleTable.CheckCommittedAsync(loop, epoch) : found.Error;
         return error.Code == ErrorCode.None
             ? await ScheduleTable.ReplyIfLeaderAsync(loop, epoch, MessageIdQuery.Reply(found.Value))
             : OperationReply.Refused(error);
     }
 
-    private TopicImage? RecentlyGrown(TopicId id) =>
+    private static Result<List<DeduplicatedMessage>> Find(JobHistoryReader history, MessageIdQuery query)
+    {
+        Dictionary<int, long> tokens = query.Tokens.Index().Where(static one => one.Item != 0).ToDictionary();
+        List<DeduplicatedMessage> found = history.Loop.FindIds([.. query.Ids], null).FindAll(one => !tokens.ContainsKey(one.Index));
+        if (tokens.Count == 0)
+        {
+            return found;
+        }
+
+        Result<List<DeduplicatedMessage>> unique = UniqueJobs.FindOriginals(history, query.Ids, tokens);
+        return unique.IsOk ? found.Concat(unique.Value).ToList() : unique;
+    }
+
+    private bool IsRecent(TopicImage topic) =>
+        topic.Settings.DeduplicationWindowMillis > 0 && topic.Partitions[^1].Origin?.AddedAt.Value >= WindowStart(topic);
+
+    /// <summary>Returns the topic if a previous owner of a key can have an original.</summary>
+    private TopicImage? Grown(TopicId id) =>
         metadata.Image is { Level: >= FormatLevel.Two } image
         && image.TryGetTopic(id, out TopicImage? topic)
-        && topic.Partitions[^1].Origin is { } origin
-        && topic.Settings.DeduplicationWindowMillis > 0
-        && origin.AddedAt.Value >= WindowStart(topic)
+        && topic.Partitions[^1].Origin is not null
+        && (topic.Settings.JobHistoryMillis > 0 || IsRecent(topic))
             ? topic
             : null;
 
@@ -172,15 +199,15 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
         && new RecordBatchHeader(batch) is { HasMessageIds: true, RecordCount: <= BatchIds.MaxRecords };
 
     /// <summary>A malformed batch has no ids; the partition rejects it.</summary>
-    private static List<(IdHash Id, byte[] RoutingKey)> IdsOf(ReadOnlySpan<byte> batch)
+    private static List<(IdHash Id, long Token, byte[] RoutingKey)> IdsOf(ReadOnlySpan<byte> batch)
     {
-        List<(IdHash, byte[])> ids = [];
+        List<(IdHash, long, byte[])> ids = [];
         using RecordBatchReader reader = RecordBatchReader.Open(HasIds(batch) ? batch : [], RecordReadLimits.Default, out _);
         foreach (Record record in reader)
         {
             if (RecordId.TryGet(record, out ReadOnlySpan<byte> id))
             {
-                ids.Add((IdHash.Of(id), RoutingKeys.Of(record).ToArray()));
+                ids.Add((IdHash.Of(id), UniqueJob.TokenOf(record), RoutingKeys.Of(record).ToArray()));
             }
         }
 

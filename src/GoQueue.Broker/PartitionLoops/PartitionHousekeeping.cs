@@ -44,6 +44,7 @@ internal sealed class PartitionHousekeeping(
             fold.Tier.Evict(loop.Options, loop.Status, now);
             MarkProducers(now);
             ForgetIds(now);
+            ExpireJobs(now);
         }
 
         commit.ShrinkStateIfDue();
@@ -116,6 +117,17 @@ internal sealed class PartitionHousekeeping(
         if (fold.State.ProducerCount < before)
         {
             Log.ProducersExpired(environment.Logger, loop.Partition, before - fold.State.ProducerCount);
+        }
+    }
+
+    private void ExpireJobs(UnixMillis now)
+    {
+        if (
+            loop.Status is { Role: ReplicaRole.Leader, KnowsStart: true } leader
+            && fold.State.Jobs.ExpiryMarkDue(now, loop.Topic.JobHistoryMillis, leader.LogStart) is { } mark
+        )
+        {
+            commit.CommitInternalBatches(mark);
         }
     }
 

@@ -12,6 +12,7 @@ using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Lanes;
 using GoQueue.Partitions.Schedule;
 using GoQueue.Replication;
@@ -169,7 +170,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
 
     public TopicSettings Topic => options.Topic;
 
-    public long SizeBytes => partitionLog.SizeBytes;
+    public long SizeBytes => partitionLog.SizeBytes + PendingFilesOf(JobHistoryPart.SectionNumber)!.SizeBytes;
 
     /// <summary>The error with which the partition rejects all requests, or None.</summary>
     public Error CloseError => inbox.CloseError;

@@ -74,7 +74,7 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
         }
 
         // A partition keeps its share while it is empty after a seal.
-        bool isInUse = state.MessageIds.WindowMillis > 0 || state.Schedule.Count > 0;
+        bool isInUse = state.MessageIds.WindowMillis > 0 || state.Schedule.Count > 0 || state.Jobs.IsOn;
         budget.Pending.Report(ref pending, state.UnsealedBytes + state.UnwrittenBytes + (isInUse ? 1 : 0));
         budget.Deliveries.Report(ref cursors, state.Cursors.UnsettledBytes);
         budget.Producers.Report(ref producers, (long)state.ProducerCount * ProducerBytes);
@@ -102,7 +102,11 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
             IEnumerable<OffsetRange> deleted = cursor
                 .Failures.TakeWhile(run => run.End <= end)
                 .Select(static run => new OffsetRange(run.First, run.End));
-            records.AddRange(deleted.Chunk(RangesPerRecord).Select(ranges => CursorRecords.Settled(group, ranges, now)));
+            records.AddRange(
+                deleted
+                    .Chunk(RangesPerRecord)
+                    .Select(ranges => CursorRecords.Settled(group, ranges, now, ends: fold.State.Jobs.IsOn ? [] : null))
+            );
         }
 
         return records;

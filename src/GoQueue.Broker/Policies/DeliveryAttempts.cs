@@ -1,4 +1,5 @@
 using GoQueue.Core.Records;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Policies;
 
@@ -10,7 +11,7 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// A flag added to the failure count when a transactional rejection commits. Such messages are never redelivered, and dead-lettering is
     /// retried until it succeeds.
     /// </summary>
-    public const int Rejection = 1 << 30;
+    public const int Rejection = FailedMessages.RejectionFlag;
 
     public bool IsRejected => Failures >= Rejection;
 

@@ -13,6 +13,10 @@ public sealed class BatchIds : IDisposable
     public const int MaxRecords = 1 << 16;
 
     private IdHash[] hashes = ArrayPool<IdHash>.Shared.Rent(16);
+    private Dictionary<int, long>? tokens;
+
+    /// <summary>The <see cref="UniqueJob"/> tokens by record index; null if no record is unique.</summary>
+    public IReadOnlyDictionary<int, long>? Tokens => tokens;
 
     /// <summary>The number of records examined.</summary>
     public int Count { get; private set; }
@@ -35,6 +39,17 @@ public sealed class BatchIds : IDisposable
             }
 
             hash = IdHash.Of(id);
+        }
+
+        return Add(hash, UniqueJob.TokenOf(record));
+    }
+
+    /// <summary>Adds the next record by its id hash and its token, which is 0 unless the record is unique.</summary>
+    public Error? Add(IdHash hash, long token)
+    {
+        if (token != 0 && !hash.IsNone)
+        {
+            (tokens ??= [])[Count] = token;
         }
 
         return Add(hash);

@@ -26,6 +26,10 @@ public static class DelayHeaders
             ? "a schedule key must be text without / or control characters"
         : null;
 
+    /// <summary>Returns the name of the schedule that has published a record, or an empty span.</summary>
+    public static ReadOnlySpan<byte> ScheduleOf(in Record record) =>
+        record.Headers.TryGetLast("goqueue-schedule"u8, out RecordHeaderView header) ? header.Value : default;
+
     /// <summary>Returns the schedule key of a single-message batch, or an empty array if it has none.</summary>
     public static byte[] ScheduleKeyOf(ReadOnlySpan<byte> batch)
     {

@@ -22,6 +22,11 @@ public static class CommandLevel
             return later.Level;
         }
 
+        if (command is CreateTopicCommand { Settings.JobHistoryMillis: > 0 } or AlterTopicCommand { Settings.JobHistoryMillis: > 0 })
+        {
+            return FormatLevel.Four;
+        }
+
         if (
             command is RecordLossCommand or ClearLossCommand or AddDeadLetterSourceCommand
             || command is DeclareGroupCommand { Settings: { Rate.Burst: > 0 } or { KeyRate.Burst: > 0 } or { Queue: not null } }

@@ -29,6 +29,9 @@ internal static class TopicFields
     /// <summary>Set in the subject strategy byte if the settings of retention by acknowledgement follow that byte.</summary>
     private const int SettledFieldsFlag = 0x20;
 
+    /// <summary>Set in the subject strategy byte if the job history period directly follows that byte. Requires format level 4.</summary>
+    private const int JobHistoryFlag = 0x08;
+
     /// <summary>Whether the settings have a field that level 1 lacks, or a value that level 1 rejects.</summary>
     public static bool NeedsLevelTwo(TopicSettings settings) =>
         HasLevelTwoFields(settings)
@@ -85,12 +88,18 @@ internal static class TopicFields
                     (byte)(
                         (int)settings.SchemaSubject.Strategy
                         | inherits
+                        | (settings.JobHistoryMillis != 0 ? JobHistoryFlag : 0)
                         | (hasLogFields ? LogFieldsFlag : 0)
                         | (HasSettledFields(settings) ? SettledFieldsFlag : 0)
                         | (TopicTierFields.AreSet(settings) ? TopicTierFields.Flag : 0)
                     )
                 )
             );
+            if (settings.JobHistoryMillis != 0)
+            {
+                to.WriteInt64(settings.JobHistoryMillis);
+            }
+
             if (HasSettledFields(settings))
             {
                 to.WriteBoolean(settings.KeepUnsettled);
@@ -221,6 +230,7 @@ internal static class TopicFields
     private static bool HasLevelTwoFields(TopicSettings settings) =>
         settings.SchemaSubject != SchemaSubject.Any
         || settings.InheritsRetention
+        || settings.JobHistoryMillis != 0
         || HasSettledFields(settings)
         || TopicTierFields.AreSet(settings)
         || TopicLogFields.AreSet(settings);
@@ -231,8 +241,17 @@ internal static class TopicFields
     {
         byte packed = from.ReadByte();
         SubjectStrategy strategy = (SubjectStrategy)(
-            packed & ~SettledFieldsFlag & ~LogFieldsFlag & ~InheritsRetentionFlag & ~TopicTierFields.Flag
+            packed & ~JobHistoryFlag & ~SettledFieldsFlag & ~LogFieldsFlag & ~InheritsRetentionFlag & ~TopicTierFields.Flag
         );
+        if ((packed & JobHistoryFlag) != 0)
+        {
+            settings = settings with { JobHistoryMillis = from.ReadInt64() };
+            if (settings.JobHistoryMillis == 0)
+            {
+                from.Break();
+            }
+        }
+
         if ((packed & SettledFieldsFlag) != 0)
         {
             settings = settings with { KeepUnsettled = from.ReadBoolean(), DeleteSettledAfterMillis = from.ReadInt64() };

@@ -154,6 +154,9 @@ public sealed record TopicSettings
     /// <summary>Deletes messages this long after every group has settled them, in ms; -1 for never. Requires a declared group.</summary>
     public long DeleteSettledAfterMillis { get; init; } = -1;
 
+    /// <summary>How long the id, outcome and result of an ended job are kept. Default 0, for no history. Requires format level 4.</summary>
+    public long JobHistoryMillis { get; init; }
+
     /// <summary>Whether the leader uploads the log to the object store, so that replicas can evict it from their disks.</summary>
     public bool Tiered { get; init; }
 
@@ -274,6 +277,12 @@ public sealed record TopicSettings
         // In Kafka, -2 means "as the total retention", which has the same effect as -1.
         Report(LocalRetentionMillis >= -2 ? null : $"local retention of {LocalRetentionMillis} ms: use -1 or at least 0");
         Report(LocalRetentionBytes >= -2 ? null : $"local retention of {LocalRetentionBytes} bytes: use -1 or at least 0");
+        Report(
+            JobHistoryMillis is >= 0 and <= 3660 * TimeSpan.MillisecondsPerDay
+                ? null
+                : $"a job history of {JobHistoryMillis} ms: use 0 for none, or up to 3660 days"
+        );
+        Report(JobHistoryMillis > 0 && CleanupPolicy.Compacts() ? "a compacted topic cannot have a job history" : null);
         Report(Tiered && CleanupPolicy.Compacts() ? "a topic cannot be both tiered and compacted" : null);
         Report(
             Tiered && KafkaHints.ValueOf(KafkaHint.RemoteCopyDisabled) == "true"

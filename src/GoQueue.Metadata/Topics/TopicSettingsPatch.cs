@@ -81,6 +81,8 @@ public sealed record TopicSettingsPatch
 
     public long? DeleteSettledAfterMillis { get; init; }
 
+    public long? JobHistoryMillis { get; init; }
+
     public bool? Tiered { get; init; }
 
     public long? LocalRetentionMillis { get; init; }
@@ -155,6 +157,7 @@ public sealed record TopicSettingsPatch
             MinCleanableDirtyRatio = MinCleanableDirtyRatio ?? settings.MinCleanableDirtyRatio,
             KeepUnsettled = KeepUnsettled ?? settings.KeepUnsettled,
             DeleteSettledAfterMillis = DeleteSettledAfterMillis ?? settings.DeleteSettledAfterMillis,
+            JobHistoryMillis = JobHistoryMillis ?? settings.JobHistoryMillis,
             Tiered = Tiered ?? settings.Tiered,
             LocalRetentionMillis = LocalRetentionMillis ?? settings.LocalRetentionMillis,
             LocalRetentionBytes = LocalRetentionBytes ?? settings.LocalRetentionBytes,

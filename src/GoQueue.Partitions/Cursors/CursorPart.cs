@@ -4,6 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Records;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Parts;
 using GoQueue.Partitions.Transactions;
 
@@ -130,6 +131,9 @@ public sealed class CursorPart : IStatePart
             }
         }
     }
+
+    internal void SetGenerations(GroupId group, ImmutableArray<JobGeneration> generations) =>
+        cursors[group] = cursors[group] with { Generations = generations };
 
     /// <summary>Returns whether a transactional record refers to the group.</summary>
     internal static bool Concerns(in EnlistedRecord record, GroupId group)
@@ -311,6 +315,7 @@ public sealed class CursorPart : IStatePart
             {
                 Rates = known?.Rates ?? SpentRates.None,
                 Outcomes = known?.Outcomes.Below(next) ?? OutcomeHistory.None,
+                Generations = known is null ? [] : JobGeneration.AfterReset(known, next),
             }
             : known.Commit(next, hidden) with
             {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Parts;
 using GoQueue.Partitions.Transactions;
 
@@ -37,11 +38,13 @@ public static class CursorRecords
 
     /// <summary>Builds the record that settles ranges, which are then never redelivered to the group.</summary>
     /// <param name="outcomes">Sorted ranges among the settled ones that the group has not processed. They require format level 3.</param>
+    /// <param name="ends">For the job history, how the jobs have ended. The other offsets were skipped. Requires format level 4.</param>
     public static SharedBuffer Settled(
         GroupId group,
         IReadOnlyList<OffsetRange> ranges,
         UnixMillis now,
-        IReadOnlyList<RangeOutcome>? outcomes = null
+        IReadOnlyList<RangeOutcome>? outcomes = null,
+        IReadOnlyList<JobEnd>? ends = null
     )
     {
         ArrayBufferWriter<byte> value = Begin(group);
@@ -52,21 +55,37 @@ public static class CursorRecords
             value.WriteInt64(range.End.Value);
         }
 
-        if (outcomes is { Count: > 0 })
+        if (outcomes is { Count: > 0 } || ends is not null)
         {
-            RangeOutcome.Write(value, outcomes);
+            RangeOutcome.Write(value, outcomes ?? []);
+        }
+
+        if (ends is not null)
+        {
+            value.WriteInt32(ends.Count);
+            foreach (JobEnd end in ends)
+            {
+                end.Write(value);
+            }
         }
 
         return StateRecord.Write(StateRecordTypes.MessagesSettled, now, value.WrittenSpan);
     }
 
     /// <summary>Builds the record that settles ranges with one outcome, other than dead-lettering. Requires format level 3.</summary>
-    public static SharedBuffer Ended(GroupId group, IReadOnlyList<OffsetRange> ranges, OutcomeKind outcome, UnixMillis now) =>
+    public static SharedBuffer Ended(
+        GroupId group,
+        IReadOnlyList<OffsetRange> ranges,
+        OutcomeKind outcome,
+        UnixMillis now,
+        IReadOnlyList<JobEnd>? ends = null
+    ) =>
         Settled(
             group,
             ranges,
             now,
-            [.. ranges.OrderBy(static one => one.First).Select(one => new RangeOutcome(one.First, one.End, outcome))]
+            [.. ranges.OrderBy(static one => one.First).Select(one => new RangeOutcome(one.First, one.End, outcome))],
+            ends
         );
 
     /// <summary>Returns the messages of a group that a record of an open transaction settles or fails.</summary>
@@ -185,6 +204,32 @@ public static class CursorRecords
     /// <summary>Builds the record that removes a deleted group's cursor.</summary>
     public static SharedBuffer Closed(GroupId group, UnixMillis now) =>
         StateRecord.Write(StateRecordTypes.CursorClosed, now, Begin(group).WrittenSpan);
+
+    /// <summary>Reads a settlement record after its group, and returns the most precise description that it has.</summary>
+    internal static IEnumerable<JobEnd> ReadEnds(ref FieldReader from)
+    {
+        OffsetRange[] ranges = new OffsetRange[from.ReadCount(2 * sizeof(long), int.MaxValue)];
+        for (int i = 0; i < ranges.Length; i++)
+        {
+            ranges[i] = new OffsetRange(new Offset(from.ReadNumber()), new Offset(from.ReadNumber()));
+        }
+
+        RangeOutcome[] outcomes = from.IsAtEnd ? [] : RangeOutcome.Read(ref from);
+        if (from.IsAtEnd)
+        {
+            return outcomes.Length > 0
+                ? outcomes.Select(JobEnd.Of)
+                : ranges.Select(static one => new JobEnd(one.First, one.End, JobEndKind.Unknown));
+        }
+
+        JobEnd[] ends = new JobEnd[from.ReadCount(2 * sizeof(long), int.MaxValue)];
+        for (int i = 0; i < ends.Length; i++)
+        {
+            ends[i] = JobEnd.Read(ref from);
+        }
+
+        return from.IsBroken ? [] : ends;
+    }
 
     private static ArrayBufferWriter<byte> Begin(GroupId group)
     {

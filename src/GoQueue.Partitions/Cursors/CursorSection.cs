@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Immutable;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Partitions.Jobs;
 
 namespace GoQueue.Partitions.Cursors;
 
@@ -11,7 +12,7 @@ namespace GoQueue.Partitions.Cursors;
 /// </summary>
 internal static class CursorSection
 {
-    public const short Version = 5;
+    public const short Version = 6;
 
     private const int StretchSize = 8 + 8 + 8;
     private const int CursorSize = 16 + 8 + 4 + 4 + 4;
@@ -84,6 +85,11 @@ internal static class CursorSection
             {
                 cursor.Outcomes.Write(to);
             }
+
+            if (version > 5)
+            {
+                JobGeneration.Write(to, cursor.Generations);
+            }
         }
     }
 
@@ -129,6 +135,11 @@ internal static class CursorSection
                 cursor = cursor with { Outcomes = OutcomeHistory.Read(ref from) };
             }
 
+            if (version > 5)
+            {
+                cursor = cursor with { Generations = JobGeneration.Read(ref from) };
+            }
+
             cursors.Add(group, cursor);
             previous = group;
         }
@@ -137,7 +148,8 @@ internal static class CursorSection
     }
 
     private static short VersionOf(GroupCursor cursor) =>
-        !cursor.Outcomes.IsEmpty ? Version
+        !cursor.Generations.IsEmpty ? Version
+        : !cursor.Outcomes.IsEmpty ? (short)5
         : cursor.Purge is { Skipped.Count: > 0 } || cursor.Failed.Any(static run => run.HasDetails) ? (short)4
         : cursor.Rates.Count > 0 || cursor.Filter != default ? (short)3
         : !cursor.Leases.IsEmpty || cursor.Purge is not null || cursor.Lost > 0 ? (short)2

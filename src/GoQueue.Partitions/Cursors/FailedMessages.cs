@@ -15,6 +15,9 @@ public readonly record struct FailedMessages(Offset First, Offset End, int Failu
 {
     public const int MaxErrorLength = 1000;
 
+    /// <summary>Set in <see cref="Failures"/> when a transaction has rejected the messages.</summary>
+    public const int RejectionFlag = 1 << 30;
+
     /// <summary>The limit for a cursor with many failed ranges, because every replica keeps the errors in memory.</summary>
     public const int ShortErrorLength = 200;
 

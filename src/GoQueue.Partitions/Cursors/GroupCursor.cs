@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using GoQueue.Core;
 using GoQueue.Core.Text;
+using GoQueue.Partitions.Jobs;
 
 namespace GoQueue.Partitions.Cursors;
 
@@ -57,6 +58,9 @@ public sealed record GroupCursor
 
     /// <summary>How the settled messages ended that the group has not processed. Empty below format level 3.</summary>
     public OutcomeHistory Outcomes { get; internal init; } = OutcomeHistory.None;
+
+    /// <summary>The group's entries in the job history, oldest first. Empty below format level 4.</summary>
+    public ImmutableArray<JobGeneration> Generations { get; internal init; } = [];
 
     /// <summary>Returns the cursor of a group that has settled exactly the messages below an offset.</summary>
     public static GroupCursor At(Offset start) => new(start, 0);
@@ -124,6 +128,19 @@ public sealed record GroupCursor
 
     internal ImmutableSortedSet<FailedMessages> Failed { get; init; } =
         ImmutableSortedSet<FailedMessages>.Empty.WithComparer(FailedMessages.ByFirst);
+
+    /// <summary>Returns the first offset after an unsettled one that is settled or has another failure.</summary>
+    internal Offset NextBoundary(Offset unsettled)
+    {
+        int at = ~Ahead.IndexOf(new OffsetRange(unsettled, unsettled));
+        Offset settled = (uint)at < Ahead.Count ? Ahead[at].First : new Offset(long.MaxValue);
+        foreach (FailedMessages run in Failed.IsEmpty ? [] : FailuresFrom(unsettled))
+        {
+            return Offset.Min(settled, run.First > unsettled ? run.First : run.End);
+        }
+
+        return settled;
+    }
 
     /// <summary>Settles all messages below the position. Never moves backward.</summary>
     internal GroupCursor Commit(Offset next, HiddenOffsets hidden)

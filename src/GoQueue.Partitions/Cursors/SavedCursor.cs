@@ -10,7 +10,13 @@ public static class SavedCursor
     /// <summary>Omits the leases, and the assignment epoch, which would fence the members of the restored group.</summary>
     public static void Write(GroupCursor cursor, IBufferWriter<byte> to)
     {
-        GroupCursor saved = cursor with { Epoch = 0, Leases = DurableLeaseSet.Empty, Outcomes = cursor.Outcomes.WithoutCopies() };
+        GroupCursor saved = cursor with
+        {
+            Epoch = 0,
+            Leases = DurableLeaseSet.Empty,
+            Outcomes = cursor.Outcomes.WithoutCopies(),
+            Generations = [.. cursor.Generations.Select(static one => one with { IsRestored = true })],
+        };
         to.WriteInt16(CursorSection.VersionOf([saved]));
         CursorSection.Write([], [new(default, saved)], to);
     }

@@ -40,5 +40,9 @@ internal static class StateRecordTypes
     public const short HiddenRangesMerged = 165;
     public const short LaneRangesMerged = 166;
 
-    public static bool IsOfLevelFour(short type) => type is ScheduleSealed or IdsSealed or HiddenRangesMerged or LaneRangesMerged;
+    public const short HistoryMark = 170;
+    public const short HistorySealed = 171;
+
+    public static bool IsOfLevelFour(short type) =>
+        type is ScheduleSealed or IdsSealed or HiddenRangesMerged or LaneRangesMerged or HistoryMark or HistorySealed;
 }

@@ -26,16 +26,13 @@ public sealed partial class PendingEntries(Func<PendingKey, PendingKey, bool> is
     public bool IsUnused => SealCount == 0 && newest.Count == 0 && Limit == PendingKey.Lowest;
 
     /// <summary>Returns a sorted copy of the in-memory entries in <c>(after, upTo]</c>, including tombstones.</summary>
-    public PendingEntry[] Between(PendingKey after, PendingKey upTo) =>
+    public PendingEntry[] Between(PendingKey after, PendingKey upTo) => [.. After(after).TakeWhile(entry => entry.Key <= upTo)];
+
+    /// <summary>Enumerates the in-memory entries after a key, including tombstones. The map must not change meanwhile.</summary>
+    public IEnumerable<PendingEntry> After(PendingKey after) =>
         Unwritten.Count == 0
-            ? NewestBetween(after, upTo)
-            :
-            [
-                .. PendingMerge.Of([
-                    NewestBetween(after, upTo),
-                    .. Unwritten.Reverse().Select(seal => LiveEntriesAfter(seal, after).TakeWhile(entry => entry.Key <= upTo)),
-                ]),
-            ];
+            ? newest.After(after)
+            : PendingMerge.Of([newest.After(after), .. Unwritten.Reverse().Select(seal => LiveEntriesAfter(seal, after))]);
 
     /// <summary>Returns the lowest in-memory key after the given one, or null.</summary>
     public PendingKey? FirstAfter(PendingKey after) =>

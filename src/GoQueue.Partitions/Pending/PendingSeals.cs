@@ -38,6 +38,9 @@ public abstract class PendingSeals(Func<PendingKey, PendingKey, bool> isGone)
     /// <summary>Whether the files serve point lookups, most of which miss.</summary>
     public virtual bool IsSearched => false;
 
+    /// <summary>The most entries in a block of a file.</summary>
+    public int MaxBlockEntries { get; init; } = int.MaxValue;
+
     private protected Func<PendingKey, PendingKey, bool> Rule => isGone;
 
     /// <summary>The highest key that was ever sealed.</summary>

@@ -173,6 +173,16 @@ public static class ScheduleRecords
         return builder.Build();
     }
 
+    /// <summary>Builds the records that replace a schedule's due run by its next one: a pause and a resumption.</summary>
+    public static SharedBuffer RunSkipped(RecurringSchedule schedule, UnixMillis next, UnixMillis now)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Reset(isControl: true);
+        AppendStatus(builder, schedule.Name, next, schedule.Status with { IsPaused = true }, now);
+        AppendStatus(builder, schedule.Name, next, schedule.Status, now);
+        return builder.Build();
+    }
+
     /// <summary>Builds the records of a manual run: a delayed message that is due now, and the last run. Requires format level 3.</summary>
     public static SharedBuffer RunNow(RecurringSchedule changed, UnixMillis now)
     {

@@ -53,6 +53,8 @@ internal sealed class PendingFileWriter : IDisposable
         file = directory.Create(temporary);
     }
 
+    public required int MaxBlockEntries { get; init; }
+
     /// <summary>Adds an entry. Keys must be strictly increasing.</summary>
     public void Add(in PendingEntry entry)
     {
@@ -71,7 +73,7 @@ internal sealed class PendingFileWriter : IDisposable
 
         last = entry.Key;
         count++;
-        if (block.WrittenCount >= blockBytes)
+        if (block.WrittenCount >= blockBytes || count % MaxBlockEntries == 0)
         {
             EndBlock();
         }

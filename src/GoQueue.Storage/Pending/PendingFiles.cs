@@ -56,6 +56,9 @@ public sealed class PendingFiles : IDisposable
 
     public int Count => files.Length;
 
+    /// <summary>Ends a block before it has its usual size. Set it before the first write.</summary>
+    public int MaxBlockEntries { get; set; } = int.MaxValue;
+
     /// <summary>The paths of the files that were missing or corrupt at startup, and that the loaded snapshot depends on.</summary>
     public IEnumerable<string> DamagedPaths =>
         lost.Concat(files.Where(static file => file.IsCorrupt).Select(static file => file.Name)).Select(name => $"{directory.Path}/{name}");
@@ -79,7 +82,10 @@ public sealed class PendingFiles : IDisposable
             new PendingFileName(part, entries.Number, entries.Number),
             isSearched ? entries.Entries.Count : 0,
             filter
-        );
+        )
+        {
+            MaxBlockEntries = MaxBlockEntries,
+        };
         foreach (PendingEntry entry in entries.Entries)
         {
             writer.Add(entry);
@@ -372,7 +378,15 @@ public sealed class PendingFiles : IDisposable
                 PendingFile[] sources = [.. group.Where(file => name.Covers(file.Name))];
                 if (name.Last <= seals && sources.Length > 1)
                 {
-                    return new PendingMerging(directory, name, sources, limits, isSearched, isOldest: sources[0] == settled[0]);
+                    return new PendingMerging(
+                        directory,
+                        name,
+                        sources,
+                        limits,
+                        isSearched,
+                        isOldest: sources[0] == settled[0],
+                        MaxBlockEntries
+                    );
                 }
             }
         }

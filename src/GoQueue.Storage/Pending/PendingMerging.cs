@@ -19,12 +19,16 @@ internal sealed class PendingMerging : IDisposable
         IReadOnlyList<PendingFile> sources,
         PendingLimits limits,
         bool isSearched,
-        bool isOldest
+        bool isOldest,
+        int maxBlockEntries
     )
     {
         Sources = sources;
         this.isOldest = isOldest;
-        writer = new PendingFileWriter(directory, name, isSearched ? sources.Sum(static source => source.Count) : 0);
+        writer = new PendingFileWriter(directory, name, isSearched ? sources.Sum(static source => source.Count) : 0)
+        {
+            MaxBlockEntries = maxBlockEntries,
+        };
         entries = PendingMerge
             .Of([
                 .. sources

@@ -24,5 +24,8 @@ public sealed record ScheduleDescription(
     /// <summary>When the schedule last published its message; None if that is not known.</summary>
     public UnixMillis LastRun { get; init; } = UnixMillis.None;
 
+    /// <summary>The job state in which the latest ended run has ended; null if none is known.</summary>
+    public string? LastOutcome { get; init; }
+
     internal ScheduleStatus Status { get; init; } = ScheduleStatus.None;
 }

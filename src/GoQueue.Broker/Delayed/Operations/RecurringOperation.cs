@@ -4,6 +4,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Records;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed.Operations;
@@ -89,7 +90,12 @@ internal readonly record struct RecurringQuery(string Name)
     }
 
     /// <param name="hasMessages">Whether to include each schedule's message.</param>
-    public static OperationReply Reply(IReadOnlyCollection<RecurringSchedule> schedules, bool hasMessages)
+    /// <param name="outcomes">Empty, or the last outcome of each schedule. Requires format level 4.</param>
+    public static OperationReply Reply(
+        IReadOnlyCollection<RecurringSchedule> schedules,
+        bool hasMessages,
+        List<JobEndKind>? outcomes = null
+    )
     {
         ArrayBufferWriter<byte> to = new();
         to.WriteInt32(schedules.Count);
@@ -104,11 +110,12 @@ internal readonly record struct RecurringQuery(string Name)
         }
 
         // Only a cluster at format level 3 has such schedules, so older nodes never receive these fields.
-        foreach (RecurringSchedule schedule in schedules.Any(static one => one.HasStatus) ? schedules : [])
+        foreach (RecurringSchedule schedule in outcomes?.Count > 0 || schedules.Any(static one => one.HasStatus) ? schedules : [])
         {
             schedule.Status.Write(to);
         }
 
+        outcomes?.ForEach(outcome => to.WriteByte((byte)outcome));
         return OperationReply.Of(to.WrittenMemory);
     }
 
@@ -143,6 +150,22 @@ internal readonly record struct RecurringQuery(string Name)
             };
         }
 
+        for (int i = 0; !from.IsAtEnd && i < schedules.Length; i++)
+        {
+            schedules[i] = schedules[i] with { LastOutcome = NameOf((JobEndKind)from.ReadByte()) };
+        }
+
         return from.IsAtEnd ? schedules : null;
     }
+
+    private static string? NameOf(JobEndKind outcome) =>
+        outcome switch
+        {
+            JobEndKind.Acknowledged => "finished",
+            JobEndKind.Skipped => "skipped",
+            JobEndKind.Cancelled => "cancelled",
+            JobEndKind.Failed => "failed",
+            JobEndKind.DeadLettered => "dead",
+            _ => null,
+        };
 }

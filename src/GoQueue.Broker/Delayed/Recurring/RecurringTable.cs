@@ -6,6 +6,7 @@ using GoQueue.Broker.Schemas;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.Delayed.Recurring;
@@ -39,6 +40,11 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
             return OperationReply.Refused(bad);
         }
 
+        if (partition.Topic.JobHistoryMillis == 0 && UniqueJob.IsInSchedule(batch.Span))
+        {
+            return OperationReply.Refused(UniqueJobs.NeedsHistory);
+        }
+
         operation = operation with { Batch = batch };
 
         if (operation.Batch.Length > MaxMessageBytes)
@@ -70,9 +76,21 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
     public async ValueTask<OperationReply> ListAsync(PartitionLoop partition, string name)
     {
         LeaderEpoch leadership = partition.LeadingEpoch;
-        return (await KnownAsync(partition, name)).TryGet(out RecurringSchedule[]? schedules, out Error error)
-            ? await CommittedAsync(partition, leadership, RecurringQuery.Reply(schedules, hasMessages: name.Length > 0))
-            : OperationReply.Refused(error);
+        if (!(await KnownAsync(partition, name)).TryGet(out RecurringSchedule[]? schedules, out Error error))
+        {
+            return OperationReply.Refused(error);
+        }
+
+        List<JobEndKind> outcomes = [];
+        foreach (RecurringSchedule schedule in partition.Topic.JobHistoryMillis > 0 ? schedules : [])
+        {
+            Result<JobEndKind> last = await JobHistoryReader.QueryAsync(partition, environment.Time, history =>
+                new UniqueJobs(history).LastOutcomeOf(schedule)
+            );
+            outcomes.Add(last.IsOk ? last.Value : JobEndKind.Unknown);
+        }
+
+        return await CommittedAsync(partition, leadership, RecurringQuery.Reply(schedules, hasMessages: name.Length > 0, outcomes));
     }
 
     /// <summary>Deletes a schedule and returns it if it existed.</summary>
@@ -222,6 +240,18 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
         }
 
         bool isRun = control.Action == ScheduleAction.Run;
+        Result<bool> isPending = isRun
+            ? await JobHistoryReader.QueryAsync(partition, environment.Time, history => new UniqueJobs(history).HasPendingRun(known))
+            : false;
+        if (isPending is not { IsOk: true, Value: false })
+        {
+            return OperationReply.Refused(
+                isPending.IsOk
+                    ? new Error(ErrorCode.PreconditionFailed, $"schedule '{known.Name}' is unique, and its previous run is pending")
+                    : isPending.Error
+            );
+        }
+
         if (isRun && await ChargeRunAsync(partition.Partition.Topic, known) is { } exceeded)
         {
             return OperationReply.Refused(exceeded);

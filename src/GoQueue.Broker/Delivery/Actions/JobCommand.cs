@@ -17,6 +17,7 @@ internal sealed record JobCommand(JobAction Action, JobState Expected, string Gr
         {
             (_, { State: JobState.Unknown }) => "no job has this position; a delayed message gets a new offset when it is due",
             (_, { State: JobState.Finished }) => "the job has finished",
+            (_, { State: JobState.Skipped }) => "the job was skipped",
             (_, { State: JobState.Failed }) => "the job has failed permanently and is not in the dead-letter queue",
             (_, { State: JobState.Settled }) => "the job has ended; the broker no longer knows how",
             (_, { State: JobState.Cancelled } or { Run.IsCancelling: true }) => "the job is already cancelled",

@@ -35,6 +35,9 @@ internal sealed record SettleOperation(
     /// <summary>Requires format level 3.</summary>
     public string? Progress { get; init; }
 
+    /// <summary>An acknowledgement carries it in place of the progress. Requires format level 4.</summary>
+    public string? Result { get; init; }
+
     /// <summary>Whether the request only extends or releases leases.</summary>
     public bool IsRenewal => Settlement is Settlement.Extend or Settlement.Withdraw;
 
@@ -54,7 +57,11 @@ internal sealed record SettleOperation(
             to.WriteInt64(receipt.Delivery);
         }
 
-        if (Progress is not null)
+        if (Result is not null)
+        {
+            to.WriteBlob(Encoding.UTF8.GetBytes(Result));
+        }
+        else if (Progress is not null)
         {
             to.WriteBlob(EncodeReason(BoundedText.Cut(Progress, SettleRequest.MaxProgressLength)));
         }
@@ -81,7 +88,7 @@ internal sealed record SettleOperation(
             }
         }
 
-        string? progress = from.IsAtEnd ? null : Encoding.UTF8.GetString(from.ReadBlob(MaxReasonBytes));
+        string? text = from.IsAtEnd ? null : Encoding.UTF8.GetString(from.ReadBlob(MaxReasonBytes));
         bool fits = from.IsAtEnd && Enum.IsDefined(settlement) && delay is >= -1 and <= int.MaxValue;
         return fits
             ? new SettleOperation(
@@ -93,7 +100,8 @@ internal sealed record SettleOperation(
                 receipts
             )
             {
-                Progress = progress,
+                Progress = settlement == Settlement.Acknowledge ? null : text,
+                Result = settlement == Settlement.Acknowledge ? text : null,
                 AcceptsLateReceipts = (kind & LateFlag) != 0,
             }
             : null;

@@ -7,6 +7,7 @@ using GoQueue.Broker.Tracing;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Replication;
 
 namespace GoQueue.Broker.Delivery.Settling;
@@ -28,6 +29,11 @@ internal sealed class LeaseSettler(DeliveryState state, DurableState durable, Me
     public async ValueTask<IReadOnlyList<SettleOutcome>> SettleAsync(SettleOperation request, ProducerIdentity? transaction)
     {
         SettleOutcome[] outcomes = new SettleOutcome[request.Receipts.Count];
+        if (request.Result is not null && state.Partition.Topic.JobHistoryMillis == 0)
+        {
+            return [new SettleOutcome(SettleRequest.NeedsHistory, UnixMillis.None)];
+        }
+
         if (!request.IsRenewal && state.Partition.CheckEnoughReplicas() is { } tooFew)
         {
             // The leases stay, so that the consumer can retry and no other consumer repeats the job.
@@ -106,7 +112,7 @@ internal sealed class LeaseSettler(DeliveryState state, DurableState durable, Me
     private Task StoreAsync(PendingChange change) =>
         change.Kind switch
         {
-            ChangeKinds.Acknowledging when change.IsCancellation => ender.SettleAsync(change, OutcomeKind.Cancelled),
+            ChangeKinds.Acknowledging when change.IsCancellation => ender.SettleAsync(change, JobEndKind.Cancelled),
             ChangeKinds.Acknowledging => ender.AcknowledgeAsync(change),
             ChangeKinds.Expiring => AfterExpiryAsync(change),
             ChangeKinds.Failing => RetryAsync(change),
@@ -223,7 +229,12 @@ internal sealed class LeaseSettler(DeliveryState state, DurableState durable, Me
         List<MessageRun> runs = change.Runs;
         SharedBuffer record = request.Settlement switch
         {
-            Settlement.Acknowledge => CursorRecords.Settled(state.Group, change.Ranges(), state.Wall),
+            Settlement.Acknowledge => CursorRecords.Settled(
+                state.Group,
+                change.Ranges(),
+                state.Wall,
+                ends: ender.EndsOf(change, JobEndKind.Acknowledged)
+            ),
             Settlement.Reject => state.FailureRecord(runs, 1 + DeliveryAttempts.Rejection, request.Reason, TimeSpan.Zero),
             _ => state.FailureRecord(
                 runs,

@@ -9,6 +9,7 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Transactions;
 
 namespace GoQueue.Broker.Delivery.Settling;
@@ -33,10 +34,16 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
 
     private bool StoresOutcomes => services.Image.Level >= FormatLevel.Three;
 
+    private bool HasHistory => partition.Topic.JobHistoryMillis > 0;
+
+    /// <summary>Describes a change for the job history. Returns null if the topic has none.</summary>
+    public List<JobEnd>? EndsOf(PendingChange change, JobEndKind kind, string? cause = null) =>
+        HasHistory ? Describe(change, kind, cause) : null;
+
     public async Task AcknowledgeAsync(PendingChange change)
     {
         circuitBreaker.Reset();
-        await SettleAsync(change);
+        await SettleAsync(change, JobEndKind.Acknowledged);
         if (change.Error.Code == ErrorCode.None)
         {
             services.Metrics.Acknowledged(change.Messages);
@@ -45,13 +52,15 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
     }
 
     /// <summary>Appends a settlement and waits for the commit. After that, no leader redelivers the messages.</summary>
-    /// <param name="outcome">Null for messages that are acknowledged or skipped.</param>
-    public async Task SettleAsync(PendingChange change, OutcomeKind? outcome = null)
+    /// <param name="cause">The error that the job history shows.</param>
+    public async Task SettleAsync(PendingChange change, JobEndKind kind, string? cause = null)
     {
         change.Error = await (
-            outcome is { } kind && StoresOutcomes
-                ? state.AppendAsync(CursorRecords.Ended(state.Group, change.Ranges(), kind, state.Wall))
-                : state.Settlements.AppendAsync(change.Runs)
+            kind is JobEndKind.Cancelled or JobEndKind.Failed && StoresOutcomes
+                ? state.AppendAsync(
+                    CursorRecords.Ended(state.Group, change.Ranges(), (OutcomeKind)kind, state.Wall, EndsOf(change, kind, cause))
+                )
+                : state.Settlements.AppendAsync(change.Runs, EndsOf(change, kind, cause))
         );
         if (change.Error.Code == ErrorCode.None)
         {
@@ -89,7 +98,7 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         else if (dropped.Expired.Count > 0)
         {
             dropped.Expired.ForEach(run => state.Tracer.Failed(TraceStep.Discarded, run, "expired"));
-            ending.Add(SettleAsync(transitions.Drop(dropped.Expired, rest)));
+            ending.Add(SettleAsync(transitions.Drop(dropped.Expired, rest), JobEndKind.Skipped, JobEnd.Expired));
         }
 
         return TaskWaiting.AllAsync(dropped.Overdue is { } overdue ? ending.Append(LoseAsync(transitions.Drop(overdue, rest))) : ending);
@@ -136,7 +145,10 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         ValueTask<Error> Settle(ProducerIdentity transaction, IReadOnlyList<RangeOutcome> outcomes)
         {
             transitions.Enlist(change, transaction);
-            return enlist(transaction, CursorRecords.Settled(state.Group, [run.Range], state.Wall, StoresOutcomes ? outcomes : null));
+            JobEnd[]? ends = HasHistory
+                ? [.. outcomes.Select(one => JobEnd.Of(one) with { Attempts = told.History.Failures, Error = reason })]
+                : null;
+            return enlist(transaction, CursorRecords.Settled(state.Group, [run.Range], state.Wall, StoresOutcomes ? outcomes : null, ends));
         }
 
         // The response to the commit and the commit marker arrive in either order, and the response can be lost.
@@ -185,6 +197,14 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         await TaskWaiting.AllAsync(seen.IsOk ? seen.Value.Ended.Select(change => ApplyAsync(change, seen.Value.Cursor)) : []);
     }
 
+    private static List<JobEnd> Describe(PendingChange change, JobEndKind kind, string? cause) =>
+        change.Runs.ConvertAll(run => new JobEnd(run.First, run.End, kind)
+        {
+            Attempts = kind is JobEndKind.Acknowledged or JobEndKind.Cancelled ? run.History.Deliveries : run.History.FailureCount,
+            Error = cause,
+            Result = kind == JobEndKind.Acknowledged ? change.Request?.Result : null,
+        });
+
     private Task ApplyAsync(PendingChange ended, GroupCursor? cursor)
     {
         List<PendingChange>? moves = transitions.TransactionEnded(ended, cursor, state.Now, state.Wall);
@@ -227,7 +247,7 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         HeldRanges held = new([.. change.Ranges()]);
         partition.Retention.Holds.Add(state.Group, held);
         Result<Offset> counted = await partition.InspectAsync(_ => partition.Retention.CountedBelow);
-        await SettleAsync(change);
+        await SettleAsync(change, JobEndKind.Skipped, JobEnd.Deleted);
         partition.Retention.Holds.Remove(held);
         long lost = counted.IsOk ? change.Runs.Sum(run => Math.Clamp(run.End - counted.Value, 0, run.Count)) : 0;
         if (change.Error.Code != ErrorCode.None || lost == 0)
@@ -252,7 +272,11 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         if (!isSuspended && !DeadLetters(move.Cause))
         {
             state.Tracer.Failed(TraceStep.Discarded, run, move.Reason);
-            await SettleAsync(move, move.Cause == FailureCause.Ttl ? null : OutcomeKind.Failed);
+            await (
+                move.Cause == FailureCause.Ttl
+                    ? SettleAsync(move, JobEndKind.Skipped, JobEnd.Expired)
+                    : SettleAsync(move, JobEndKind.Failed, move.Reason)
+            );
             return;
         }
 

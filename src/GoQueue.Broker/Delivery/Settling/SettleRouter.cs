@@ -1,3 +1,4 @@
+using System.Text;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
@@ -7,6 +8,7 @@ using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Groups;
+using GoQueue.Partitions.Jobs;
 
 namespace GoQueue.Broker.Delivery.Settling;
 
@@ -18,6 +20,11 @@ internal sealed class SettleRouter(GroupMembership membership, IPartitionRoutes 
         if (!(await membership.FindAsync(request.Group, cancellationToken)).TryGet(out GroupImage? group, out Error error))
         {
             return error;
+        }
+
+        if (request.Result is { } result && CheckResult(result, request.Receipts) is { } invalid)
+        {
+            return invalid;
         }
 
         SettleOutcome[] outcomes = new SettleOutcome[request.Receipts.Count];
@@ -45,6 +52,16 @@ internal sealed class SettleRouter(GroupMembership membership, IPartitionRoutes 
         return outcomes;
     }
 
+    private static Error? CheckResult(string result, IReadOnlyList<Receipt?> receipts) =>
+        Encoding.UTF8.GetByteCount(result) is > JobEnd.MaxResultBytes and int bytes
+            ? new Error(
+                ErrorCode.InvalidArgument,
+                $"the result has {bytes} bytes; the limit is {JobEnd.MaxResultBytes}: store the data elsewhere and return a reference"
+            )
+        : receipts is not [null or { Count: 1 }]
+            ? new Error(ErrorCode.InvalidArgument, "an acknowledgement with a result must name exactly one message")
+        : null;
+
     private async Task SettleAsync(
         SettleRequest request,
         GroupImage group,
@@ -63,6 +80,7 @@ internal sealed class SettleRouter(GroupMembership membership, IPartitionRoutes 
         )
         {
             Progress = request.Progress,
+            Result = request.Result,
             AcceptsLateReceipts = request.AcceptsLateReceipts && DeliveryPolicy.AcceptsLateReceipts(group),
         };
 

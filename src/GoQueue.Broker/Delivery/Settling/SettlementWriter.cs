@@ -3,6 +3,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Jobs;
 using GoQueue.Threading;
 
 namespace GoQueue.Broker.Delivery.Settling;
@@ -63,7 +64,7 @@ internal sealed class SettlementWriter(
 
         for (; left > 0; left -= MaxSkippedPerRecord)
         {
-            tasks.Observe(AppendAsync([]), "settling skipped offsets");
+            tasks.Observe(AppendAsync([], partition.Topic.JobHistoryMillis > 0 ? [] : null), "settling skipped offsets");
         }
     }
 
@@ -81,7 +82,7 @@ internal sealed class SettlementWriter(
     }
 
     /// <summary>Appends the settlement and waits for the commit.</summary>
-    public async ValueTask<Error> AppendAsync(List<MessageRun> runs)
+    public async ValueTask<Error> AppendAsync(List<MessageRun> runs, List<JobEnd>? ends)
     {
         List<OffsetRange> ranges = runs.ConvertAll(static run => new OffsetRange(run.First, run.End));
         List<OffsetRange>? taken = TakeSkipped();
@@ -97,7 +98,10 @@ internal sealed class SettlementWriter(
             PublishReceipt settled =
                 ranges.Count == 0
                     ? default
-                    : await partition.AppendStateAsync(CursorRecords.Settled(group, ranges, UnixMillis.From(services.Time)), leadership);
+                    : await partition.AppendStateAsync(
+                        CursorRecords.Settled(group, ranges, UnixMillis.From(services.Time), ends: ends),
+                        leadership
+                    );
             isSettled = settled.IsOk;
             return settled.Error;
         }

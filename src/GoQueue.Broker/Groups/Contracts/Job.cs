@@ -32,6 +32,14 @@ public sealed record Job(TopicPartition Partition, Offset Offset, JobState State
 
     /// <summary>Null if the message was not requested or no longer exists.</summary>
     public JobMessage? Message { get; init; }
+
+    /// <summary>This and the following properties come from the job history.</summary>
+    public UnixMillis EndedAt { get; init; } = UnixMillis.None;
+
+    public string? Result { get; init; }
+
+    /// <summary>Orders a list of ended jobs.</summary>
+    internal long Stamp { get; init; }
 }
 
 /// <summary>The lease of a running job.</summary>

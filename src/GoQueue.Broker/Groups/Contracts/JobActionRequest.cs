@@ -7,7 +7,7 @@ public sealed record JobActionRequest(string Group, string Topic, JobAction Acti
 {
     public IReadOnlyList<(PartitionIndex Partition, Offset Offset)> Positions { get; init; } = [];
 
-    /// <summary>An id is known for the topic's deduplication window.</summary>
+    /// <summary>An id is known for the topic's job history, or else for its deduplication window.</summary>
     public IReadOnlyList<string> MessageIds { get; init; } = [];
 
     /// <summary>A job that leaves the selected state before the action reaches it is not changed.</summary>
@@ -17,6 +17,9 @@ public sealed record JobActionRequest(string Group, string Topic, JobAction Acti
     public string? Reason { get; init; }
 
     public bool IsDryRun { get; init; }
+
+    /// <summary>How long the lookup of one job waits for its end.</summary>
+    public TimeSpan Wait { get; init; }
 }
 
 /// <summary>The result of an action on one job.</summary>

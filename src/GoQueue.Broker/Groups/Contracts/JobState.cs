@@ -27,7 +27,7 @@ public enum JobState
     /// <summary>Cancelled on request.</summary>
     Cancelled = 7,
 
-    /// <summary>Acknowledged, or skipped because the message expired, was filtered, purged or deleted.</summary>
+    /// <summary>Acknowledged. In a topic without a job history, also skipped.</summary>
     Finished = 8,
 
     /// <summary>Failed permanently and is not in a dead-letter topic: redriven, discarded or deleted there, or never stored in one.</summary>
@@ -35,4 +35,7 @@ public enum JobState
 
     /// <summary>Has ended, but the broker no longer knows how.</summary>
     Settled = 10,
+
+    /// <summary>The message expired, or was filtered, purged or deleted. Only in a topic with a job history.</summary>
+    Skipped = 11,
 }

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Operations;
+using GoQueue.Core;
 using GoQueue.Core.Peers;
 
 namespace GoQueue.Broker.Groups;
@@ -18,8 +19,16 @@ public sealed record SettleRequest(
 {
     public const int MaxProgressLength = 256;
 
+    public static readonly Error NeedsHistory = new(
+        ErrorCode.InvalidArgument,
+        "a result needs a topic with a job history: set jobHistoryMs"
+    );
+
     /// <summary>For Extend, what operators see as the progress of the jobs. Truncated; null keeps the last text.</summary>
     public string? Progress { get; init; }
+
+    /// <summary>For the acknowledgement of one message, the job's result.</summary>
+    public string? Result { get; init; }
 
     /// <summary>If set, the settlement takes effect when this transaction commits. The messages stay leased until then.</summary>
     public ProducerIdentity? Transaction { get; init; }

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using GoQueue.Server.Protocols.Rest.Json;
 
@@ -66,7 +67,16 @@ internal sealed record PollBody
 }
 
 /// <summary>Body of POST /v1/groups/{group}/ack.</summary>
-internal record AckBody
+internal sealed record AckBody : ReceiptsBody
+{
+    [Description(
+        "The job's result, for one message of a topic with a job history. A string is stored as its text, and "
+            + "any other value as JSON. At most 4096 bytes."
+    )]
+    public JsonElement? Result { get; init; }
+}
+
+internal record ReceiptsBody
 {
     [Description("1 to 10000 receipts from poll responses, for messages, ranges, or both.")]
     [JsonRequired]
@@ -74,7 +84,7 @@ internal record AckBody
 }
 
 /// <summary>Body of POST /v1/groups/{group}/nack.</summary>
-internal sealed record NackBody : AckBody
+internal sealed record NackBody : ReceiptsBody
 {
     [Description("Delay before redelivery, 0 to 604800000. Default: the topic's retry backoff.")]
     public int? DelayMs { get; init; }
@@ -91,7 +101,7 @@ internal sealed record NackBody : AckBody
 }
 
 /// <summary>Body of POST /v1/groups/{group}/snooze.</summary>
-internal sealed record SnoozeBody : AckBody
+internal sealed record SnoozeBody : ReceiptsBody
 {
     [Description("Delay before redelivery, 0 to 604800000.")]
     [JsonRequired]
@@ -102,14 +112,14 @@ internal sealed record SnoozeBody : AckBody
 }
 
 /// <summary>Body of POST /v1/groups/{group}/reject.</summary>
-internal sealed record RejectBody : AckBody
+internal sealed record RejectBody : ReceiptsBody
 {
     [Description("Stored with the dead-lettered message, truncated to 1000 characters.")]
     public string? Reason { get; init; }
 }
 
 /// <summary>Body of POST /v1/groups/{group}/visibility.</summary>
-internal sealed record VisibilityBody : AckBody
+internal sealed record VisibilityBody : ReceiptsBody
 {
     [Description("Remaining duration of the lease, up to 43200000. 0 releases the messages immediately.")]
     [JsonRequired]

@@ -70,7 +70,10 @@ internal sealed partial class GroupService
         CancellationToken cancellationToken
     )
     {
-        SettleRequest settle = new(request.Group, Settlement.Acknowledge, Receipts(request.Receipts, request.Leases));
+        SettleRequest settle = new(request.Group, Settlement.Acknowledge, Receipts(request.Receipts, request.Leases))
+        {
+            Result = request.HasResult ? request.Result : null,
+        };
         return new V1.GroupsAckResponse { Results = { await SettleAsync(settle, request.Transaction, http, cancellationToken) } };
     }
 

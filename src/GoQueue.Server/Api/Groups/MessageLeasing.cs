@@ -121,7 +121,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
         SettleRequest request,
         CancellationToken cancellationToken
     ) =>
-        (Validate(request) ?? Authorize(http, ref request)) is { } error
+        (Validate(request) ?? CheckLevel(request) ?? Authorize(http, ref request)) is { } error
             ? new(error)
             : broker.Api.Groups.SettleAsync(request, cancellationToken);
 
@@ -155,6 +155,10 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
 
         return await polling;
     }
+
+    /// <summary>An older leader would drop a result.</summary>
+    private Error? CheckLevel(SettleRequest request) =>
+        request.Result is not null && broker.Image.Level < FormatLevel.Four ? SettleRequest.NeedsHistory : null;
 
     private SettleRequest ToWithdraw(string group, IReadOnlyList<Receipt?> receipts) =>
         SettleRequest.ToWithdraw(group, receipts, broker.Image.Level);

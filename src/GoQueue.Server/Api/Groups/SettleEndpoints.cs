@@ -17,7 +17,7 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
 {
     public Task AckAsync(HttpContext context) =>
         SettleAsync(context, GroupJson.Strict.AckBody, static (group, body, receipts) =>
-            new SettleRequest(group, Settlement.Acknowledge, receipts)
+            new SettleRequest(group, Settlement.Acknowledge, receipts) { Result = TextOf(body.Result) }
         );
 
     public async Task NackAsync(HttpContext context)
@@ -83,7 +83,7 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
         JsonTypeInfo<T> type,
         Func<string, T, IReadOnlyList<Receipt?>, SettleRequest> toRequest
     )
-        where T : AckBody
+        where T : ReceiptsBody
     {
         if (await rest.ReadAsync(context, type) is not { } body)
         {
@@ -121,6 +121,9 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
     /// <summary>A malformed receipt becomes null, which the broker reports as an unknown receipt.</summary>
     public static Receipt?[] Parse(IReadOnlyList<string> texts) =>
         [.. texts.Select(static text => Receipt.TryParse(text, out Receipt receipt) ? receipt : (Receipt?)null)];
+
+    public static string? TextOf(JsonElement? result) =>
+        result is { ValueKind: JsonValueKind.String } text ? text.GetString() : result?.GetRawText();
 
     public static void WriteResults(
         Utf8JsonWriter json,

@@ -34,10 +34,11 @@ internal sealed class JobCalls(JobService jobs) : IFeature
             .Unary<V1.JobsGetRequest, V1.JobsGetResponse>(jobs.GetAsync)
             .Needs(AccessActions.Describe, ResourceKind.Group)
             .Needs(AccessActions.Consume, ResourceKind.Topic)
+            .EndsWithTheNode()
             .Rest("GET /v1/groups/{group}/topics/{topic}/job", JobDocs.Get)
             .FromRoute("group", static (request, value) => request.Group = value)
             .FromRoute("topic", static (request, value) => request.Topic = value)
-            .FromQuery(["partition", "offset", "messageId"], JobQueries.Get)
+            .FromQuery(["partition", "offset", "messageId", "waitMs"], JobQueries.Get)
             .Returns(static response => response.Job);
     }
 

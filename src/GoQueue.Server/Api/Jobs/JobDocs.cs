@@ -14,7 +14,7 @@ internal static class JobDocs
         """;
 
     private const string JobExample = """
-        {"topic":"mails","partition":0,"offset":17,"state":"retrying","attempts":2,"maxAttempts":5,"error":"SMTP timeout","nextRunMs":1767340800000,"scheduled":false,"throttledBy":null,"consumer":null,"runningMs":null,"leaseMsLeft":null,"progress":null,"cancelling":false,"deadLetter":null,"message":null}
+        {"topic":"mails","partition":0,"offset":17,"state":"retrying","attempts":2,"maxAttempts":5,"error":"SMTP timeout","nextRunMs":1767340800000,"scheduled":false,"throttledBy":null,"consumer":null,"runningMs":null,"leaseMsLeft":null,"progress":null,"cancelling":false,"deadLetter":null,"message":null,"endedMs":null,"result":null,"resultHidden":false}
         """;
 
     private const string Naming =
@@ -60,7 +60,7 @@ internal static class JobDocs
     {
         Parameters =
         [
-            new("state", "string", "Required: waiting, running, retrying, delayed, throttled or dead.", "retrying"),
+            new("state", "string", "Required: waiting, running, retrying, delayed, throttled, dead, cancelled or finished.", "retrying"),
             Topic,
             new("key", "string", "Only the jobs with exactly this key.", string.Empty),
             new("error", "string", "Only the jobs whose error contains this text, ignoring case.", string.Empty),
@@ -80,7 +80,13 @@ internal static class JobDocs
         [
             new("partition", "integer", "The partition of the job.", "0"),
             new("offset", "integer", "The offset of the job.", "17"),
-            new("messageId", "string", "The id of a message that was published within the topic's deduplication window.", string.Empty),
+            new(
+                "messageId",
+                "string",
+                "The id of a message in the topic's job history, or else in its deduplication window.",
+                string.Empty
+            ),
+            new("waitMs", "integer", "How long to wait for the end of a pending job, up to 30000. Default 0.", "0"),
         ],
     };
 

@@ -53,6 +53,7 @@ internal static class JobMapping
         Set(job.MaxAttempts > 0 ? job.MaxAttempts : -1, value => wire.MaxAttempts = (int)value);
         Set(job.Error, value => wire.Error = value);
         Set(job.NextRun.Value, value => wire.NextRunMs = value);
+        Set(job.EndedAt.Value, value => wire.EndedMs = value);
         Set(job.Limit.ToName(), value => wire.ThrottledBy = value);
         if (job.Run is { } run)
         {

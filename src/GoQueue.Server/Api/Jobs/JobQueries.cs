@@ -19,11 +19,13 @@ internal static class JobQueries
             "delayed" => V1.JobState.Delayed,
             "throttled" => V1.JobState.Throttled,
             "dead" => V1.JobState.Dead,
+            "cancelled" => V1.JobState.Cancelled,
+            "finished" => V1.JobState.Finished,
             _ => V1.JobState.Unspecified,
         };
         if (request.State == V1.JobState.Unspecified)
         {
-            query.Refuse("state", "waiting, running, retrying, delayed, throttled or dead");
+            query.Refuse("state", "waiting, running, retrying, delayed, throttled, dead, cancelled or finished");
         }
 
         request.PageSize = query.Number("pageSize", 0, 1, JobSelection.MaxPage);
@@ -35,6 +37,7 @@ internal static class JobQueries
 
     public static void Get(V1.JobsGetRequest request, QueryReader query)
     {
+        request.WaitMs = query.Number("waitMs", 0, 0, JobService.MaxWaitMillis);
         Copy(query, "messageId", value => request.MessageId = value);
         if (query.Has("partition") != query.Has("offset"))
         {

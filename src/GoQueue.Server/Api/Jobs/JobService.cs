@@ -20,6 +20,8 @@ namespace GoQueue.Server.Api.Jobs;
 /// </summary>
 internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGate quotas)
 {
+    public const int MaxWaitMillis = 30_000;
+
     private const int DefaultPageSize = 50;
 
     private IJobRequests Jobs => broker.Api.Jobs;
@@ -86,7 +88,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
 
         JobPage page = (await Jobs.ListAsync(request.Group, topics, selection, cancellationToken)).OrThrowRpc();
         MetadataImage image = broker.Image;
-        V1.JobsListResponse response = new() { Jobs = { page.Jobs.Select(job => JobMapping.ToWire(job, image)) } };
+        V1.JobsListResponse response = new() { Jobs = { page.Jobs.Select(job => ToWire(job, image, request.Group, http)) } };
         JobMapping.Set(page.NextToken, token => response.NextPageToken = token);
         await quotas.ChargeReadAsync(http, response.CalculateSize());
         return response;
@@ -103,6 +105,11 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
             return new Error(ErrorCode.InvalidArgument, "name the job either by its partition and offset, or by its message id");
         }
 
+        if (request.WaitMs is < 0 or > MaxWaitMillis)
+        {
+            return new Error(ErrorCode.InvalidArgument, $"a wait of {request.WaitMs} ms: use 0 to {MaxWaitMillis}");
+        }
+
         if (await quotas.EnterAsync(http, QuotaResource.ReadRate, 0) is { } exceeded)
         {
             return exceeded;
@@ -116,7 +123,16 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
             request.HasMessageId ? [request.MessageId] : [],
             null
         );
-        IReadOnlyList<JobResult> found = (await Jobs.ApplyAsync(lookup, cancellationToken)).OrThrowRpc().Results;
+        IReadOnlyList<JobResult> found = (
+            await Jobs.ApplyAsync(lookup with { Wait = TimeSpan.FromMilliseconds(request.WaitMs) }, cancellationToken)
+        )
+            .OrThrowRpc()
+            .Results;
+        if (access.Reauthorize(http, AccessActions.Consume, ResourceKind.Topic, request.Topic) is { } revoked)
+        {
+            return revoked; // during the wait
+        }
+
         if (found[0].Error.Code != ErrorCode.None || found[0].Job.State == JobState.Unknown)
         {
             string detail = found[0].Detail ?? "no job has this position; a delayed message gets a new offset when it is due";
@@ -129,7 +145,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
             return new Error(ErrorCode.PreconditionFailed, $"several jobs have this id; name one by its position: {positions}");
         }
 
-        V1.JobsGetResponse response = new() { Job = JobMapping.ToWire(found[0].Job, broker.Image) };
+        V1.JobsGetResponse response = new() { Job = ToWire(found[0].Job, broker.Image, request.Group, http) };
         await quotas.ChargeReadAsync(http, response.CalculateSize());
         return response;
     }
@@ -308,6 +324,18 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
 
         string[] Sources(TopicImage topic) =>
             request.State == V1.JobState.Dead ? [topic.Name, Jobs.DeadLetterTopicOf(request.Group, topic.Name)] : [topic.Name];
+    }
+
+    /// <summary>A result is the output of the group's workers, so it also needs the consume permission on the group.</summary>
+    private V1.Job ToWire(Job job, MetadataImage image, string group, HttpContext http)
+    {
+        V1.Job wire = JobMapping.ToWire(job, image);
+        wire.ResultHidden =
+            job.Result is not null
+            && access.IsOn
+            && !access.Decide(http.Caller(), AccessActions.Consume, ResourceKind.Group, group).IsAllowed;
+        JobMapping.Set(wire.ResultHidden ? null : job.Result, value => wire.Result = value);
+        return wire;
     }
 
     private bool MayConsume(HttpContext http, string topic) =>

@@ -42,6 +42,9 @@ internal record PublishBody
     [Description("1 to 1000 attempts, instead of the limit of the topic and of each group. Stored as the header goqueue-max-attempts.")]
     public int? MaxAttempts { get; init; }
 
+    [Description("Makes messageId a duplicate exactly while its job is pending. Send an Idempotency-Key to make retries safe.")]
+    public bool? Unique { get; init; }
+
     [Description(
         "Message id for deduplication, 1 to 255 bytes. A duplicate within the topic's deduplicationWindow is not stored; the response "
             + "contains the offset of the original."
@@ -84,6 +87,9 @@ internal sealed record PublishAnswer
 
     [Description("True if a message with this id was already stored; offset and timestamp are those of the original.")]
     public bool? Duplicate { get; init; }
+
+    [Description("In a topic with a job history, the id of the job. The broker generates one if the message has none.")]
+    public string? MessageId { get; init; }
 
     [Description(
         "For a delayed message: the delivery time, in milliseconds since 1970. Partition and offset identify the message until then; "
@@ -137,6 +143,9 @@ internal sealed record BatchResultAnswer
 
     [Description("True if a message with this id was already stored.")]
     public bool? Duplicate { get; init; }
+
+    [Description("In a topic with a job history, the id of the job. The broker generates one if the message has none.")]
+    public string? MessageId { get; init; }
 
     [Description("For a delayed message: the delivery time.")]
     public long? DeliverAt { get; init; }

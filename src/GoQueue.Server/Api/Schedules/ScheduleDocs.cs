@@ -11,7 +11,7 @@ internal static class ScheduleDocs
     private const string Schedules = "Schedules";
 
     private const string ScheduleExample = """
-        {"topic":"reports","name":"daily","partition":0,"cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","nextRun":1767340800000,"paused":false,"lastRun":1767254400012,"producer":"ann","message":{"key":null,"value":"make the report","headers":{},"priority":"normal"}}
+        {"topic":"reports","name":"daily","partition":0,"cron":"0 9 * * MON-FRI","timeZone":"Europe/Berlin","nextRun":1767340800000,"paused":false,"lastRun":1767254400012,"lastOutcome":"finished","producer":"ann","message":{"key":null,"value":"make the report","headers":{},"priority":"normal"}}
         """;
 
     private static readonly Parameter Count = new(
@@ -155,6 +155,9 @@ internal sealed record ScheduleAnswer
 
     [Description("When the schedule last published its message, in milliseconds since 1970. Null if that is not known.")]
     public required long? LastRun { get; init; }
+
+    [Description("How the latest ended run has ended: finished, skipped, cancelled, failed or dead. Null without a job history.")]
+    public string? LastOutcome { get; init; }
 
     [Description("The user who created the schedule, or the client address if authentication is disabled. Null if unknown.")]
     public string? Producer { get; init; }

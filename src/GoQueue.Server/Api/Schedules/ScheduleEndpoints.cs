@@ -227,6 +227,11 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
                 return RestContext.UnknownPartition(topic, asked);
             }
 
+            if (message.IsUnique)
+            {
+                scratch.Parser.Add(UniqueJob.ScheduleHeader);
+            }
+
             scratch.Builder.Reset(lane: message.Lane);
             if (!MessageAppender.TryAppend(scratch.Builder, message, scratch.Parser, body, rest.Now, topic.Settings.MaxMessageBytes))
             {
@@ -313,6 +318,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             json.WriteNumber("lastRun"u8, schedule.LastRun.Value);
         }
 
+        json.WriteString("lastOutcome"u8, schedule.LastOutcome);
         json.WriteString("producer"u8, schedule.Producer);
         if (!schedule.Batch.IsEmpty)
         {

@@ -194,6 +194,11 @@ internal sealed class ScheduleService(BrokerPorts broker, Authorizer access, Tim
             Producer = schedule.Producer ?? string.Empty,
             Message = schedule.Batch.IsEmpty ? null : MessageConversion.ToWire(schedule.Batch.Span),
         };
+        if (schedule.LastOutcome is { } outcome)
+        {
+            wire.LastOutcome = outcome;
+        }
+
         if (!schedule.LastRun.IsNone)
         {
             wire.LastRunMs = schedule.LastRun.Value;

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions;
@@ -38,7 +39,16 @@ internal record TransactionBody
 }
 
 /// <summary>Body of POST /v1/transactions/ack.</summary>
-internal record TransactionAckBody : TransactionBody
+internal sealed record TransactionAckBody : TransactionReceiptsBody
+{
+    [Description(
+        "The job's result, for one message of a topic with a job history. A string is stored as its text, and "
+            + "any other value as JSON. At most 4096 bytes."
+    )]
+    public JsonElement? Result { get; init; }
+}
+
+internal record TransactionReceiptsBody : TransactionBody
 {
     [JsonRequired]
     public required string Group { get; init; }
@@ -51,7 +61,7 @@ internal record TransactionAckBody : TransactionBody
 }
 
 /// <summary>Body of POST /v1/transactions/nack.</summary>
-internal sealed record TransactionNackBody : TransactionAckBody
+internal sealed record TransactionNackBody : TransactionReceiptsBody
 {
     [Description("Delay before redelivery, counted from now, 0 to 604800000. Default: the topic's retry backoff.")]
     public int? DelayMs { get; init; }
@@ -61,7 +71,7 @@ internal sealed record TransactionNackBody : TransactionAckBody
 }
 
 /// <summary>Body of POST /v1/transactions/reject.</summary>
-internal sealed record TransactionRejectBody : TransactionAckBody
+internal sealed record TransactionRejectBody : TransactionReceiptsBody
 {
     [Description("Stored with the dead-lettered message, truncated to 1000 characters.")]
     public string? Reason { get; init; }

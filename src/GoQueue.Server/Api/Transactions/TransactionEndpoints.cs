@@ -54,7 +54,7 @@ internal sealed class TransactionEndpoints(
 
     public Task AckAsync(HttpContext context) =>
         SettleAsync(context, TransactionJson.Strict.TransactionAckBody, static (body, receipts) =>
-            new SettleRequest(body.Group, Settlement.Acknowledge, receipts)
+            new SettleRequest(body.Group, Settlement.Acknowledge, receipts) { Result = SettleEndpoints.TextOf(body.Result) }
         );
 
     public Task NackAsync(HttpContext context) =>
@@ -177,7 +177,7 @@ internal sealed class TransactionEndpoints(
     }
 
     private async Task SettleAsync<T>(HttpContext context, JsonTypeInfo<T> type, Func<T, IReadOnlyList<Receipt?>, SettleRequest> toRequest)
-        where T : TransactionAckBody
+        where T : TransactionReceiptsBody
     {
         if (await rest.ReadAsync(context, type) is { } body && await EnterAsync(context, body))
         {

@@ -44,6 +44,9 @@ internal sealed class BatchAssembly(
     /// <summary>For each message: its batch, its index in that batch, and its delivery time if delayed.</summary>
     public IReadOnlyList<(int Batch, int Delta, UnixMillis? DeliverAt)> Positions => positions;
 
+    /// <summary>For each message, the id that the response reports, or null.</summary>
+    public List<string?> Ids { get; } = [];
+
     /// <summary>Reads <c>{"messages":[...]}</c>.</summary>
     /// <param name="body">The JSON.</param>
     /// <param name="parser">The parser for this request.</param>
@@ -135,11 +138,7 @@ internal sealed class BatchAssembly(
             }
 
             ParsedMessage message = parser.Read(ref reader, body);
-            if (idempotencyKey is not null)
-            {
-                IdempotencyKey.Apply(idempotencyKey, positions.Count, ref message, body, parser.Arena);
-            }
-
+            Ids.Add(JobIds.Apply(topic, idempotencyKey, positions.Count, producer is not null, ref message, body, parser));
             Place(message, body, parser, now);
         }
     }

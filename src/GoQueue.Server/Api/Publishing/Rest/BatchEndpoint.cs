@@ -176,7 +176,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
         json.WriteString("topic"u8, topic);
         json.WriteStartArray("results"u8);
         int failed = 0;
-        foreach ((int batch, int delta, UnixMillis? deliverAt) in assembly.Positions)
+        foreach (((int batch, int delta, UnixMillis? deliverAt), string? id) in assembly.Positions.Zip(assembly.Ids))
         {
             PublishReceipt receipt = receipts[batch];
             json.WriteStartObject();
@@ -184,7 +184,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
             json.WriteNumber("partition"u8, message.MovedTo?.Value ?? assembly.Batches[batch].Partition);
             if (receipt.IsOk)
             {
-                StoredMessageJson.Write(json, message);
+                StoredMessageJson.Write(json, message, id);
                 DeliveryTimes.Write(json, message.IsDuplicate ? null : deliverAt);
             }
             else

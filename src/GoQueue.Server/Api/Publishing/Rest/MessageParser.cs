@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Server.Protocols.Rest.Json;
 
@@ -24,6 +25,7 @@ internal sealed class MessageParser : IDisposable
     private const int IdBit = 1 << 10;
     private const int FairnessBit = 1 << 11;
     private const int MaxAttemptsBit = 1 << 12;
+    private const int UniqueBit = 1 << 13;
 
     private readonly List<RecordHeader> headers = [];
     private readonly HashSet<string> headerNames = new(StringComparer.Ordinal);
@@ -52,6 +54,11 @@ internal sealed class MessageParser : IDisposable
             }
         }
 
+        if (message.IsUnique && transaction is not null)
+        {
+            throw new RequestRejectedException(ErrorCode.InvalidArgument, "a transaction cannot publish a unique job");
+        }
+
         if (message.ScheduleKey is not null && message.Delivery is null)
         {
             throw RequestRejectedException.Malformed("scheduleKey applies only to delayed messages: also specify delay or deliverAt");
@@ -61,6 +68,8 @@ internal sealed class MessageParser : IDisposable
             ? message
             : throw RequestRejectedException.Malformed("the message has neither value nor valueBase64; \"value\": null writes a tombstone");
     }
+
+    public void Add(RecordHeader header) => headers.Add(header);
 
     public void Clear()
     {
@@ -131,6 +140,14 @@ internal sealed class MessageParser : IDisposable
             reader.Read();
             ReadMaxAttempts(ref reader);
         }
+        else if (reader.ValueTextEquals("unique"u8))
+        {
+            Once(UniqueBit, "unique", ref seen);
+            reader.Read();
+            message.IsUnique = reader.TokenType is JsonTokenType.True or JsonTokenType.False or JsonTokenType.Null
+                ? reader.TokenType == JsonTokenType.True
+                : throw RequestRejectedException.Malformed("unique must be true or false");
+        }
         else if (reader.ValueTextEquals("messageId"u8))
         {
             Once(IdBit, "messageId", ref seen);
@@ -156,7 +173,7 @@ internal sealed class MessageParser : IDisposable
         {
             throw RequestRejectedException.Malformed(
                 $"the message has an unknown field '{NameOf(ref reader)}'; the valid fields are key, keyBase64, value, "
-                    + "valueBase64, headers, partition, priority, fairnessKey, maxAttempts, messageId, delay, delayMs, deliverAt, scheduleKey"
+                    + "valueBase64, headers, partition, priority, fairnessKey, maxAttempts, messageId, unique, delay, delayMs, deliverAt, scheduleKey"
             );
         }
     }

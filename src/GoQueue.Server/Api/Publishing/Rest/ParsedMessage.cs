@@ -21,6 +21,8 @@ internal struct ParsedMessage
 
     public PriorityLane Lane;
 
+    public bool IsUnique;
+
     /// <summary>
     /// The delay in milliseconds, or the delivery time if <see cref="IsDeliveryTime"/> is set. Null delivers immediately.
     /// </summary>

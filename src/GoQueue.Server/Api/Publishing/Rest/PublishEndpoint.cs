@@ -59,7 +59,7 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
             return;
         }
 
-        await RespondAsync(context, topic.Name, message.Partition, receipt, publish.Acks, message.DeliverAt);
+        await RespondAsync(context, topic.Name, message.Partition, receipt, publish.Acks, message.DeliverAt, message.Id);
     }
 
     public static Task RespondAsync(
@@ -68,18 +68,19 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
         int partition,
         in PublishReceipt receipt,
         Acks acks,
-        UnixMillis? deliverAt
+        UnixMillis? deliverAt,
+        string? messageId = null
     ) =>
         JsonReply.SendAsync(
             context,
             StatusCodes.Status200OK,
-            (Topic: context.ToExternal(topic), Partition: partition, Receipt: receipt, Acks: acks, DeliverAt: deliverAt),
+            (Topic: context.ToExternal(topic), Partition: partition, Receipt: receipt, Acks: acks, DeliverAt: deliverAt, Id: messageId),
             static (json, in response) =>
             {
                 json.WriteStartObject();
                 json.WriteString("topic"u8, response.Topic);
                 json.WriteNumber("partition"u8, response.Receipt.Find(0).MovedTo?.Value ?? response.Partition);
-                StoredMessageJson.Write(json, response.Receipt.Find(0));
+                StoredMessageJson.Write(json, response.Receipt.Find(0), response.Id);
                 // A duplicate keeps the original's delivery time.
                 DeliveryTimes.Write(json, response.Receipt.Find(0).IsDuplicate ? null : response.DeliverAt);
                 DurabilityJson.Write(json, response.Acks, response.Receipt.Replicas, response.Receipt.Flushed);
@@ -114,11 +115,7 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
             reader.Read();
             ParsedMessage message = scratch.Parser.Read(ref reader, body);
             StrictJson.ExpectEnd(ref reader);
-            if (publish.IdempotencyKey is { } idempotencyKey)
-            {
-                IdempotencyKey.Apply(idempotencyKey, null, ref message, body, scratch.Parser.Arena);
-            }
-
+            string? id = JobIds.Apply(topic, publish.IdempotencyKey, null, publish.Producer is not null, ref message, body, scratch.Parser);
             int partition = chooser.Choose(topic, message, body, scratch.Parser.Arena, publish.KeylessOf(topic));
             int knownPartitions = message.Partition is null ? topic.Partitions.Count : 0;
             if (message is { Partition: null, IsDelayed: false } && (message.Id is not null || publish.Producer is not null))
@@ -149,7 +146,8 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
                         : scratch.Builder.Build(),
                     deliverAt,
                     delayedId,
-                    knownPartitions
+                    knownPartitions,
+                    id
                 )
                 : new Error(
                     ErrorCode.MessageTooLarge,
@@ -175,6 +173,7 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
         SharedBuffer Batch,
         UnixMillis? DeliverAt,
         IdHash DelayedId,
-        int KnownPartitions
+        int KnownPartitions,
+        string? Id
     );
 }

@@ -1,0 +1,124 @@
+using System.Buffers;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Schedule;
+
+namespace GoQueue.Broker.Jobs;
+
+/// <summary>Waits for the end of a job. The leader reports a settlement, and a periodic lookup detects any other end. Thread-safe.</summary>
+internal sealed class JobWaits(IPartitionRoutes routes, TimeProvider time)
+{
+    /// <summary>Further callers only repeat their lookups, so that they leave room for the other calls between the nodes.</summary>
+    private const int MaxAtLeaders = 256;
+
+    private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(20);
+
+    private int atLeaders;
+
+    public static void AddOperation(OperationTable operations, TimeProvider time) => operations.Add(OperationKind.AwaitJob, call =>
+        {
+            FieldReader from = new(call.Body);
+            (GroupId group, Offset job, int millis) = (new GroupId(from.ReadGuid()), new Offset(from.ReadNumber()), from.ReadInt32());
+            return from.IsAtEnd
+                ? AwaitSettlementAsync(call.Partition, group, job, Shorter(TimeSpan.FromMilliseconds(millis), LeaderWait), time)
+                : call.RejectAsync();
+        });
+
+    /// <summary>Repeats a lookup until it finds no pending job, or until the time is over.</summary>
+    /// <param name="asksLeader">Requires format level 4.</param>
+    public async Task<JobResult[]> LookUpAsync(
+        Func<Task<JobResult[]>> lookUp,
+        GroupId group,
+        TimeSpan wait,
+        bool asksLeader,
+        CancellationToken cancellationToken
+    )
+    {
+        long started = time.GetTimestamp();
+        for (bool wasEarly = false; ; )
+        {
+            JobResult[] found = await lookUp();
+            TimeSpan left = wait - time.GetElapsedTime(started);
+            if (left <= TimeSpan.Zero || found is not [{ Job: var job }] || !JobOutcomes.IsPending(job))
+            {
+                return found;
+            }
+
+            if (wasEarly)
+            {
+                await Task.Delay(MinInterval, time, cancellationToken);
+            }
+
+            wasEarly = asksLeader && !job.IsScheduled && await AskLeaderAsync(group, job, left, cancellationToken);
+            if (!wasEarly)
+            {
+                TimeSpan due = job.IsScheduled
+                    ? TimeSpan.FromMilliseconds(Math.Max(0, job.NextRun.Value - UnixMillis.From(time).Value))
+                    : left;
+                await Task.Delay(Shorter(Shorter(left, due), LookupInterval) + MinInterval, time, cancellationToken);
+            }
+        }
+    }
+
+    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+
+    private static async ValueTask<OperationReply> AwaitSettlementAsync(
+        PartitionLoop partition,
+        GroupId group,
+        Offset job,
+        TimeSpan wait,
+        TimeProvider time
+    )
+    {
+        long started = time.GetTimestamp();
+        LeaderEpoch leadership = partition.LeadingEpoch;
+        for (TimeSpan waited = TimeSpan.Zero; waited < wait && partition.LeadingEpoch == leadership; waited = time.GetElapsedTime(started))
+        {
+            Offset end = partition.HighWatermark;
+            Result<bool> isSettled = await partition.InspectAsync(state =>
+                state.Cursors.TryGet(group, out GroupCursor? cursor) && cursor.IsSettled(job)
+            );
+            if (isSettled is not { IsOk: true, Value: false })
+            {
+                break;
+            }
+
+            // The pause keeps the commits of a busy partition from waking every caller that has waited for long.
+            await Task.Delay(TimeSpan.FromMilliseconds(1) + (waited / 16), time, CancellationToken.None);
+            await partition.WaitForCommitAsync(end, wait - waited, CancellationToken.None);
+        }
+
+        return OperationReply.Of(default);
+    }
+
+    /// <summary>Returns false if the leader has not waited.</summary>
+    private async Task<bool> AskLeaderAsync(GroupId group, Job job, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref atLeaders) > MaxAtLeaders)
+            {
+                return false;
+            }
+
+            ArrayBufferWriter<byte> to = new(32);
+            to.WriteGuid(group.Value);
+            to.WriteInt64(job.Offset.Value);
+            to.WriteInt32((int)Math.Ceiling(wait.TotalMilliseconds));
+            PartitionOperation operation = new(OperationKind.AwaitJob, to.WrittenMemory) { IsIdempotent = true };
+            using OperationReply reply = await routes.OperateAsync(job.Partition, operation, cancellationToken);
+            return reply.Error.Code == ErrorCode.None;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref atLeaders);
+        }
+    }
+}

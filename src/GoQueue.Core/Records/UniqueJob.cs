@@ -1,0 +1,55 @@
+using System.Text;
+
+namespace GoQueue.Core.Records;
+
+/// <summary>
+/// The header that makes a message id a duplicate exactly while its job is pending. Its value is a token, a colon and the id. The token
+/// identifies the retries of one publish. The id keeps the header from affecting another message that copies it.
+/// </summary>
+public static class UniqueJob
+{
+    /// <summary>Name of the header.</summary>
+    public const string HeaderName = "goqueue-unique";
+
+    /// <summary>The header for the message of a schedule, which then skips a run while the previous run is pending.</summary>
+    public static RecordHeader ScheduleHeader { get; } = new(HeaderName, "schedule"u8.ToArray());
+
+    private static ReadOnlySpan<byte> HeaderKey => "goqueue-unique"u8;
+
+    /// <summary>Builds the header for one publish and its retries.</summary>
+    public static RecordHeader ToHeader(string token, string messageId) => new(HeaderName, Encoding.UTF8.GetBytes($"{token}:{messageId}"));
+
+    /// <summary>Returns the hash of a record's token, or 0 if the record is not unique.</summary>
+    public static long TokenOf(in Record record) =>
+        record.Headers.Count > 1
+        && record.Headers.TryGetLast(HeaderKey, out RecordHeaderView header)
+        && RecordId.TryGet(record, out ReadOnlySpan<byte> id)
+        && header.Value.EndsWith(id)
+        && header.Value[..^id.Length] is [_, .., (byte)':']
+            ? IdHash.Of(header.Value).Low | 1
+            : 0;
+
+    /// <summary>Returns the hash of the token in a valid batch of one message, or 0.</summary>
+    public static long TokenOf(ReadOnlySpan<byte> batch)
+    {
+        using RecordBatchReader records = RecordBatchReader.OpenStored(batch);
+        foreach (Record record in records)
+        {
+            return TokenOf(record);
+        }
+
+        return 0;
+    }
+
+    /// <summary>Returns whether the message of a schedule has the header.</summary>
+    public static bool IsInSchedule(ReadOnlySpan<byte> batch)
+    {
+        using RecordBatchReader records = RecordBatchReader.OpenStored(batch);
+        foreach (Record record in records)
+        {
+            return record.Headers.TryGetLast(HeaderKey, out _);
+        }
+
+        return false;
+    }
+}

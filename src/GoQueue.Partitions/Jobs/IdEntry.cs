@@ -1,0 +1,69 @@
+using System.Buffers;
+using System.Text;
+using GoQueue.Core;
+using GoQueue.Core.Fields;
+using GoQueue.Core.Records;
+
+namespace GoQueue.Partitions.Jobs;
+
+/// <summary>A message with an id in the history.</summary>
+/// <param name="Check">The bits of the id's hash that the key lacks.</param>
+public readonly record struct IdEntry(uint Check, Offset Offset, UnixMillis Timestamp)
+{
+    /// <summary>See <see cref="UniqueJob"/>; 0 for none.</summary>
+    public long Token { get; init; }
+
+    /// <summary>When the message's TTL ends, in milliseconds since 1970; 0 for never.</summary>
+    public long ExpiresAt { get; init; }
+
+    /// <summary>The <see cref="HashOfGroup"/> of the only group that receives the message; 0 for all groups.</summary>
+    public long Target { get; init; }
+
+    /// <summary>The producer of a transactional message.</summary>
+    public ProducerId Transaction { get; init; } = ProducerId.None;
+
+    /// <summary>None unless the offset is that of a record that delays the message. It comes from the key.</summary>
+    public UnixMillis DueAt { get; private init; } = UnixMillis.None;
+
+    public bool IsDelayed => !DueAt.IsNone;
+
+    /// <param name="name">Without a tenant prefix.</param>
+    public static long HashOfGroup(string name) => IdHash.Of(Encoding.UTF8.GetBytes(name)).Low | 1;
+
+    public static IdEntry Read(PendingEntry entry)
+    {
+        FieldReader from = new(entry.Value!.Value.Span);
+        IdEntry read = new(from.ReadUInt32(), new Offset(from.ReadInt64()), new UnixMillis(from.ReadInt64()))
+        {
+            DueAt = JobKeys.TimeOf(entry.Key),
+        };
+        return from.IsAtEnd
+            ? read
+            : read with
+            {
+                Token = from.ReadInt64(),
+                ExpiresAt = from.ReadInt64(),
+                Target = from.ReadInt64(),
+                Transaction = new ProducerId(from.ReadInt64()),
+            };
+    }
+
+    public bool IsFor(long group) => Target == 0 || Target == group;
+
+    internal byte[] Encode(ArrayBufferWriter<byte> scratch)
+    {
+        scratch.ResetWrittenCount();
+        scratch.WriteUInt32(Check);
+        scratch.WriteInt64(Offset.Value);
+        scratch.WriteInt64(Timestamp.Value);
+        if ((Token | ExpiresAt | Target) != 0 || !Transaction.IsNone)
+        {
+            scratch.WriteInt64(Token);
+            scratch.WriteInt64(ExpiresAt);
+            scratch.WriteInt64(Target);
+            scratch.WriteInt64(Transaction.Value);
+        }
+
+        return scratch.WrittenSpan.ToArray();
+    }
+}
