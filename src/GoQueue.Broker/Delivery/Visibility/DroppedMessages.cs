@@ -44,7 +44,8 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
             if (
                 header.NextOffset <= from
                 || scanned?.Contains(header.BaseOffset) is true
-                || !(RecordTtl.MayBeIn(batch) || (!header.IsControl && (header.MaxTimestamp <= ExpiredUpTo || AttemptLimit.MayBeIn(batch))))
+                || header.IsControl
+                || !(header.MaxTimestamp <= ExpiredUpTo || MayHaveTtlOrLimit(batch))
             )
             {
                 continue;
@@ -91,6 +92,28 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
         }
 
         return new MessageRun(run.First, count, run.History with { Limit = limit });
+    }
+
+    /// <summary>Visiting the headers of large records is faster than searching their payloads for the header names.</summary>
+    private static bool MayHaveTtlOrLimit(ReadOnlySpan<byte> batch)
+    {
+        const int LargeRecordBytes = 256;
+        RecordBatchHeader header = new(batch);
+        if (header.Compression != CompressionCodec.None || batch.Length / LargeRecordBytes < header.RecordCount)
+        {
+            return RecordTtl.MayBeIn(batch) || AttemptLimit.MayBeIn(batch);
+        }
+
+        using RecordBatchReader records = RecordBatchReader.OpenStored(batch);
+        foreach (Record record in records)
+        {
+            if (RecordTtl.TryGet(record, out _) || AttemptLimit.Of(record) > 0)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Returns whether a scanned message must be dropped.</summary>
