@@ -46,7 +46,15 @@ internal sealed class LeaseSettler(DeliveryState state, DurableState durable, Me
         state.Limiter?.Update();
         try
         {
+            bool isTooLate = request.Result is not null && changes is [var only] && await IsSettledAsync(only.Runs[0]);
             await (changes is [{ Kind: ChangeKinds.Renewing } renewal] ? RenewAsync(renewal, request, outcomes) : StoreAsync(changes));
+            if (isTooLate && changes[0].Error.Code == ErrorCode.None)
+            {
+                changes[0].Error = new Error(
+                    ErrorCode.LeaseExpired,
+                    "an earlier request has already ended the job, so this result is not stored"
+                );
+            }
         }
         catch
         {
@@ -98,6 +106,14 @@ internal sealed class LeaseSettler(DeliveryState state, DurableState durable, Me
             }
         }
     }
+
+    /// <summary>A leased job can be settled by a purge, or by an earlier acknowledgement that failed after its append.</summary>
+    private async ValueTask<bool> IsSettledAsync(MessageRun job) =>
+        (job.History.Deliveries > 1 || transitions.Find(ChangeKinds.Committing, static _ => true).Length > 0)
+        && await state.Partition.InspectAsync(stored =>
+            stored.Cursors.TryGet(state.Group, out GroupCursor? cursor) && cursor.IsSettled(job.First)
+        )
+            is { IsOk: true, Value: true };
 
     private Task StoreAsync(List<PendingChange> changes) => changes is [var only] ? StoreAsync(only) : StoreByKindAsync(changes);
 

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using GoQueue.Server.Protocols.Rest.Json;
 
@@ -73,7 +72,8 @@ internal sealed record AckBody : ReceiptsBody
         "The job's result, for one message of a topic with a job history. A string is stored as its text, and "
             + "any other value as JSON. At most 4096 bytes."
     )]
-    public JsonElement? Result { get; init; }
+    [JsonConverter(typeof(TextOrJson))]
+    public string? Result { get; init; }
 }
 
 internal record ReceiptsBody

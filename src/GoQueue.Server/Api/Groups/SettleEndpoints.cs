@@ -17,7 +17,7 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
 {
     public Task AckAsync(HttpContext context) =>
         SettleAsync(context, GroupJson.Strict.AckBody, static (group, body, receipts) =>
-            new SettleRequest(group, Settlement.Acknowledge, receipts) { Result = TextOf(body.Result) }
+            new SettleRequest(group, Settlement.Acknowledge, receipts) { Result = body.Result }
         );
 
     public async Task NackAsync(HttpContext context)
@@ -121,9 +121,6 @@ internal sealed class SettleEndpoints(RestContext rest, MessageLeasing leasing)
     /// <summary>A malformed receipt becomes null, which the broker reports as an unknown receipt.</summary>
     public static Receipt?[] Parse(IReadOnlyList<string> texts) =>
         [.. texts.Select(static text => Receipt.TryParse(text, out Receipt receipt) ? receipt : (Receipt?)null)];
-
-    public static string? TextOf(JsonElement? result) =>
-        result is { ValueKind: JsonValueKind.String } text ? text.GetString() : result?.GetRawText();
 
     public static void WriteResults(
         Utf8JsonWriter json,

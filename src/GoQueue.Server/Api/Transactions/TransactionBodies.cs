@@ -1,10 +1,10 @@
 using System.ComponentModel;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Server.Api.Groups;
+using GoQueue.Server.Protocols.Rest.Json;
 
 namespace GoQueue.Server.Api.Transactions;
 
@@ -45,7 +45,8 @@ internal sealed record TransactionAckBody : TransactionReceiptsBody
         "The job's result, for one message of a topic with a job history. A string is stored as its text, and "
             + "any other value as JSON. At most 4096 bytes."
     )]
-    public JsonElement? Result { get; init; }
+    [JsonConverter(typeof(TextOrJson))]
+    public string? Result { get; init; }
 }
 
 internal record TransactionReceiptsBody : TransactionBody

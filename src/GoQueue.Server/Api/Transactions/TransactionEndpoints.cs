@@ -54,7 +54,7 @@ internal sealed class TransactionEndpoints(
 
     public Task AckAsync(HttpContext context) =>
         SettleAsync(context, TransactionJson.Strict.TransactionAckBody, static (body, receipts) =>
-            new SettleRequest(body.Group, Settlement.Acknowledge, receipts) { Result = SettleEndpoints.TextOf(body.Result) }
+            new SettleRequest(body.Group, Settlement.Acknowledge, receipts) { Result = body.Result }
         );
 
     public Task NackAsync(HttpContext context) =>

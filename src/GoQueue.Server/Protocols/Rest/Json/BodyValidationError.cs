@@ -58,6 +58,12 @@ internal static class BodyValidationError
             }
 
             reader.Read();
+            if (field.CustomConverter is TextOrJson && reader.TokenType != JsonTokenType.String)
+            {
+                reader.Skip();
+                continue;
+            }
+
             bool takesNull = field.PropertyType.IsValueType
                 ? Nullable.GetUnderlyingType(field.PropertyType) is not null
                 : field.IsSetNullable;
