@@ -19,4 +19,14 @@ public sealed class SettlingScenarioTests
             Assert.Contains(runs, run => run.Report!.Summary.Contains($" {action},", StringComparison.Ordinal))
         );
     }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public void Unique_jobs_have_results_and_duplicates()
+    {
+        SeedOutcome[] runs = [.. Enumerable.Range(11, 3).Select(static seed => SeedRunner.Run(BrokerScenarios.Unique, (ulong)seed, new()))];
+
+        Assert.All(runs, static run => Assert.Null(run.Failure));
+        Assert.Matches(@" [1-9]\d+ results, [1-9]\d+ unique duplicates", string.Concat(runs.Select(static run => run.Report!.Summary)));
+    }
 }

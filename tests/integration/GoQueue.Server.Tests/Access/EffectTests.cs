@@ -589,6 +589,34 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     }
 
     [Fact]
+    public async Task A_result_needs_the_consume_permission_on_its_group()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("newTopic", "newGroup");
+        await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1,"jobHistoryMs":3600000}""");
+        await RunAsync(scene, "POST", "/v1/topics/$newTopic/publish", """{"value":"a","messageId":"a"}""");
+        JsonElement polled = await RunAsync(scene, "POST", "/v1/groups/$newGroup/poll", """{"topic":"$newTopic","waitMs":30000}""");
+        string? receipt = polled.GetProperty("messages")[0].GetProperty("receipt").GetString();
+        await RunAsync(scene, "POST", "/v1/groups/$newGroup/ack", $$"""{"receipts":["{{receipt}}"],"result":"classified"}""");
+        string user = $"user-{scene.Number}";
+        await Node.AddRuleAsync(
+            $$"""{"user":"{{user}}","deny":true,"actions":["consume"],"resource":"group","name":"{{scene["newGroup"]}}"}"""
+        );
+        string key = await Node.CreateKeyAsync(user, ["consumer"]);
+
+        foreach (
+            string path in (string[])["/v1/groups/$newGroup/topics/$newTopic/job?messageId=a", "/v1/groups/$newGroup/jobs?state=finished"]
+        )
+        {
+            Assert.Contains(
+                "\"result\":null,\"resultHidden\":true",
+                (await SendAsync(key, scene, "GET", path)).Text,
+                StringComparison.Ordinal
+            );
+            Assert.Contains("classified", (await SendAsync(Node.AdminKey, scene, "GET", path)).Text, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task A_forged_link_does_not_reveal_the_key_of_a_denied_message_in_a_trace()
     {
         await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic");

@@ -42,6 +42,37 @@ public sealed class JobTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         }
     }
 
+    [Fact]
+    public async Task A_caller_waits_for_the_result_of_a_job_with_a_generated_id()
+    {
+        await DeclareAsync("exports");
+        await node.PublishAsync("exports", """{"value":"before the history"}""");
+        string receipt = await PollAsync("exports");
+        Assert.Contains("jobHistoryMs", Fields(await AckAsync("1"), "detail"), StringComparison.Ordinal);
+        await node.SendAsync("PATCH", "/v1/topics/exports", """{"jobHistoryMs":3600000}""");
+        string id = Fields(await PublishAsync("""{"value":"a"}"""), "messageId");
+        Task<JsonElement> waiting = WaitAsync(30_000);
+        receipt = await PollAsync("exports");
+
+        Assert.Contains("4098 bytes", Fields(await AckAsync($"\"{new string('é', 2049)}\""), "detail"), StringComparison.Ordinal);
+        Assert.Equal("MALFORMED_REQUEST", Fields(await AckAsync("\"\\ud800\""), "code"));
+        Assert.Equal("running", Fields(await WaitAsync(10), "state"));
+        string unique = $$"""{"value":"b","messageId":"{{id}}","unique":true}""";
+        Assert.Equal("True", Fields(await PublishAsync(unique), "duplicate"));
+        await AckAsync("""{"url":"<b>"}""");
+
+        Assert.Equal("""finished 1 {"url":"<b>"}""", Fields(await waiting, "state", "attempts", "result"));
+        Assert.False((await PublishAsync(unique)).TryGetProperty("duplicate", out _));
+
+        async Task<JsonElement> PublishAsync(string body) => (await node.SendAsync("POST", "/v1/topics/exports/publish", body)).Json;
+
+        async Task<JsonElement> WaitAsync(int millis) =>
+            (await node.SendAsync("GET", $"/v1/groups/exports/topics/exports/job?messageId={id}&waitMs={millis}")).Json;
+
+        async Task<JsonElement> AckAsync(string result) =>
+            (await node.SendAsync("POST", "/v1/groups/exports/ack", $$"""{"receipts":["{{receipt}}"],"result":{{result}} }""")).Json;
+    }
+
     [Theory]
     [InlineData("jobs/cancel", """{"topic":"invalid"}""")]
     [InlineData("jobs/cancel", """{"topic":"invalid","selection":{}}""")]

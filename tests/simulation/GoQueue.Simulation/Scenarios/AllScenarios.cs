@@ -23,6 +23,7 @@ internal static class AllScenarios
         BrokerScenarios.Limits,
         BrokerScenarios.Settling,
         BrokerScenarios.Deposed,
+        BrokerScenarios.Unique,
         BrokerScenarios.Jobs,
         BrokerScenarios.Streams,
         BrokerScenarios.Journal,

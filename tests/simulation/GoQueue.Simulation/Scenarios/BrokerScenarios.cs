@@ -127,6 +127,14 @@ internal static class BrokerScenarios
     );
 
     /// <inheritdoc cref="Queues"/>
+    public static readonly Scenario Unique = new(
+        "unique",
+        "three whole brokers, unique jobs with results and lookups by id",
+        (seed, options, built) =>
+            Run("unique", 3, seed, options, built, mix => mix with { ClockJump = false }, static run => run.UseUniqueJobs())
+    );
+
+    /// <inheritdoc cref="Queues"/>
     public static readonly Scenario Deposed = new(
         "deposed",
         "three whole brokers, a worker polls an isolated leader after its successor has confirmed an acknowledgement",

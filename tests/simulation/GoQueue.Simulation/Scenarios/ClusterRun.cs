@@ -240,6 +240,9 @@ internal sealed class ClusterRun
     /// <inheritdoc cref="UseDeclaredQueues"/>
     public void UseDeposedLeaders() => UseOnly(new DeposingClient(world, FirstQueueClient));
 
+    /// <inheritdoc cref="UseDeclaredQueues"/>
+    public void UseUniqueJobs() => UseOnly(new UniqueJobClient(world, FirstQueueClient));
+
     private void UseOnly(QueueClient queue)
     {
         clients.Add(queue);
@@ -307,7 +310,14 @@ internal sealed class ClusterRun
             clients.OfType<StoreFaults>().Select(static one => $" {one.Store.Puts} uploads and {one.Store.Reads} downloads,")
         );
         settled += string.Concat(
-            clients.OfType<SettlingClient>().SelectMany(static one => one.Counts, static (_, count) => $" {count.Value} {count.Key},")
+            clients
+                .OfType<SettlingClient>()
+                .SelectMany(static one => one.Counts, static (_, count) => $" {count.Value} {count.Key},")
+                .Concat(
+                    clients
+                        .OfType<UniqueJobClient>()
+                        .Select(static one => $" {one.Acknowledged} results, {one.Duplicates} unique duplicates,")
+                )
         );
         return $"{hosts.Count} nodes,{settled}{ended}{(delayed > 0 ? $" {delayed} messages for later, {clients.OfType<RecurringClient>().Sum(client => client.Runs)} runs of schedules," : "")}{(removals > 0 ? $" {removals} removed and replaced," : "")}{(hasCleaning ? " logs are cleaned," : "")} {world.Operations} operations, {acknowledgedUnderFaults} of {world.Histories.Sum(history => history.Acknowledged)} acknowledged under faults, "
             + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {badDisk}{mix}";

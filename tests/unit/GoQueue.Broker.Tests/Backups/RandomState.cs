@@ -47,6 +47,7 @@ internal sealed class RandomState(TestBroker broker, Random random)
                 CleanupPolicy = name == "accounts" ? CleanupPolicy.Compact : CleanupPolicy.Delete,
                 MinCleanableDirtyRatio = 0,
                 DeduplicationWindowMillis = name == "accounts" ? 0 : Day,
+                JobHistoryMillis = name == "orders" ? 100L * Day : 0,
                 TimestampType = Pick(TimestampType.Create, TimestampType.Append),
                 MaxAttempts = random.Next(2, 5),
             };

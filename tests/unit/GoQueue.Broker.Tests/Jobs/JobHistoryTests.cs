@@ -1,0 +1,403 @@
+using System.Text;
+using GoQueue.Broker.Backups.Cuts;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Purging;
+using GoQueue.Broker.Redriving;
+using GoQueue.Broker.Tests.Backups;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Transactions;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+using GoQueue.Metadata.Transactions;
+using GoQueue.Partitions.Jobs;
+using GoQueue.Storage.Directories;
+using GoQueue.Testing;
+
+namespace GoQueue.Broker.Tests.Jobs;
+
+/// <summary>Ids, outcomes, results and unique jobs in a topic with a job history of one minute.</summary>
+public sealed class JobHistoryTests
+{
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    [Fact]
+    public async Task An_id_lasts_while_its_job_is_pending_and_for_the_history_afterwards()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await CreateAsync(broker);
+        await EnqueueAsync(broker, "a", delay: 3 * Minute);
+        (await broker.Partitions.DeleteMessagesAsync(partition, Offset.None, default)).Require();
+        await PassAsync(broker, partition, minutes: 2);
+        Assert.Equal("Delayed 0", await DescribeAsync(broker, "a"));
+
+        await PassAsync(broker, partition, minutes: 3);
+        await SettleNextAsync(broker, Settlement.Return, "first try");
+        await SettleNextAsync(broker, Settlement.Acknowledge, "42");
+        Assert.Equal("Finished 2 first try 42", await DescribeAsync(broker, "a"));
+        Job listed = Assert.Single(await broker.Api.ListJobsAsync(JobState.Finished));
+        Assert.Equal(("42", UnixMillis.From(broker.Time)), (listed.Result, listed.EndedAt));
+
+        await PassAsync(broker, partition, minutes: 1);
+        Assert.Equal("Unknown 0", await DescribeAsync(broker, "a"));
+        Assert.Equal(JobState.Settled, (await broker.Api.ActAsync(JobAction.None, listed.Offset.Value)).Job.State);
+        Assert.Empty(await broker.Api.ListJobsAsync(JobState.Finished));
+
+        (await broker.Partitions.DeleteMessagesAsync(partition, Offset.None, default)).Require();
+        await PassAsync(broker, partition, minutes: 2);
+        Assert.Equal(0, (await broker.LoopOf(partition).InspectAsync(static state => state.Jobs.Entries.UnsealedBytes)).Value);
+    }
+
+    [Fact]
+    public async Task A_job_that_never_ran_is_skipped_with_its_cause()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await CreateAsync(broker, DeclaredGroups.OfOrders with { Filter = "key != 'filtered'" });
+        await EnqueueAsync(broker, "deleted");
+        (await broker.Partitions.DeleteMessagesAsync(partition, Offset.None, default)).Require();
+        await EnqueueAsync(broker, "expired", RecordHeader.OfText(RecordTtl.HeaderName, "1"));
+        await EnqueueAsync(broker, "filtered");
+        broker.Time.Advance(TimeSpan.FromMilliseconds(2));
+        await CheckAsync();
+
+        await EnqueueAsync(broker, "done");
+        await SettleNextAsync(broker, Settlement.Acknowledge);
+        await CheckAsync();
+
+        await EnqueueAsync(broker, "purged");
+        await EnqueueAsync(broker, "later", delay: Minute);
+        (await broker.Purges.PurgeAsync(new PurgeRequest("orders", "billing", IsDryRun: false), default)).Require();
+        Assert.Equal($"Skipped 0 {JobEnd.Purged}", await DescribeAsync(broker, "purged"));
+        Assert.Equal($"Skipped 0 {JobEnd.Purged}", await DescribeAsync(broker, "later"));
+        Assert.Equal("done", await broker.Api.JobValuesAsync(JobState.Finished));
+
+        async Task CheckAsync()
+        {
+            Assert.Equal($"Skipped 0 {JobEnd.Deleted}", await DescribeAsync(broker, "deleted"));
+            Assert.Equal($"Skipped 0 {JobEnd.Expired}", await DescribeAsync(broker, "expired"));
+            Assert.StartsWith("Skipped 0 the group's filter", await DescribeAsync(broker, "filtered"), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task An_id_follows_a_redrive_and_an_offset_reset_clears_only_the_replayed_outcomes()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await CreateAsync(broker);
+        await EnqueueAsync(broker, "a", UniqueJob.ToHeader("1", "a"));
+        await SettleNextAsync(broker, Settlement.Reject, "bad");
+        await BecomesAsync(broker, "a", "Dead 1 bad");
+        await broker.RunRedriveAsync("orders.dlq", new RedriveChoice());
+        await SettleNextAsync(broker, Settlement.Acknowledge, "fixed");
+        StoredMessage second = await EnqueueAsync(broker, "b");
+        await SettleNextAsync(broker, Settlement.Acknowledge, "old");
+
+        (
+            await broker.Groups.ResetOffsetsAsync(new("billing", "orders", new ResetTarget.ToOffset(second.Offset), false), default)
+        ).Require();
+        Assert.Equal("Waiting 0", await DescribeAsync(broker, "b"));
+        await SettleNextAsync(broker, Settlement.Acknowledge, "new");
+
+        Assert.Equal(("Finished 1 fixed", "Finished 1 new"), (await DescribeAsync(broker, "a"), await DescribeAsync(broker, "b")));
+        Assert.Equal(["new", "fixed"], (await broker.Api.ListJobsAsync(JobState.Finished)).Select(static job => job.Result));
+    }
+
+    [Theory]
+    [InlineData(true, "Finished 1 42", "Waiting 0")]
+    [InlineData(false, "Waiting 0", "Unknown 0")]
+    public async Task A_result_and_the_next_job_take_effect_with_their_transaction(bool commits, string first, string next)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await CreateAsync(broker);
+        await EnqueueAsync(broker, "first");
+        TransactionImage begun = (
+            await broker.Transactions.BeginAsync(new BeginRequest("writer", 10 * Minute, string.Empty), default)
+        ).Require();
+        ProducerIdentity producer = new(begun.ProducerId, begun.Epoch);
+        await SettleNextAsync(broker, Settlement.Acknowledge, "42", producer);
+        RecordHeader unique = UniqueJob.ToHeader("1", "next");
+        Assert.Equal(
+            ErrorCode.InvalidArgument,
+            (await broker.PublishAsync(partition, BatchOf(broker, "next", unique, producer))).Error.Code
+        );
+        Assert.True((await broker.PublishAsync(partition, BatchOf(broker, "next", null, producer))).IsOk);
+        Assert.Equal(ErrorCode.ConcurrentTransactions, (await broker.PublishAsync(partition, BatchOf(broker, "next", unique))).Error.Code);
+
+        (await broker.Transactions.EndAsync(new TransactionReference("writer", producer), commits, default)).Require();
+
+        await BecomesAsync(broker, "first", first);
+        await BecomesAsync(broker, "next", next);
+        Assert.Equal(commits, await IsDuplicateAsync(broker, "next", "1"));
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(600_000, 0)]
+    [InlineData(600_000, 1)]
+    public async Task A_unique_id_is_a_duplicate_exactly_while_its_job_is_pending(long window, int delaySeconds)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await CreateAsync(broker, window: window);
+        TimeSpan? delay = delaySeconds > 0 ? TimeSpan.FromSeconds(delaySeconds) : null;
+        bool[] concurrent = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => IsDuplicateAsync(broker, "a", $"{i}", delay)));
+        int winner = Assert.Single(concurrent.Index(), static one => !one.Item).Index;
+        JobCounts counts = await broker.Api.CountJobsAsync();
+        Assert.Equal(1, counts.Waiting + counts.Delayed);
+        await SettleNextAsync(broker, Settlement.Return);
+        Assert.True(await IsDuplicateAsync(broker, "a", "during a retry", delay));
+
+        await SettleNextAsync(broker, Settlement.Acknowledge);
+        Assert.True(await IsDuplicateAsync(broker, "a", $"{winner}", delay));
+        Assert.False(await IsDuplicateAsync(broker, "a", "after the end", delay));
+
+        Assert.Equal((JobState.Cancelled, true), (await broker.Api.ActAsync(JobAction.Cancel, "a")).Outcome());
+        Assert.Single(await broker.Api.ListJobsAsync(JobState.Cancelled));
+        Assert.False(await IsDuplicateAsync(broker, "a", "after a cancellation", delay));
+    }
+
+    [Fact]
+    public async Task Added_partitions_keep_ids_unique_and_lists_newest_first()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await CreateAsync(broker);
+        string[] ids = [.. Enumerable.Range(0, 8).Select(static i => $"job{i}")];
+        Assert.DoesNotContain(true, await EnqueueAllAsync("1"));
+        (await broker.Topics.AddPartitionsAsync("orders", 3, null, default)).Require();
+        await PassAsync(broker, partition, minutes: 2);
+        Assert.DoesNotContain(false, await EnqueueAllAsync("2"));
+
+        List<string> order = [];
+        for (int i = 0; i < 2 * ids.Length; i++)
+        {
+            Assert.DoesNotContain(true, i == ids.Length ? await EnqueueAllAsync("3") : []);
+            broker.Time.Advance(TimeSpan.FromMilliseconds(1));
+            order.Insert(0, await SettleNextAsync(broker, Settlement.Acknowledge, $"{i}"));
+            Assert.Equal($"Finished 1 {i}", await DescribeAsync(broker, order[0]));
+        }
+
+        Assert.Equal(string.Join(' ', order), await broker.Api.JobValuesAsync(JobState.Finished));
+
+        async Task<bool[]> EnqueueAllAsync(string token)
+        {
+            Task<bool[]> all = Task.WhenAll(ids.Select(id => IsDuplicateAsync(broker, id, token)));
+            await broker.WhileTimePassesAsync(() => all);
+            return await all;
+        }
+    }
+
+    [Fact]
+    public async Task A_unique_schedule_skips_runs_and_shows_its_last_outcome()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await CreateAsync(broker);
+        TopicImage topic = broker.Topics.Describe("orders").Value;
+        using SharedBuffer run = BatchOf(broker, string.Empty, UniqueJob.ScheduleHeader);
+        (await broker.Schedules.CreateAsync(topic, "pulse", new() { EveryMillis = 1000 }, null, run.Span.ToArray(), default)).Require();
+        Assert.Null(await RunThreeTimesAsync());
+        Assert.Equal(
+            ErrorCode.PreconditionFailed,
+            (await broker.Schedules.ControlAsync(topic, "pulse", ScheduleAction.Run, null, default)).Error.Code
+        );
+
+        await SettleNextAsync(broker, Settlement.Acknowledge);
+        Assert.Equal("finished", await RunThreeTimesAsync());
+
+        async Task<string?> RunThreeTimesAsync()
+        {
+            long end = UnixMillis.From(broker.Time).Value + 3000;
+            ScheduleDescription? schedule = null;
+            await Eventually.TrueAsync(
+                async () =>
+                {
+                    broker.Time.Advance(TimeSpan.FromMilliseconds(100));
+                    schedule = (await broker.Schedules.GetAsync(topic, "pulse", default)).Require();
+                    return schedule.NextRun.Value > end;
+                },
+                "three runs are due"
+            );
+            Assert.Equal(new JobCounts(1, 0, 0, 0, 0, 0), await broker.Api.CountJobsAsync());
+            return schedule!.LastOutcome;
+        }
+    }
+
+    /// <summary>The other jobs fill the cursor's outcomes, and move the first entries to a file.</summary>
+    [Theory]
+    [InlineData("restart")]
+    [InlineData("snapshot")]
+    [InlineData("cut")]
+    [Trait("Speed", "Slow")]
+    public async Task Outcomes_survive_many_other_jobs_and_a_restore(string way)
+    {
+        (BackupSite site, VirtualDisk disk) = (new(), new());
+        TestBackup? snapshot = null;
+        await using (TestBroker source = site.Open(tier: null, disk))
+        {
+            TopicPartition partition = await CreateAsync(source);
+            foreach (string id in (string[])["done", "dead", "cancelled"])
+            {
+                await EnqueueAsync(source, id);
+            }
+
+            await SettleNextAsync(source, Settlement.Acknowledge, "42");
+            await SettleNextAsync(source, Settlement.Reject, "bad");
+            await source.Api.ActAsync(JobAction.Cancel, "cancelled");
+            await EnqueueAsync(source, "later", UniqueJob.ToHeader("1", "later"), 60 * Minute);
+            await BecomesAsync(source, "dead", "Dead 1 bad");
+            for (int batch = 0; batch < 10; batch++)
+            {
+                Offset first = (
+                    await source.PublishAsync(
+                        partition,
+                        Batches.WithIds([.. Enumerable.Range(0, 1000).Select(i => $"{batch}-{i}={batch}-{i}")])
+                    )
+                ).BaseOffset;
+                await source.Api.ActAsync(
+                    JobCalls.At(JobAction.Cancel, 0) with
+                    {
+                        Positions = [.. Enumerable.Range(0, 500).Select(i => (partition.Partition, first + (2 * i)))],
+                    }
+                );
+            }
+
+            Assert.True((await source.LoopOf(partition).InspectAsync(static state => state.Jobs.Entries.SealCount)).Value > 0);
+            snapshot = await TestBackup.CreateAsync(source.Api);
+            (await source.Api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Create, BackupSite.OneOff), default)).Require();
+        }
+
+        await using TestBroker broker = site.Open(tier: null, way == "restart" ? disk : new VirtualDisk());
+        Assert.True(way != "snapshot" || (await snapshot.RestoreAsync(broker.Api, 1 << 20, int.MaxValue)).Require());
+        Assert.True(way != "cut" || (await broker.Api.BackupJobs.RunAsync(new(BackupJobKind.Restore, BackupSite.OneOff), default)).IsOk);
+
+        Assert.Equal("Finished 1 42", await DescribeAsync(broker, "done"));
+        Assert.Equal("Dead 1 bad", await DescribeAsync(broker, "dead"));
+        Assert.Equal("Cancelled 0", await DescribeAsync(broker, "cancelled"));
+        Assert.Equal("Delayed 0", await DescribeAsync(broker, "later"));
+        Assert.True(await IsDuplicateAsync(broker, "later", "2"));
+        Assert.Equal(5001, (await broker.Api.ListJobsAsync(new JobSelection(JobState.Cancelled, 1000))).Count);
+        Assert.Equal("Finished 1 after", await DescribeAsync(broker, await SettleNextAsync(broker, Settlement.Acknowledge, "after")));
+        Assert.Equal("0-1 done", await broker.Api.JobValuesAsync(JobState.Finished));
+    }
+
+    /// <summary>A delivery exhausts the limit, and its acknowledgement frees it. Both change the state of the whole backlog.</summary>
+    [Theory]
+    [InlineData(JobState.Waiting)]
+    [InlineData(JobState.Throttled)]
+    public async Task A_selection_finishes_although_a_limit_changes_the_state_of_its_jobs(JobState state)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Concurrency = 1 });
+        await broker.PublishAsync(partition, Batches.Of([.. Enumerable.Repeat("a", 10)]));
+        Worker worker = new(broker.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> running = state == JobState.Throttled ? await broker.PollSoonAsync(worker) : [];
+        JobResults first = await CancelAsync(new JobSelection(state, 2));
+
+        await (running.Count > 0 ? worker.AckAsync(running) : (Task)broker.PollSoonAsync(worker));
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                broker.Time.Advance(TimeSpan.FromMilliseconds(10));
+                return (await broker.Api.ListJobsAsync(state)).Count == 0;
+            },
+            "the backlog has left the state"
+        );
+        JobResults rest = await CancelAsync(new JobSelection(state, 100) { PageToken = first.NextToken });
+
+        Assert.Equal((2, 7), (first.Results.Count, rest.Results.Count(static one => one.IsChanged)));
+
+        async Task<JobResults> CancelAsync(JobSelection selection) =>
+            (await broker.Api.Jobs.ApplyAsync(new("billing", "orders", JobAction.Cancel) { Selection = selection }, default)).Require();
+    }
+
+    private static async Task<TopicPartition> CreateAsync(TestBroker broker, GroupSettings? group = null, long window = 1000)
+    {
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new() { JobHistoryMillis = 60_000, DeduplicationWindowMillis = window }
+        );
+        await broker.GroupAdmin.DeclareAsync(group ?? DeclaredGroups.OfOrders);
+        return partition;
+    }
+
+    /// <summary>The id is also the key and the value.</summary>
+    private static SharedBuffer BatchOf(TestBroker broker, string id, RecordHeader? header, ProducerIdentity? transaction = null)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Reset(isTransactional: transaction is not null);
+        byte[] text = Encoding.UTF8.GetBytes(id);
+        Assert.True(
+            builder.TryAppend(UnixMillis.From(broker.Time), text, false, text, false, header is { } one ? [one] : [], int.MaxValue, text)
+        );
+        return transaction is { } producer ? builder.Build(producer.Id, producer.Epoch, -1) : builder.Build();
+    }
+
+    private static async Task<StoredMessage> EnqueueAsync(TestBroker broker, string id, RecordHeader? header = null, TimeSpan? delay = null)
+    {
+        TopicImage topic = broker.Topics.Describe("orders").Value;
+        byte[] key = Encoding.UTF8.GetBytes(id);
+        TopicPartition partition = new(topic.Id, topic.PartitionOf(key));
+        using SharedBuffer batch = BatchOf(broker, id, header);
+        UnixMillis due = new(UnixMillis.From(broker.Time).Value + (long)delay.GetValueOrDefault().TotalMilliseconds);
+        PublishReceipt receipt = delay is null
+            ? await broker.PublishAsync(partition, batch.Retain())
+            : await broker.Delayed.ScheduleAsync(partition, [new DelayedMessage(due, batch.Span.ToArray()) { Id = IdHash.Of(key) }]);
+        Assert.True(receipt.IsOk, receipt.Error.ToString());
+        return receipt.Find(0);
+    }
+
+    private static async Task<bool> IsDuplicateAsync(TestBroker broker, string id, string token, TimeSpan? delay = null) =>
+        (await EnqueueAsync(broker, id, UniqueJob.ToHeader(token, id), delay)).IsDuplicate;
+
+    /// <summary>Returns the value of the job.</summary>
+    /// <param name="text">The result or the error.</param>
+    private static async Task<string> SettleNextAsync(
+        TestBroker broker,
+        Settlement settlement,
+        string? text = null,
+        ProducerIdentity? transaction = null
+    )
+    {
+        IReadOnlyList<Delivered> found = [];
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                broker.Time.Advance(TimeSpan.FromMilliseconds(20));
+                return (found = await new Worker(broker.Groups, "billing", "orders").PollAsync(max: 1)).Count > 0;
+            },
+            "a job is delivered"
+        );
+        SettleRequest request = new("billing", settlement, [found[0].Receipt], TimeSpan.Zero) { Transaction = transaction };
+        request = settlement == Settlement.Acknowledge ? request with { Result = text } : request with { Reason = text };
+        Assert.Equal(ErrorCode.None, (await broker.Groups.SettleAsync(request, default)).Require()[0].Error.Code);
+        return found[0].Value;
+    }
+
+    private static async Task<string> DescribeAsync(TestBroker broker, string id) =>
+        Describe(await broker.Api.ActAsync(JobAction.None, id));
+
+    private static string Describe(JobResult found) =>
+        string.Join(' ', new object?[] { found.Job.State, found.Job.Attempts, found.Job.Error, found.Job.Result }.OfType<object>());
+
+    private static Task BecomesAsync(TestBroker broker, string id, string expected) =>
+        Eventually.TrueAsync(
+            async () =>
+            {
+                broker.Time.Advance(TimeSpan.FromMilliseconds(5));
+                return await broker.TryActAsync(JobCalls.WithId(JobAction.None, id)) is { Error.Code: ErrorCode.None } found
+                    && Describe(found) == expected;
+            },
+            $"job {id} is {expected}"
+        );
+
+    private static async Task PassAsync(TestBroker broker, TopicPartition partition, int minutes)
+    {
+        for (int i = 0; i < minutes; i++)
+        {
+            broker.Time.Advance(Minute + TimeSpan.FromSeconds(1));
+            await broker.LoopOf(partition).MaintainAsync();
+        }
+    }
+}
