@@ -67,7 +67,7 @@ class GoQueue(Brokers):
 
     def start(self, programs: Path, nodes: int) -> None:
         self._programs, self._all_ports = programs, free_ports(4 * nodes)
-        self.http_ports, self.ports = self._all_ports[0::4], self._all_ports[1::4]
+        self.http_ports, self.ports, self.metrics_ports = (self._all_ports[kind::4] for kind in range(3))
         self.nodes = [self.start_node(node) for node in range(nodes)]
         self.pids = [process.pid for process in self.nodes]
         for port in self.http_ports:
