@@ -93,5 +93,5 @@ os.environ["DOTNET_GCHeapHardLimit"] = hex(384 << 20)
 with contextlib.closing(GoQueue(Path(sys.argv[2]))) as node:
     node.start(Path(sys.argv[1]), 1)
     compare(node, "one job at a time with a result", 1, 400, result="x" * 100)
-    compare(node, "batches of 500 jobs", 500, 40)
+    compare(node, "batches of 500 jobs", 500, 20)
     grow(node)
