@@ -29,7 +29,7 @@ public sealed class GoQueueClient : IGoQueueClient, IAsyncDisposable
         Monitoring = new GoQueueMonitoring(caller);
         Backups = new GoQueueBackups(caller);
         Groups = new GoQueueGroupAdmin(caller);
-        Jobs = new GoQueueJobs(caller);
+        Jobs = new GoQueueJobs(this, caller, options);
         Messages = new GoQueueMessages(caller);
         DeadLetters = new GoQueueDeadLetters(this, options);
         Redrives = new GoQueueRedrives(caller, options.Time);
@@ -68,7 +68,7 @@ public sealed class GoQueueClient : IGoQueueClient, IAsyncDisposable
     /// <summary>Describes consumer groups and manages their offsets.</summary>
     public GoQueueGroupAdmin Groups { get; }
 
-    /// <summary>Lists, retries, dead-letters and cancels the single jobs of a shared group.</summary>
+    /// <summary>Enqueues, lists, retries, dead-letters and cancels the single jobs of a shared group.</summary>
     public GoQueueJobs Jobs { get; }
 
     /// <summary>Searches messages without consuming them.</summary>
@@ -150,6 +150,7 @@ public sealed class GoQueueClient : IGoQueueClient, IAsyncDisposable
     {
         if (Interlocked.Exchange(ref disposed, 1) == 0)
         {
+            await Jobs.CloseAsync().ConfigureAwait(false);
             await Transactions.CloseAsync().ConfigureAwait(false);
             await catalog.DisposeAsync().ConfigureAwait(false);
             caller.Dispose();

@@ -28,4 +28,20 @@ public interface IGoQueueJobs
 
     /// <inheritdoc cref="GoQueueJobs.CancelAsync"/>
     Task<IReadOnlyList<JobResult>> CancelAsync(JobTarget jobs, string? reason = null, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="GoQueueJobs.CreateQueueAsync"/>
+    Task<TopicDescription> CreateQueueAsync(string name, JobQueueOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueJobs.EnqueueAsync"/>
+    Task<JobHandle> EnqueueAsync(
+        string topic,
+        ProducerMessage message,
+        EnqueueOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueJobs.WaitAsync"/>
+    Task<Job> WaitAsync(JobsGetRequest request, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        throw MissingMember.Of(this);
 }

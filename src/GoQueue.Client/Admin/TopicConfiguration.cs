@@ -259,4 +259,7 @@ public sealed record TopicConfiguration
 
     /// <summary>The local size per partition above which a tiered topic evicts uploaded segments. Default -1: no limit.</summary>
     public long? LocalRetentionBytes { get; init; }
+
+    /// <summary>How long the id, outcome and result of a job are kept after the job has ended. Default zero: no job history.</summary>
+    public TimeSpan? JobHistory { get; init; }
 }

@@ -138,6 +138,11 @@ internal static class TopicMapping
             wire.TimestampAfterMaxMs = Millis(timestampAfterMax);
         }
 
+        if (configuration.JobHistory is { } jobHistory)
+        {
+            wire.JobHistoryMs = Millis(jobHistory);
+        }
+
         if (configuration.KeepUnsettled is { } keepUnsettled)
         {
             wire.KeepUnsettled = keepUnsettled;
@@ -281,6 +286,7 @@ internal static class TopicMapping
                 TimestampBeforeMax = settings.HasTimestampBeforeMaxMs ? Duration(settings.TimestampBeforeMaxMs) : null,
                 TimestampAfterMax = settings.HasTimestampAfterMaxMs ? Duration(settings.TimestampAfterMaxMs) : null,
                 MinCleanableDirtyRatio = settings.HasMinCleanableDirtyRatio ? settings.MinCleanableDirtyRatio : null,
+                JobHistory = settings.HasJobHistoryMs ? Duration(settings.JobHistoryMs) : null,
                 KeepUnsettled = settings.HasKeepUnsettled ? settings.KeepUnsettled : null,
                 DeleteSettledAfter = settings.HasDeleteSettledAfterMs ? Duration(settings.DeleteSettledAfterMs) : null,
                 Tiered = settings.HasTiered ? settings.Tiered : null,

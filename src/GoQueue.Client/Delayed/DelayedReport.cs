@@ -11,4 +11,7 @@ public readonly record struct DelayedReport(string Topic, int Partition, long Of
     /// which may since have been delivered or cancelled.
     /// </summary>
     public bool IsDuplicate { get; init; }
+
+    /// <summary>The message's <see cref="ProducerMessage.MessageId"/>, or null if it has none.</summary>
+    public string? MessageId { get; init; }
 }

@@ -445,10 +445,14 @@ public sealed class GoQueueDelayed : IGoQueueDelayed
             .ConfigureAwait(false);
         return
         [
-            .. response.Results.Select(result => new DelayedReport(topic, result.Partition, result.Offset)
-            {
-                IsDuplicate = result.Duplicate,
-            }),
+            .. response.Results.Select(
+                (result, i) =>
+                    new DelayedReport(topic, result.Partition, result.Offset)
+                    {
+                        IsDuplicate = result.Duplicate,
+                        MessageId = request.Messages[i].Message.MessageId is { Length: > 0 } id ? id : null,
+                    }
+            ),
         ];
     }
 

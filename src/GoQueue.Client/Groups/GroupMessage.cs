@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using GoQueue.Client.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Text;
@@ -9,6 +11,7 @@ namespace GoQueue.Client;
 /// from any thread; only the first call has an effect. The settle methods only queue the settlement. The consumer sends it immediately if
 /// no request is in flight, and otherwise with the next request.
 /// </summary>
+[JsonConverter(typeof(GroupMessageJsonConverter))]
 public sealed class GroupMessage : ConsumedMessage
 {
     private readonly LeaseRun? lease;
@@ -48,6 +51,9 @@ public sealed class GroupMessage : ConsumedMessage
     /// <summary>The last text passed to <see cref="ReportProgress"/>, or null.</summary>
     public string? Progress { get; private set; }
 
+    /// <summary>The JSON text from <see cref="SetResult"/>, or null.</summary>
+    public string? Result { get; internal set; }
+
     internal LeaseRun Lease => lease ?? throw new InvalidOperationException("a message from GoQueueModelFactory has no lease");
 
     /// <summary>Whether the consumer lost the lease before the application settled the message, which will be redelivered.</summary>
@@ -63,7 +69,7 @@ public sealed class GroupMessage : ConsumedMessage
     /// Acknowledges the message, so that it is not redelivered to the group. Failures are reported to
     /// <see cref="GroupConsumerOptions.OnSettleFailed"/>.
     /// </summary>
-    public void Ack() => Settle(SettlementOperation.Ack);
+    public void Ack() => Settle(SettlementOperation.AckWith(Result));
 
     /// <summary>
     /// Acknowledges the message and waits for confirmation, after which the message is not redelivered to the group. There is one
@@ -82,7 +88,7 @@ public sealed class GroupMessage : ConsumedMessage
         }
 
         Outcome ??= MessageOutcome.Acknowledged;
-        SettleBatch batch = Lease.Settle(Offset, SettlementOperation.Ack)
+        SettleBatch batch = Lease.Settle(Offset, SettlementOperation.AckWith(Result))
             ?? throw new GoQueueException(
                 ErrorCode.UnknownReceipt,
                 $"the message at offset {Offset} of partition {Lease.Partition.Name} was already settled, or its partition was reassigned"
@@ -138,6 +144,24 @@ public sealed class GroupMessage : ConsumedMessage
         {
             lease.Progress.Add(this);
         }
+    }
+
+    /// <summary>
+    /// Sets the job's result, which the broker stores atomically with the acknowledgement. If the topic has no
+    /// <see cref="TopicConfiguration.JobHistory"/>, the acknowledgement and the attempt fail.
+    /// </summary>
+    /// <param name="value">At most 4096 bytes as JSON.</param>
+    /// <param name="json">Null uses camel-case names.</param>
+    /// <exception cref="ArgumentException">The result is too large.</exception>
+    /// <exception cref="InvalidOperationException">The message is already settled.</exception>
+    public void SetResult<T>(T value, JsonSerializerOptions? json = null)
+    {
+        if (IsSettled && lease?.IsLost(Offset) != true)
+        {
+            throw new InvalidOperationException("The message is already settled; set the result before the acknowledgement");
+        }
+
+        Result = ResultJson.Encode(value, json);
     }
 
     /// <summary>Reports a permanent failure. The message is dead-lettered immediately.</summary>
@@ -196,7 +220,12 @@ public sealed class GroupMessage : ConsumedMessage
     internal void AckWithPoll(PollAcks acks, TimeSpan handlerTime)
     {
         Outcome ??= MessageOutcome.Acknowledged;
-        if (!acks.TryAdd(Lease, Offset, handlerTime))
+        if (Result is not null)
+        {
+            acks.Skip();
+            Ack();
+        }
+        else if (!acks.TryAdd(Lease, Offset, handlerTime))
         {
             Ack();
         }

@@ -219,6 +219,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
                 return true;
             }
 
+            message.Result = null; // A local retry must not store the result of this attempt.
             context.HandlerFailed(message, message.Attempt - 1 + failures, problem);
             if (!await ShouldRetryAsync(message, problem, failures, stop).ConfigureAwait(false))
             {

@@ -74,6 +74,18 @@ internal sealed class PollAcks : IDisposable
         }
     }
 
+    /// <summary>Stops waiting for a message whose acknowledgement a poll cannot carry.</summary>
+    public void Skip()
+    {
+        lock (gate)
+        {
+            if (gathered is not null && --expected == 0)
+            {
+                gathered.SetResult();
+            }
+        }
+    }
+
     /// <summary>Waits briefly for the handlers of the last response, unless the last handler was slow.</summary>
     public async Task GatherAsync()
     {

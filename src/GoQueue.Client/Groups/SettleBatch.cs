@@ -18,6 +18,9 @@ internal sealed class SettleBatch(SettlementOperation operation, List<LeasePart>
 
     public SettlementOperation Operation => operation;
 
+    /// <summary>The first range that has finally failed, or null.</summary>
+    public (LeasePart Part, GoQueueException Failure)? FirstFailure => failures?[0];
+
     /// <summary>Completes when the batch's request has ended. Some ranges may then be retried.</summary>
     public Task AttemptEnded => completed.Task;
 

@@ -15,6 +15,9 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
     /// <summary>The maximum number of leases per request (proto/goqueue/v1/groups.proto).</summary>
     private const int MaxLeases = 10_000;
 
+    /// <summary>Each result needs its own request. Concurrent requests let the broker store many results with one fsync.</summary>
+    public const int MaxResultsInFlight = 64;
+
     /// <summary>The timeout of one attempt. It can be short, because settling twice is harmless.</summary>
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(10);
 
@@ -25,6 +28,7 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
     private readonly Dictionary<SettlementOperation, SettleBatch> collecting = [];
     private readonly Queue<SettleBatch> sending = []; // These batches no longer grow.
     private readonly HashSet<SettleBatch> pending = [];
+    private readonly SemaphoreSlim resultSlots = new(MaxResultsInFlight);
     private bool isSending;
 
     public string Group => context.Options.Group;
@@ -47,6 +51,16 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
     public static bool IsOutcomeUnknown(GoQueueException failure) =>
         failure.Code is ErrorCode.Timeout or ErrorCode.Unreachable or ErrorCode.OutcomeUnknown or ErrorCode.NotEnoughReplicasAfterAppend
         && !GrpcChannel.NeverConnected(failure);
+
+    /// <summary>Returns whether an acknowledgement failed because of its result. The message is then still leased.</summary>
+    public static bool RejectsResult(GoQueueException failure) => failure.Code is ErrorCode.InvalidArgument or ErrorCode.QuotaExceeded;
+
+    /// <summary>Fails the attempt of a message with the broker's reason. Never throws.</summary>
+    public Task NackRejectedResultAsync(LeasePart part, GoQueueException failure) =>
+        RetryAsync(
+            new SettleBatch(SettlementOperation.Nack(delay: null, $"The broker rejected the result: {failure.Detail}"), [part]),
+            backsOff: false
+        );
 
     public SettleBatch Add(in SettlementOperation operation, LeaseRun run, long first, int count)
     {
@@ -116,15 +130,28 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
     {
         while (Take() is { } batch)
         {
-            if (
-                await TryAsync(batch, context.Caller.Nodes.MayTry(leader) ? leader : context.Caller.Nodes.Any).ConfigureAwait(false) is
-                { } rest
-            )
+            if (batch.Operation.Result is not null)
+            {
+                await resultSlots.WaitAsync().ConfigureAwait(false);
+                _ = SendResultAsync(batch);
+            }
+            else if (await TryLeaderAsync(batch).ConfigureAwait(false) is { } rest)
             {
                 _ = RetryAsync(rest, backsOff: true);
             }
         }
     }
+
+    /// <summary>Never throws.</summary>
+    private async Task SendResultAsync(SettleBatch batch)
+    {
+        SettleBatch? rest = await TryLeaderAsync(batch).ConfigureAwait(false);
+        resultSlots.Release();
+        await RetryAsync(rest, backsOff: true).ConfigureAwait(false);
+    }
+
+    private Task<SettleBatch?> TryLeaderAsync(SettleBatch batch) =>
+        TryAsync(batch, context.Caller.Nodes.MayTry(leader) ? leader : context.Caller.Nodes.Any);
 
     /// <summary>An extension must precede the end of its lease, and the release of a key's later messages must precede a nack.</summary>
     private static int RankOf(SettleBatch batch) =>
@@ -206,6 +233,11 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
             }
         }
 
+        if (batch is { Operation.Result: not null, FirstFailure: { } failed } && RejectsResult(failed.Failure))
+        {
+            await NackRejectedResultAsync(failed.Part, failed.Failure).ConfigureAwait(false);
+        }
+
         return Finish(batch, again);
     }
 
@@ -280,6 +312,12 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
             return; // not reported, because the consumer issues these itself
         }
 
+        Report(part, failure);
+    }
+
+    /// <summary>Reports a failed settlement to the log and to the application.</summary>
+    public void Report(in LeasePart part, GoQueueException failure)
+    {
         context.Log.SettleFailed(Group, part.Run.Partition.Name, part.First, failure);
         try
         {

@@ -41,7 +41,13 @@ internal static class SettleRequest
         switch (operation.Settlement)
         {
             case Settlement.Ack:
-                return ("Ack", new GroupsAckRequest { Group = group, Leases = { leases } });
+                GroupsAckRequest ack = new() { Group = group, Leases = { leases } };
+                if (operation.Result is { } result)
+                {
+                    ack.Result = result;
+                }
+
+                return ("Ack", ack);
             case Settlement.Nack:
                 GroupsNackRequest nack = new() { Group = group, Leases = { leases } };
                 if (operation.Millis is { } delay)

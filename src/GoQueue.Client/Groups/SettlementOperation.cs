@@ -27,6 +27,8 @@ internal readonly record struct SettlementOperation(Settlement Settlement, long?
 {
     private const int MaxReason = 1000;
 
+    private static long lastResultNumber;
+
     public static SettlementOperation Ack => default;
 
     public static SettlementOperation GiveBack => new(Settlement.GiveBack, 0);
@@ -40,6 +42,13 @@ internal readonly record struct SettlementOperation(Settlement Settlement, long?
 
     /// <summary>The progress that an extension reports. A renewal with progress covers only one message.</summary>
     public string? Progress { get; init; }
+
+    /// <summary>The result that an acknowledgement carries. It shares a field, because every settlement hashes this struct.</summary>
+    public string? Result => Settlement == Settlement.Ack ? Reason : null;
+
+    /// <summary>A request with a result must name one message, so a serial number makes the value differ from all others.</summary>
+    public static SettlementOperation AckWith(string? result) =>
+        result is null ? Ack : new(Settlement.Ack, Reason: result, At: Interlocked.Increment(ref lastResultNumber));
 
     public static SettlementOperation Nack(TimeSpan? delay, string? reason) =>
         new(Settlement.Nack, (long?)delay?.TotalMilliseconds, Short(reason));

@@ -14,12 +14,103 @@ public sealed class GoQueueJobs : IGoQueueJobs
 {
     private const string Service = "/goqueue.v1.Jobs/";
     private const int PageSize = 200;
+    private const int MaxWaitMillis = 30_000;
 
+    private readonly GoQueueClient client;
     private readonly ClusterCaller caller;
+    private readonly GoQueueClientOptions clientOptions;
+    private readonly Lazy<GoQueueProducer> producer;
 
-    internal GoQueueJobs(ClusterCaller caller)
+    internal GoQueueJobs(GoQueueClient client, ClusterCaller caller, GoQueueClientOptions clientOptions)
     {
+        this.client = client;
         this.caller = caller;
+        this.clientOptions = clientOptions;
+        producer = new(() => client.CreateProducer());
+    }
+
+    /// <summary>
+    /// Creates a topic that keeps unprocessed jobs and has a job history, and a shared group with durable leases and 10 attempts over
+    /// about three days. The call is idempotent, and keeps existing settings. Error codes: GroupTypeMismatch; InvalidConfiguration if the
+    /// topic exists without a history, or the group exists for other topics.
+    /// </summary>
+    /// <param name="name">The topic name.</param>
+    /// <param name="options">Null uses the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait. A later call completes the queue.</param>
+    public Task<TopicDescription> CreateQueueAsync(
+        string name,
+        JobQueueOptions? options = null,
+        CancellationToken cancellationToken = default
+    ) => WithRetriesAsync(() => JobQueueSetup.RunAsync(client, name, options ?? new(), cancellationToken), cancellationToken);
+
+    /// <summary>Publishes a job and returns its handle. The client retries the publish without creating a duplicate.</summary>
+    /// <param name="topic">The topic name.</param>
+    /// <param name="message">The message. The client generates a missing id, unless the job is unique.</param>
+    /// <param name="options">Null uses the defaults.</param>
+    /// <param name="cancellationToken">Cancels the wait. The job may still be stored.</param>
+    public async Task<JobHandle> EnqueueAsync(
+        string topic,
+        ProducerMessage message,
+        EnqueueOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        string id = message.MessageId ?? Guid.NewGuid().ToString("N");
+        ProducerMessage job = message with { IsUnique = message.IsUnique || options?.IsUnique == true };
+        job = job.WithToken() with { MessageId = id };
+        bool isDuplicate;
+        if (options?.Delay is { Ticks: not 0 } delay)
+        {
+            DelayedReport report = await WithRetriesAsync(
+                    () => client.Delayed.PublishAsync(topic, job, delay, cancellationToken),
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            isDuplicate = report.IsDuplicate;
+        }
+        else
+        {
+            Task<DeliveryReport> sending = producer.Value.SendAsync(topic, job, cancellationToken).AsTask();
+            isDuplicate = (await sending.WaitAsync(cancellationToken).ConfigureAwait(false)).IsDuplicate;
+        }
+
+        // The duplicate of a generated id can only be a retry of this call.
+        return new JobHandle(this, options?.Group ?? topic, topic, id) { IsDuplicate = isDuplicate && message.MessageId is not null };
+    }
+
+    /// <summary>Returns a job when it has ended, or the pending job at the timeout. The wait continues through failovers.</summary>
+    /// <param name="request">The group, the topic, and the position or the message id.</param>
+    /// <param name="timeout">Can be infinite. An unresponsive node can add one <see cref="GoQueueClientOptions.RequestTimeout"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<Job> WaitAsync(JobsGetRequest request, TimeSpan timeout, CancellationToken cancellationToken = default)
+    {
+        TimeSpan limit = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout;
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, nameof(timeout));
+        long started = clientOptions.Time.GetTimestamp();
+        double maxPollMillis = Math.Min(MaxWaitMillis, clientOptions.RequestTimeout.TotalMilliseconds / 2);
+        Job? job = null;
+        for (int failures = 1; ; failures++)
+        {
+            try
+            {
+                JobsGetRequest poll = new(request) { WaitMs = (int)Math.Clamp(MillisLeft(), 0, maxPollMillis) };
+                job = await GetAsync(poll, cancellationToken).ConfigureAwait(false);
+                failures = 0;
+            }
+            catch (GoQueueException failure) when (failure.IsRetriable && (job is not null || MillisLeft() > 0))
+            {
+                caller.Nodes.Log.Retrying("The wait for a job", request.Topic, failure);
+            }
+
+            if (job is not null && (!job.IsPending || MillisLeft() <= 0))
+            {
+                return job;
+            }
+
+            await Task.Delay(Backoff.After(failures + 1, clientOptions), clientOptions.Time, cancellationToken).ConfigureAwait(false);
+        }
+
+        double MillisLeft() => Math.Ceiling((limit - clientOptions.Time.GetElapsedTime(started)).TotalMilliseconds);
     }
 
     /// <summary>Counts the jobs of a group by state.</summary>
@@ -45,7 +136,7 @@ public sealed class GoQueueJobs : IGoQueueJobs
 
     /// <summary>Enumerates the jobs in a state by topic, partition and offset, and fetches the pages as needed.</summary>
     /// <param name="group">The group name.</param>
-    /// <param name="state">Any state from waiting to dead.</param>
+    /// <param name="state">Any state from waiting to dead. With a job history also finished or cancelled, newest first.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public IAsyncEnumerable<Job> ListAsync(string group, JobState state, CancellationToken cancellationToken = default) =>
         EnumerateAsync(
@@ -75,7 +166,10 @@ public sealed class GoQueueJobs : IGoQueueJobs
             cancellationToken
         );
 
-    /// <summary>Returns the job whose message has an id. Error codes: UnknownJob, also after the topic's deduplication window.</summary>
+    /// <summary>
+    /// Returns the job whose message has an id. An id is known for the topic's job history, or else for its deduplication window. Error
+    /// codes: UnknownJob.
+    /// </summary>
     /// <param name="group">The group name.</param>
     /// <param name="topic">The topic name.</param>
     /// <param name="messageId">See <see cref="ProducerMessage.MessageId"/>.</param>
@@ -168,6 +262,25 @@ public sealed class GoQueueJobs : IGoQueueJobs
                 .ConfigureAwait(false);
             return (response.Results, response.NextPageToken);
         });
+
+    internal ValueTask CloseAsync() => producer.IsValueCreated ? producer.Value.DisposeAsync() : default;
+
+    private async Task<T> WithRetriesAsync<T>(Func<Task<T>> call, CancellationToken cancellationToken)
+    {
+        long started = clientOptions.Time.GetTimestamp();
+        for (int failures = 1; ; failures++)
+        {
+            try
+            {
+                return await call().ConfigureAwait(false);
+            }
+            catch (GoQueueException failure)
+                when (failure.IsRetriable && clientOptions.Time.GetElapsedTime(started) < clientOptions.RequestTimeout)
+            {
+                await Task.Delay(Backoff.After(failures, clientOptions), clientOptions.Time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
 
     /// <param name="send">Sends one request. It returns an empty token after the last page.</param>
     private static async Task<IReadOnlyList<JobResult>> ApplyAsync(

@@ -33,7 +33,7 @@ public sealed record JobTarget
             Positions = [.. positions.Select(static one => new JobPosition { Partition = one.Partition, Offset = one.Offset })],
         };
 
-    /// <summary>Names at most 1000 jobs by the ids of their messages. An id is known for the topic's deduplication window.</summary>
+    /// <summary>Names at most 1000 jobs by the ids of their messages. See <see cref="GoQueueJobs.FindAsync"/>.</summary>
     /// <param name="group">The group name.</param>
     /// <param name="topic">The topic name.</param>
     /// <param name="messageIds">See <see cref="ProducerMessage.MessageId"/>.</param>

@@ -17,4 +17,7 @@ public readonly record struct DeliveryReport(string Topic, int Partition, long O
     /// of the original.
     /// </summary>
     public bool IsDuplicate { get; init; }
+
+    /// <summary>The message's <see cref="ProducerMessage.MessageId"/>, or null if it has none.</summary>
+    public string? MessageId { get; init; }
 }

@@ -17,9 +17,11 @@ internal sealed class DeliverySource(DeliverySource.Pool pool) : IValueTaskSourc
     /// <summary>Position in the batch.</summary>
     public int Index { get; set; }
 
+    public string? MessageId { get; set; }
+
     public ValueTask<DeliveryReport> Task => new(this, core.Version);
 
-    public void Deliver(in DeliveryReport report) => core.SetResult(report);
+    public void Deliver(in DeliveryReport report) => core.SetResult(report with { MessageId = MessageId });
 
     public void Fail(Exception failure) => core.SetException(failure);
 

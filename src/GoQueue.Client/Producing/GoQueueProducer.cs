@@ -27,6 +27,9 @@ public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
     /// <summary>The approximate per-message overhead beyond key, value and headers.</summary>
     private const int OverheadBytes = 24;
 
+    /// <summary>The size of the <see cref="UniqueJob"/> header without the message id, rounded up.</summary>
+    private const int UniqueHeaderBytes = 56;
+
     private readonly ProducerContext context;
     private readonly PublishLoop[] loops;
     private readonly ConcurrentDictionary<string, TopicRoute> routes = new(StringComparer.Ordinal);
@@ -92,6 +95,7 @@ public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
     private ValueTask<DeliveryReport> SendUntracedAsync(string topic, in ProducerMessage message, CancellationToken cancellationToken)
     {
         DeliverySource source = context.Sources.Rent();
+        source.MessageId = message.MessageId;
         ValueTask<DeliveryReport> pending = source.Task;
         try
         {
@@ -392,6 +396,7 @@ public sealed class GoQueueProducer : IGoQueueProducer, IAsyncDisposable
             + (message.Value?.Length ?? 0)
             + (message.MessageId is { } id ? RecordId.HeaderName.Length + (3L * id.Length) : 0)
             + (message.FairnessKey is { } owner ? 8 + FairnessKey.HeaderName.Length + (3L * owner.Length) : 0)
+            + (message.IsUnique ? UniqueHeaderBytes + (3L * message.UniqueId.Length) : 0)
             + (message.MaxAttempts is null ? 0 : 12 + AttemptLimit.HeaderName.Length);
         if (!message.Headers.IsEmpty)
         {

@@ -55,6 +55,12 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
     /// </summary>
     public string? MessageId { get; init; }
 
+    /// <summary>
+    /// Makes <see cref="MessageId"/>, which is then required, a duplicate exactly while its job is pending. A schedule needs no id, and
+    /// skips a run while the previous run is pending. Requires <see cref="TopicConfiguration.JobHistory"/>. Not valid in a transaction.
+    /// </summary>
+    public bool IsUnique { get; init; }
+
     /// <summary>The create time, in 1970 or later. Null means now.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
@@ -75,12 +81,31 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
             value is null ? default(ReadOnlyMemory<byte>?) : value.AsMemory()
         );
 
-    /// <summary>The headers to be stored.</summary>
-    internal ReadOnlyMemory<RecordHeader> AllHeaders =>
+    /// <summary>The headers to be stored. Each call gives a unique message a new token, so a retry must reuse the result.</summary>
+    internal ReadOnlyMemory<RecordHeader> AllHeaders => IsUnique ? WithToken().WithAttemptLimit : WithAttemptLimit;
+
+    /// <exception cref="GoQueueException">The message has no id.</exception>
+    internal string UniqueId =>
+        MessageId ?? throw new GoQueueException(Core.ErrorCode.InvalidArgument, "a unique message needs a message id");
+
+    private ReadOnlyMemory<RecordHeader> WithAttemptLimit =>
         maxAttempts == 0 ? WithFairnessKey : (RecordHeader[])[.. WithFairnessKey.Span, AttemptLimit.ToHeader(maxAttempts)];
 
     private ReadOnlyMemory<RecordHeader> WithFairnessKey =>
         FairnessKey is { Length: > 0 } key
             ? (RecordHeader[])[.. Headers.Span, RecordHeader.OfText(Core.Records.FairnessKey.HeaderName, key)]
             : Headers;
+
+    /// <summary>Converts <see cref="IsUnique"/> into its header, so that the broker recognizes the retries of one publish.</summary>
+    internal ProducerMessage WithToken() => IsUnique ? WithUniqueHeader(UniqueJob.ToHeader(Guid.NewGuid().ToString("N"), UniqueId)) : this;
+
+    /// <summary>Converts <see cref="IsUnique"/> into the header of a unique schedule.</summary>
+    internal ProducerMessage ForSchedule() => IsUnique ? WithUniqueHeader(UniqueJob.ScheduleHeader) : this;
+
+    private ProducerMessage WithUniqueHeader(RecordHeader header) =>
+        this with
+        {
+            IsUnique = false,
+            Headers = (RecordHeader[])[.. Headers.Span, header],
+        };
 }

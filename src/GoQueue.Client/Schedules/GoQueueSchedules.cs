@@ -42,7 +42,7 @@ public sealed class GoQueueSchedules : IGoQueueSchedules
             Topic = topic,
             Name = name,
             Rule = rule.ToWire(),
-            Message = WireMessage.Of(message),
+            Message = WireMessage.Of(message.ForSchedule()),
         };
         if (message.Partition is { } partition)
         {
@@ -77,7 +77,7 @@ public sealed class GoQueueSchedules : IGoQueueSchedules
             Topic = topic,
             Name = name,
             Rule = rule.ToWire(),
-            Message = WireMessage.Of(message),
+            Message = WireMessage.Of(message.ForSchedule()),
         };
         if (message.Partition is { } partition)
         {

@@ -25,6 +25,12 @@ public sealed record ScheduleDescription(
     /// <summary>When the schedule last published its message. Null if that is not known.</summary>
     public DateTimeOffset? LastRun { get; init; }
 
+    /// <summary>
+    /// How the latest ended run has ended: <c>finished</c>, <c>skipped</c>, <c>cancelled</c>, <c>failed</c> or <c>dead</c>. Null if the
+    /// topic's job history has no such run.
+    /// </summary>
+    public string? LastOutcome { get; init; }
+
     internal static ScheduleDescription Of(Contracts.V1.Schedule schedule) =>
         new(
             schedule.Topic,
@@ -37,6 +43,7 @@ public sealed record ScheduleDescription(
         {
             Producer = schedule.Producer.Length > 0 ? schedule.Producer : null,
             IsPaused = schedule.Paused,
+            LastOutcome = schedule.HasLastOutcome ? schedule.LastOutcome : null,
             LastRun = schedule.HasLastRunMs ? DateTimeOffset.FromUnixTimeMilliseconds(schedule.LastRunMs) : null,
         };
 }

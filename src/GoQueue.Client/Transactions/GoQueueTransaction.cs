@@ -119,7 +119,7 @@ public sealed class GoQueueTransaction : IGoQueueTransaction, IAsyncDisposable
                 .ConfigureAwait(false);
             PublishResult result = response.Results[0];
             used.Add(new PartitionName(topic, result.Partition));
-            return [new DelayedReport(topic, result.Partition, result.Offset)];
+            return [new DelayedReport(topic, result.Partition, result.Offset) { MessageId = message.MessageId }];
         }
     }
 
@@ -166,17 +166,17 @@ public sealed class GoQueueTransaction : IGoQueueTransaction, IAsyncDisposable
                 }
 
                 Array.ForEach(inOrder, message => used.Add(message.Lease.Partition.Name));
-                GroupsAckRequest request = new()
+                GroupMessage[] plain = Array.FindAll(inOrder, static one => one.Result is null);
+                List<Task> requests = plain.Length > 0 ? [SendAckAsync(plain, cancellationToken)] : [];
+                foreach (GroupMessage[] some in inOrder.Where(static one => one.Result is not null).Chunk(SettleBatcher.MaxResultsInFlight))
                 {
-                    Group = inOrder[0].Lease.Batcher.Group,
-                    Transaction = transaction,
-                    Leases = { SettleRequest.Leases(Parts(inOrder)) },
-                };
-                GroupsAckResponse response = await CallAsync("/goqueue.v1.Groups/Ack", request, GroupsAckResponse.Parser, cancellationToken)
-                    .ConfigureAwait(false);
-                return response.Results.FirstOrDefault(static result => result.Error != 0) is { } refused
-                    ? throw Refused((int)refused.Error, refused.Detail)
-                    : response;
+                    // Continue after a failure, so that the abort releases all messages.
+                    requests.Add(Task.WhenAll(some.Select(one => SendAckAsync([one], cancellationToken))));
+                    await requests[^1].ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                }
+
+                await Task.WhenAll(requests).ConfigureAwait(false);
+                return inOrder;
             });
 
     /// <summary>Commits an offset for a group that has no members, if the transaction commits.</summary>
@@ -245,6 +245,39 @@ public sealed class GoQueueTransaction : IGoQueueTransaction, IAsyncDisposable
         if (!isEnded)
         {
             await AbortAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <param name="inOrder">Messages without results, or one message with a result.</param>
+    private async Task SendAckAsync(GroupMessage[] inOrder, CancellationToken cancellationToken)
+    {
+        SettleBatcher batcher = inOrder[0].Lease.Batcher;
+        LeasePart[] parts = Parts(inOrder);
+        GroupsAckRequest request = new()
+        {
+            Group = batcher.Group,
+            Transaction = transaction,
+            Leases = { SettleRequest.Leases(parts) },
+        };
+        if (inOrder[0].Result is { } result)
+        {
+            request.Result = result;
+        }
+
+        try
+        {
+            GroupsAckResponse response = await CallAsync("/goqueue.v1.Groups/Ack", request, GroupsAckResponse.Parser, cancellationToken)
+                .ConfigureAwait(false);
+            if (response.Results.FirstOrDefault(static one => one.Error != 0) is { } refused)
+            {
+                throw Refused((int)refused.Error, refused.Detail);
+            }
+        }
+        catch (GoQueueException rejected) when (request.HasResult && SettleBatcher.RejectsResult(rejected))
+        {
+            batcher.Report(parts[0], rejected);
+            await batcher.NackRejectedResultAsync(parts[0], rejected).ConfigureAwait(false);
+            throw;
         }
     }
 

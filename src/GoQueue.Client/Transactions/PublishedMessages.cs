@@ -7,10 +7,10 @@ internal sealed class PublishedMessages
     private readonly TaskCompletionSource<IReadOnlyList<DeliveryReport>> all = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int left;
 
-    public PublishedMessages(int count)
+    public PublishedMessages(IReadOnlyList<ProducerMessage> messages)
     {
-        reports = new DeliveryReport[count];
-        left = count;
+        reports = [.. messages.Select(static message => new DeliveryReport { MessageId = message.MessageId })];
+        left = messages.Count;
     }
 
     /// <summary>Completes with one report per message, or fails with the first error.</summary>
@@ -21,7 +21,7 @@ internal sealed class PublishedMessages
     /// <summary>Records one message's result. Returns true when all messages are settled.</summary>
     public bool Settle(int index, in DeliveryReport report, GoQueueException? error)
     {
-        reports[index] = report;
+        reports[index] = report with { MessageId = reports[index].MessageId };
         if (error is not null)
         {
             Fail(error);

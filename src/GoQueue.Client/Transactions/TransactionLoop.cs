@@ -85,6 +85,7 @@ internal sealed class TransactionLoop(
             return;
         }
 
+        batch.ForEach(static message => message.Result = null); // The handler runs again.
         int half = batch.Count / 2;
         foreach (List<GroupMessage> part in (List<GroupMessage>[])[batch[..half], batch[half..]])
         {

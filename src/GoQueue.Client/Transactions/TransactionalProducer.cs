@@ -55,7 +55,7 @@ internal sealed class TransactionalProducer : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
-        PublishedMessages sent = new(messages.Count);
+        PublishedMessages sent = new(messages);
         int number = Interlocked.Increment(ref lastNumber);
         long firstTag = (long)number << 32;
         inFlight[number] = sent;

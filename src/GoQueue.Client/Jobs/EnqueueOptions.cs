@@ -1,0 +1,14 @@
+namespace GoQueue.Client;
+
+/// <summary>The options of <see cref="GoQueueJobs.EnqueueAsync"/>.</summary>
+public sealed record EnqueueOptions
+{
+    /// <summary>The group whose job the handle follows. Default: the topic name.</summary>
+    public string? Group { get; init; }
+
+    /// <summary>Sets <see cref="ProducerMessage.IsUnique"/>. The message needs an explicit id.</summary>
+    public bool IsUnique { get; init; }
+
+    /// <summary>Runs the job after this time.</summary>
+    public TimeSpan? Delay { get; init; }
+}

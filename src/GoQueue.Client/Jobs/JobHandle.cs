@@ -1,0 +1,64 @@
+using System.Text.Json;
+using GoQueue.Contracts.V1;
+
+namespace GoQueue.Client;
+
+/// <summary>
+/// Follows one job by its message id. Get a handle from <see cref="GoQueueJobs.EnqueueAsync"/>, or construct one from a stored id. The
+/// topic needs a <see cref="TopicConfiguration.JobHistory"/>. This class is thread-safe.
+/// </summary>
+/// <param name="jobs">See <see cref="GoQueueClient.Jobs"/>.</param>
+/// <param name="group">The group name.</param>
+/// <param name="topic">The topic name.</param>
+/// <param name="id">The message id.</param>
+public sealed class JobHandle(IGoQueueJobs jobs, string group, string topic, string id)
+{
+    /// <summary>The message id.</summary>
+    public string Id => id;
+
+    /// <summary>Whether the broker already had a job with this id. The handle then follows that job.</summary>
+    public bool IsDuplicate { get; init; }
+
+    /// <summary>Returns the job in its current state. Error codes: UnknownJob.</summary>
+    public Task<Job> GetAsync(CancellationToken cancellationToken = default) => jobs.FindAsync(group, topic, id, cancellationToken);
+
+    /// <summary>Cancels the job. A job that has ended stays unchanged, and the response has its actual state.</summary>
+    public async Task<JobResult> CancelAsync(string? reason = null, CancellationToken cancellationToken = default) =>
+        (await jobs.CancelAsync(JobTarget.WithIds(group, topic, id), reason, cancellationToken).ConfigureAwait(false))[0];
+
+    /// <summary>Waits until the job has finished, also through failovers. Returns null if the handler has set no result.</summary>
+    /// <param name="timeout">Null waits indefinitely.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the job.</param>
+    /// <exception cref="JobResultException">The job has not succeeded within the timeout, or its result is hidden.</exception>
+    /// <exception cref="GoQueueException">UnknownJob, another permanent error, or no response within the timeout.</exception>
+    public async Task<JsonElement?> ResultAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
+    {
+        JobsGetRequest request = new()
+        {
+            Group = group,
+            Topic = topic,
+            MessageId = id,
+        };
+        Job job = await jobs.WaitAsync(request, timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
+        if (job.State != JobState.Finished || job.ResultHidden)
+        {
+            throw new JobResultException(id, job);
+        }
+
+        return job.HasResult ? ResultJson.Parse(job.Result) : null;
+    }
+
+    /// <summary>Like <see cref="ResultAsync(TimeSpan?, CancellationToken)"/>, but deserializes the result or returns the default.</summary>
+    /// <param name="timeout">Null waits indefinitely.</param>
+    /// <param name="json">Null uses camel-case names.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the job.</param>
+    public async Task<T?> ResultAsync<T>(
+        TimeSpan? timeout = null,
+        JsonSerializerOptions? json = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        JsonElement? result = await ResultAsync(timeout, cancellationToken).ConfigureAwait(false);
+        return result is { } element ? ResultJson.Decode<T>(element, json) : default;
+    }
+}

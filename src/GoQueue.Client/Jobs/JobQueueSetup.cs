@@ -1,0 +1,93 @@
+using System.IO.Enumeration;
+using GoQueue.Core;
+
+namespace GoQueue.Client;
+
+/// <summary>Creates the missing parts of a job queue, and checks the existing parts. Safe to retry and to run concurrently.</summary>
+internal static class JobQueueSetup
+{
+    private static readonly TimeSpan DefaultHistory = TimeSpan.FromDays(7);
+
+    private static readonly TimeSpan[] RetrySchedule =
+    [
+        TimeSpan.FromSeconds(10),
+        TimeSpan.FromMinutes(1),
+        TimeSpan.FromMinutes(5),
+        TimeSpan.FromMinutes(30),
+        TimeSpan.FromHours(2),
+        TimeSpan.FromHours(6),
+        TimeSpan.FromHours(12),
+        TimeSpan.FromHours(24),
+        TimeSpan.FromHours(24),
+    ];
+
+    public static async Task<TopicDescription> RunAsync(
+        GoQueueClient client,
+        string name,
+        JobQueueOptions options,
+        CancellationToken cancellationToken
+    )
+    {
+        if (options.History?.TotalMilliseconds < 1)
+        {
+            throw new GoQueueException(ErrorCode.InvalidConfiguration, "the history of a job queue must be positive");
+        }
+
+        TopicConfiguration settings = new() { KeepUnsettled = true, JobHistory = options.History ?? DefaultHistory };
+        TopicDescription topic = await client
+            .Admin.CreateTopicIfNotExistsAsync(name, options.Partitions, settings, cancellationToken)
+            .ConfigureAwait(false);
+        if (topic.Configuration.JobHistory is null or { Ticks: 0 })
+        {
+            throw new GoQueueException(
+                ErrorCode.InvalidConfiguration,
+                $"topic '{name}' exists without a job history: set jobHistoryMs (goqueue topic alter {name} --job-history 7d)"
+            );
+        }
+
+        await EnsureGroupAsync(client.Groups, options.Group ?? name, name, cancellationToken).ConfigureAwait(false);
+        return topic;
+    }
+
+    private static async Task EnsureGroupAsync(GoQueueGroupAdmin groups, string name, string topic, CancellationToken cancellationToken)
+    {
+        ConsumerGroupDefinition wanted = new(name)
+        {
+            Type = ConsumerGroupType.Shared,
+            Settings = new()
+            {
+                Topics = [topic],
+                DurableLeases = true,
+                RetrySchedule = RetrySchedule,
+            },
+        };
+        ConsumerGroupDescription group;
+        try
+        {
+            await groups.CreateAsync(wanted, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+        catch (GoQueueException exists) when (exists.Code == ErrorCode.GroupAlreadyExists)
+        {
+            group = await groups.DescribeAsync(name, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (group.Type != ConsumerGroupType.Shared)
+        {
+            throw new GoQueueException(ErrorCode.GroupTypeMismatch, $"group '{name}' exists, but is not shared: choose another group name");
+        }
+
+        if (group.Settings is null && group.Positions.All(position => position.Partition.Topic == topic))
+        {
+            // A worker that started first has created the group without settings.
+            await groups.DeclareAsync(wanted, cancellationToken).ConfigureAwait(false);
+        }
+        else if (group.Settings?.Topics.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, topic, ignoreCase: false)) != true)
+        {
+            throw new GoQueueException(
+                ErrorCode.InvalidConfiguration,
+                $"group '{name}' exists, but is not declared with topic '{topic}': add the topic to the group, or choose another group name"
+            );
+        }
+    }
+}
