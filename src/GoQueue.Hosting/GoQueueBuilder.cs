@@ -135,7 +135,11 @@ public sealed class GoQueueBuilder
 
     /// <summary>Creates or updates a schedule with a cron expression or a fixed interval.</summary>
     public GoQueueBuilder AddSchedule(string topic, string name, ScheduleRule rule, object message) =>
-        Configure(options => options.Schedules.Add(new ScheduleDeclaration(topic, name, rule, message)));
+        Configure(options => options.Schedules.Add(new ScheduleDeclaration(topic, name, rule, message, IsUnique: false)));
+
+    /// <summary>Creates or updates a schedule that skips a run while the previous run is pending. The topic needs a job history.</summary>
+    public GoQueueBuilder AddUniqueSchedule(string topic, string name, ScheduleRule rule, object message) =>
+        Configure(options => options.Schedules.Add(new ScheduleDeclaration(topic, name, rule, message, IsUnique: true)));
 
     /// <summary>Serializes with source-generated metadata instead of reflection, using <see cref="GoQueueOptions.Json"/>.</summary>
     public GoQueueBuilder AddJsonContext(JsonSerializerContext context) =>

@@ -57,7 +57,7 @@ public sealed record HandlerDescription(string Topic, string Group, Type Message
 
 internal sealed record TopicDeclaration(string Name, int Partitions, TopicConfiguration? Configuration);
 
-internal sealed record ScheduleDeclaration(string Topic, string Name, ScheduleRule Rule, object Message);
+internal sealed record ScheduleDeclaration(string Topic, string Name, ScheduleRule Rule, object Message, bool IsUnique);
 
 internal sealed record HandlerRegistration(string Topic, string Group, Type MessageType)
 {

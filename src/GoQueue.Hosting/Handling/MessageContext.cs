@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using GoQueue.Client;
 using GoQueue.Core.Records;
 
@@ -28,6 +29,8 @@ public sealed class MessageContext(GroupMessage delivery, IServiceProvider servi
     /// <summary>Restarts the delivery's timeout with the given duration.</summary>
     internal Action<TimeSpan> SetTimeout { get; init; } = static _ => { };
 
+    internal JsonSerializerOptions? Json { get; init; }
+
     internal string? DeadLetterReason { get; private set; }
 
     /// <summary>Returns the last value of a header as UTF-8 text, or null.</summary>
@@ -44,6 +47,9 @@ public sealed class MessageContext(GroupMessage delivery, IServiceProvider servi
 
     /// <inheritdoc cref="GroupMessage.ReportProgress"/>
     public void ReportProgress(string progress) => delivery.ReportProgress(progress);
+
+    /// <inheritdoc cref="GroupMessage.SetResult"/>
+    public void SetResult<T>(T value) => delivery.SetResult(value, Json);
 
     /// <summary>Dead-letters the message without further attempts, unless it is already settled.</summary>
     public void DeadLetter(string reason)

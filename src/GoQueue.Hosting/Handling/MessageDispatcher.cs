@@ -136,7 +136,12 @@ internal sealed class MessageDispatcher(
         AsyncServiceScope scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
         {
-            MessageContext context = new(message, scope.ServiceProvider) { Group = group, SetTimeout = setTimeout };
+            MessageContext context = new(message, scope.ServiceProvider)
+            {
+                Group = group,
+                SetTimeout = setTimeout,
+                Json = (serializer as JsonMessageSerializer)?.Options,
+            };
             if (FindHandler(context) is { } handler && Deserialize(context, handler) is { } body)
             {
                 await InvokeAsync(0, handler, body, context, cancellationToken).ConfigureAwait(false);

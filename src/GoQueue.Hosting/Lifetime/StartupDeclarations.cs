@@ -40,9 +40,9 @@ internal sealed class StartupDeclarations : IAsyncDisposable
             steps.Add(($"declare group '{name}'", () => groups.DeclareAsync(name, group, stopping.Token)));
         }
 
-        foreach ((string topic, string name, ScheduleRule rule, object message) in settings.Options.Schedules)
+        foreach ((string topic, string name, ScheduleRule rule, object message, bool isUnique) in settings.Options.Schedules)
         {
-            ProducerMessage encoded = encoder.Encode(message);
+            ProducerMessage encoded = encoder.Encode(message) with { IsUnique = isUnique };
             steps.Add(($"declare schedule '{name}'", () => client.Schedules.UpsertAsync(topic, name, rule, encoded, stopping.Token)));
         }
     }

@@ -19,4 +19,8 @@ public interface IMessagePublisher
 
 /// <summary>The location of a published message. For a delayed message, use it to cancel or move the message.</summary>
 /// <param name="IsDuplicate">Whether the broker had already stored a message with the same message id.</param>
-public readonly record struct PublishResult(int Partition, long Offset, bool IsDuplicate);
+public readonly record struct PublishResult(int Partition, long Offset, bool IsDuplicate)
+{
+    /// <summary>The id from the options, or the generated id of a delayed message. Null if the message has no id.</summary>
+    public string? MessageId { get; init; }
+}

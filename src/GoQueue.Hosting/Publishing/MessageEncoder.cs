@@ -42,6 +42,7 @@ public sealed class MessageEncoder(IMessageSerializer serializer)
         {
             Headers = headers.Select(static header => RecordHeader.OfText(header.Key, header.Value)).ToArray(),
             MessageId = options.MessageId,
+            IsUnique = options.IsUnique,
             Priority = options.Priority,
             FairnessKey = options.FairnessKey,
             MaxAttempts = options.MaxAttempts,

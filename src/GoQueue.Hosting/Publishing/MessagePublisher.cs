@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using GoQueue.Client;
+using GoQueue.Core.Records;
 
 namespace GoQueue.Hosting;
 
@@ -22,6 +23,11 @@ internal sealed class MessagePublisher(
         CancellationToken cancellationToken = default
     )
     {
+        if (options is { IsUnique: true, MessageId: null })
+        {
+            throw new ArgumentException("IsUnique requires a MessageId", nameof(options));
+        }
+
         ProducerMessage encoded = encoder.Encode(message, options);
         await declarations.EnsureCompletedAsync(DeliveryTimeout, cancellationToken).ConfigureAwait(false);
         if (options is { Delay: not null } or { DeliverAt: not null })
@@ -30,7 +36,7 @@ internal sealed class MessagePublisher(
         }
 
         DeliveryReport report = await producer.SendAsync(topic, encoded, cancellationToken).ConfigureAwait(false);
-        return new PublishResult(report.Partition, report.Offset, report.IsDuplicate);
+        return new PublishResult(report.Partition, report.Offset, report.IsDuplicate) { MessageId = encoded.MessageId };
     }
 
     /// <summary>A delayed publish bypasses the idempotent producer, so it needs its own retries and a message id.</summary>
@@ -42,6 +48,13 @@ internal sealed class MessagePublisher(
     )
     {
         message = message with { MessageId = message.MessageId ?? Guid.NewGuid().ToString("N") };
+        if (message.IsUnique)
+        {
+            // The retries share one token, so that the job runs once even if it ends between two of them.
+            RecordHeader token = UniqueJob.ToHeader(Guid.NewGuid().ToString("N"), message.MessageId);
+            message = message with { IsUnique = false, Headers = (RecordHeader[])[.. message.Headers.Span, token] };
+        }
+
         long started = Stopwatch.GetTimestamp();
         while (true)
         {
@@ -50,7 +63,7 @@ internal sealed class MessagePublisher(
                 DelayedReport report = options.DeliverAt is { } deliverAt
                     ? await client.Delayed.PublishAsync(topic, message, deliverAt, cancellationToken).ConfigureAwait(false)
                     : await client.Delayed.PublishAsync(topic, message, options.Delay!.Value, cancellationToken).ConfigureAwait(false);
-                return new PublishResult(report.Partition, report.Offset, report.IsDuplicate);
+                return new PublishResult(report.Partition, report.Offset, report.IsDuplicate) { MessageId = message.MessageId };
             }
             catch (GoQueueException failure) when (failure.IsRetriable && Stopwatch.GetElapsedTime(started) < DeliveryTimeout)
             {

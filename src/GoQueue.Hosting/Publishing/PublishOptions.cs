@@ -12,6 +12,9 @@ public sealed record PublishOptions
     /// <inheritdoc cref="ProducerMessage.MessageId"/>
     public string? MessageId { get; init; }
 
+    /// <inheritdoc cref="ProducerMessage.IsUnique"/>
+    public bool IsUnique { get; init; }
+
     /// <summary>Delivers the message after this time. Excludes <see cref="DeliverAt"/>.</summary>
     public TimeSpan? Delay { get; init; }
 
