@@ -31,6 +31,15 @@ internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions 
 
     public OutboxMessage CreateRow(string topic, object message, PublishOptions? options)
     {
+        if (options?.IsUnique == true)
+        {
+            // After a crash, the relay recognizes a published row by its message id, which the runs of a unique job share.
+            throw new ArgumentException(
+                "The outbox does not support IsUnique; publish unique jobs with IMessagePublisher",
+                nameof(options)
+            );
+        }
+
         ProducerMessage encoded = encoder.Encode(message, options);
         Dictionary<string, string> headers = encoded
             .Headers.ToArray()

@@ -223,6 +223,31 @@ public sealed class DatabaseTests : HostTest
     }
 
     [Fact]
+    public async Task The_inbox_processes_each_run_of_a_unique_id_and_the_outbox_rejects_one()
+    {
+        await Broker.Client.Jobs.CreateQueueAsync("syncs", new() { Partitions = 1 });
+        IHost host = await StartWithDatabaseAsync(goqueue =>
+            goqueue.AddHandler<OrderPlaced>("syncs", "syncs", RecordAsync).AddOutbox<Db>().AddInbox<Db>()
+        );
+        PublishOptions unique = new() { MessageId = "sync", IsUnique = true };
+
+        foreach (PublishOptions options in (PublishOptions[])[unique, unique with { Delay = TimeSpan.FromMilliseconds(1) }, unique])
+        {
+            PublishResult published = await host
+                .Services.GetRequiredService<IMessagePublisher>()
+                .PublishAsync("syncs", new OrderPlaced(1), options);
+            Assert.Null(
+                await new JobHandle(Broker.Client.Jobs, "syncs", "syncs", published.MessageId!).ResultAsync(TimeSpan.FromMinutes(1))
+            );
+        }
+
+        Assert.Equal(3, Handled.Count);
+        Db db = await OpenAsync(host);
+        Assert.Throws<ArgumentException>(() => db.AddOutboxMessage("syncs", new OrderPlaced(1), unique));
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task The_inbox_commits_one_attempt_of_a_message_and_skips_its_duplicates()
     {
         int calls = 0;
