@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Output;
+using GoQueue.Cli.Values;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
 
@@ -27,9 +28,10 @@ internal static class JobCommands
     {
         Command group = tree.AddGroup(
             null,
-            new Command("job", "List, retry, dead-letter and cancel the single jobs of a shared group."),
+            new Command("job", "Create a job queue, and list, retry, dead-letter and cancel the single jobs of a shared group."),
             new CommandText("A job is a message as one group sees it. An action affects only that group, and is safe to repeat.")
         );
+        AddCreateQueue(tree, group);
         AddCounts(tree, group);
         AddList(tree, group);
         AddGet(tree, group);
@@ -72,6 +74,59 @@ internal static class JobCommands
 
     private static Option<string?> TopicOption() =>
         OptionOf.Text("--topic", "Only the jobs of this topic. Default: all topics of the group.", "TOPIC");
+
+    private static void AddCreateQueue(CommandTree tree, Command parent)
+    {
+        Argument<string> name = new("name") { Description = "Topic name." };
+        Option<string?> group = OptionOf.Text("--group", "Group name. Default: the topic name.", "GROUP");
+        Option<long?> partitions = OptionOf.Whole(
+            "--partitions",
+            ["-p"],
+            "Number of partitions. Default: the broker's default.",
+            "COUNT",
+            1,
+            int.MaxValue
+        );
+        Option<TimeSpan?> history = OptionOf.Duration("--history", "How long ended jobs and their results are kept. Default: 7d.");
+        tree.Add(
+            parent,
+            new Command("create-queue", "Create a topic and a shared group with defaults for background jobs.")
+            {
+                name,
+                group,
+                partitions,
+                history,
+            },
+            new CommandText(
+                "The topic keeps unprocessed jobs and has a job history. The group has durable leases, and makes 10 attempts over about "
+                    + "three days. The command is idempotent, and keeps the settings of an existing queue.",
+                ("goqueue job create-queue exports", "create the topic and the group exports")
+            ),
+            session =>
+                session.WithClientAsync(async client =>
+                {
+                    JobQueueOptions options = new()
+                    {
+                        Group = session.Get(group) ?? session.Get(name),
+                        Partitions = (int)(session.Get(partitions) ?? 0),
+                        History = session.Get(history),
+                    };
+                    TopicDescription topic = await client.Jobs.CreateQueueAsync(session.Get(name), options, session.Cancel);
+                    TimeSpan kept = topic.Configuration.JobHistory.GetValueOrDefault();
+                    JsonObject document = new()
+                    {
+                        ["topic"] = topic.Name,
+                        ["group"] = options.Group,
+                        ["partitions"] = topic.Partitions.Count,
+                        ["jobHistoryMs"] = (long)kept.TotalMilliseconds,
+                    };
+                    ResultTable table = new("TOPIC", "GROUP", "PARTITIONS", "HISTORY");
+                    table.Add(topic.Name, options.Group, $"{topic.Partitions.Count}", DurationText.Format(kept));
+                    session.Results.Write(new CommandResult(document, table));
+                    return ExitCode.Ok;
+                })
+        );
+    }
 
     private static void AddCounts(CommandTree tree, Command parent)
     {
@@ -136,11 +191,10 @@ internal static class JobCommands
                     bool hasMore = request.PageToken.Length > 0;
                     JsonObject document = new() { ["jobs"] = new JsonArray([.. jobs.Select(JobOutput.ToJson)]), ["hasMore"] = hasMore };
                     session.Results.Write(new CommandResult(document, JobOutput.Of(jobs, request.State)));
-                    if (hasMore)
-                    {
-                        session.Notices.Info($"showing the first {jobs.Count} jobs; raise --max to see more");
-                    }
-
+                    string shown = $"{jobs.Count} {request.State.ToString().ToLowerInvariant()} {(jobs.Count == 1 ? "job" : "jobs")}";
+                    session.Notices.Info(
+                        hasMore ? $"showing the first {shown}; raise --max to see more" : $"{shown}; --state selects another state"
+                    );
                     return ExitCode.Ok;
                 })
         );
@@ -151,14 +205,16 @@ internal static class JobCommands
         JobOptions options = new();
         Argument<string> topic = tree.ExistingTopic();
         Argument<string?> position = new("position") { Description = options.Positions.Description, Arity = ArgumentArity.ZeroOrOne };
-        Option<string?> id = OptionOf.Text("--id", "Message id of the job, within the topic's deduplication window.", "ID");
+        Option<string?> id = OptionOf.Text("--id", "Message id of the job, within the topic's job history or deduplication window.", "ID");
+        Option<TimeSpan?> wait = OptionOf.Duration("--wait", "Wait at most this long for the job to end.");
         tree.Add(
             parent,
-            new Command("get", "Show one job with its state, error and message.") { options.Group, topic, position, id },
+            new Command("get", "Show one job with its state, result, error and message.") { options.Group, topic, position, id, wait },
             new CommandText(
-                string.Empty,
+                "With --wait, the exit code is 0 if the job has finished, 1 if it has ended in another state, and 4 if it is pending.",
                 ("goqueue job get senders mails 0/17", "show the job at offset 17 of partition 0"),
-                ("goqueue job get senders mails --id welcome-17", "find a job by its message id")
+                ("goqueue job get senders mails --id welcome-17", "find a job by its message id"),
+                ("goqueue job get senders mails --id welcome-17 --wait 1m", "wait for the result")
             ),
             session =>
                 session.WithClientAsync(async client =>
@@ -179,11 +235,28 @@ internal static class JobCommands
                             "see the positions with goqueue job list"
                         ),
                     };
+                    if (job.IsPending && session.Get(wait) is { } timeout)
+                    {
+                        JobsGetRequest request = new() { Group = group, Topic = session.Get(topic) };
+                        Copy(session.Get(id), value => request.MessageId = value);
+                        request.Position = request.HasMessageId ? null : new JobPosition { Partition = job.Partition, Offset = job.Offset };
+                        job = await client.Jobs.WaitAsync(request, timeout, session.Cancel);
+                    }
+
                     session.Results.Write(new CommandResult(JobOutput.ToJson(job), JobOutput.Of(job)));
-                    return ExitCode.Ok;
+                    return session.IsGiven(wait) && job.State != JobState.Finished ? throw NotFinished(job) : ExitCode.Ok;
                 })
         );
     }
+
+    private static CommandFailure NotFinished(Job job) =>
+        job.IsPending
+            ? new CommandFailure(
+                ExitCode.PartlyDone,
+                $"the job is still {JobOutput.StateOf(job)}",
+                "raise --wait, or check the group's consumers"
+            )
+            : CommandFailure.Refused($"the job has ended in the state {JobOutput.StateOf(job)}", "see the job's error in the output");
 
     private static void AddAction(CommandTree tree, Command parent, Command command, CommandText text, string outcome, JobAction action)
     {

@@ -17,19 +17,21 @@ internal sealed class JobOptions
         new("position") { Description = "Position of a job, as PARTITION/OFFSET.", Arity = ArgumentArity.ZeroOrMore };
 
     public Option<string[]> Ids { get; } =
-        OptionOf.Texts("--id", [], "Message id of a job, within the topic's deduplication window.", "ID");
+        OptionOf.Texts("--id", [], "Message id of a job, within the topic's job history or deduplication window.", "ID");
 
     public Option<JobState?> State { get; } =
         OptionOf.Choice(
             "--state",
             [],
-            "Select the jobs in this state.",
+            "Select the jobs in this state. Finished and cancelled jobs can only be listed, and need a job history.",
             ("waiting", JobState.Waiting),
             ("running", JobState.Running),
             ("retrying", JobState.Retrying),
             ("delayed", JobState.Delayed),
             ("throttled", JobState.Throttled),
-            ("dead", JobState.Dead)
+            ("dead", JobState.Dead),
+            ("finished", JobState.Finished),
+            ("cancelled", JobState.Cancelled)
         );
 
     public Option<string?> Key { get; } = OptionOf.Text("--key", "Select only the jobs with this key.", "KEY");

@@ -55,11 +55,18 @@ internal static class JobOutput
                 .Column("PROGRESS", static job => job.Cancelling ? "(cancelling)" : Cell(job.Progress)),
             JobState.Retrying or JobState.Delayed => list.RightColumn("ATTEMPTS", AttemptsOf)
                 .Column("NEXT-RUN", static job => InstantText.Format(job.NextRunMs))
-                .Column("ERROR", static job => Cell(job.Error)),
+                .Column("ERROR", static job => Cell(FirstLine(job.Error))),
             JobState.Throttled => list.Column("LIMIT", static job => Cell(job.ThrottledBy)),
             JobState.Dead => list.NumberColumn("ATTEMPTS", static job => job.Attempts)
                 .Column("DEAD-LETTER", DeadLetterOf)
-                .Column("ERROR", static job => Cell(job.Error)),
+                .Column("ERROR", static job => Cell(FirstLine(job.Error))),
+            JobState.Finished => list.Column("ID", static job => Cell(job.Message?.MessageId))
+                .NumberColumn("ATTEMPTS", static job => job.Attempts)
+                .Column("ENDED", static job => Cell(EndOf(job)))
+                .Column("RESULT", static job => Cell(ResultOf(job))),
+            JobState.Cancelled => list.Column("ID", static job => Cell(job.Message?.MessageId))
+                .Column("ENDED", static job => Cell(EndOf(job)))
+                .Column("ERROR", static job => Cell(FirstLine(job.Error))),
             _ => list,
         };
         return list.Column("VALUE", static job => Cell(ValueOf(job))).ToTable();
@@ -76,6 +83,8 @@ internal static class JobOutput
             ("consumer", job.Consumer),
             ("duration", job.HasRunningMs ? DurationOf(job) : null),
             ("progress", job.Progress),
+            ("ended", EndOf(job)),
+            ("result", ResultOf(job)),
             ("error", job.Error),
             ("published", job.Message is null ? null : InstantText.Format(job.Message.TimestampMs)),
             ("message id", job.Message?.MessageId),
@@ -86,7 +95,12 @@ internal static class JobOutput
         ResultTable table = new("JOB", $"{job.Topic} {PositionOf(job)}");
         foreach ((string name, string? value) in facts.Where(static fact => !string.IsNullOrEmpty(fact.Value)))
         {
-            table.Add(name, value!);
+            // The further lines of a stack trace have no name, so they cannot be mistaken for other fields.
+            string[] lines = name == "error" ? LinesOf(value!) : [value!];
+            for (int i = 0; i < lines.Length; i++)
+            {
+                table.Add(i == 0 ? name : string.Empty, lines[i]);
+            }
         }
 
         return table;
@@ -103,10 +117,19 @@ internal static class JobOutput
 
     private static string Estimate(JobCounts counts, long count) => (counts.IsEstimate && count > 0 ? "~" : string.Empty) + Text(count);
 
-    private static string StateOf(Job job) =>
+    public static string StateOf(Job job) =>
         job.Cancelling ? "running (cancelling)"
         : job.State == JobState.Unspecified ? "unknown"
         : job.State.ToString().ToLowerInvariant();
+
+    private static string[] LinesOf(string text) =>
+        [.. text.TrimEnd().Split('\n').Select(static line => line.TrimEnd('\r').Replace("\t", "    ", StringComparison.Ordinal))];
+
+    private static string FirstLine(string text) => LinesOf(text)[0];
+
+    private static string? EndOf(Job job) => job.HasEndedMs ? InstantText.Format(job.EndedMs) : null;
+
+    private static string ResultOf(Job job) => job.ResultHidden ? "(hidden: needs the consume permission on the group)" : job.Result;
 
     private static string PositionOf(Job job) => $"{Text(job.Partition)}/{Text(job.Offset)}";
 

@@ -11,10 +11,19 @@ internal static class CopiedHeaders
     /// </summary>
     public static RecordHeader[] Of(IEnumerable<RecordHeader> stored)
     {
-        RecordHeader[] headers = [.. stored];
+        RecordHeader[] headers = [.. WithoutUniqueness([.. stored])];
         int ttl = Array.FindLastIndex(headers, static header => header.Key == RecordTtl.HeaderName);
         return ttl < 0 || headers[ttl].ValueIsNull || TtlHeader.IsMillis(headers[ttl].Value.Span)
             ? headers
             : [.. headers, RecordHeader.OfText(RecordTtl.HeaderName, "-1")];
     }
+
+    /// <summary>
+    /// A unique publish would drop the later runs of an id, and fail in a topic without a job history. An additional header makes the copy
+    /// an ordinary message. The original header stays, because the inbox distinguishes the runs by its token.
+    /// </summary>
+    public static IReadOnlyList<RecordHeader> WithoutUniqueness(IReadOnlyList<RecordHeader> stored) =>
+        stored.LastOrDefault(static header => header.Key == UniqueJob.HeaderName).Value.Span.Contains((byte)':')
+            ? [.. stored, RecordHeader.OfText(UniqueJob.HeaderName, "copy")]
+            : stored;
 }

@@ -73,6 +73,11 @@ internal sealed class DelayedSending(
                 $"{reports.Count} {(reports.Count == 1 ? "message" : "messages")} will be delivered {time}"
             )
         );
+        if (template.MessageId is { } id)
+        {
+            session.Notices.Info($"message id: {id}");
+        }
+
         int repeated = reports.Count(static report => report.IsDuplicate);
         if (repeated > 0)
         {
@@ -87,7 +92,13 @@ internal sealed class DelayedSending(
             JsonArray places =
             [
                 .. reports.Select(static report =>
-                    (JsonNode)new JsonObject { ["partition"] = report.Partition, ["offset"] = report.Offset }
+                    (JsonNode)
+                        new JsonObject
+                        {
+                            ["partition"] = report.Partition,
+                            ["offset"] = report.Offset,
+                            ["messageId"] = report.MessageId,
+                        }
                 ),
             ];
             session.Results.Write(

@@ -21,6 +21,9 @@ internal sealed class DeliveryTally
     /// <summary>The number of acknowledged messages that the broker deduplicated by message ID.</summary>
     public long Duplicates => Interlocked.Read(ref duplicates);
 
+    /// <summary>The message ID, if the command has sent exactly one message.</summary>
+    public string? MessageId { get; set; }
+
     /// <summary>The first failure; it explains the rest best.</summary>
     public GoQueueException? FirstError { get; private set; }
 

@@ -32,7 +32,10 @@ internal sealed class JsonLines(InputFiles files, TimeProvider time) : MessageSo
                 );
             }
 
-            yield return message;
+            yield return message with
+            {
+                Headers = CopiedHeaders.WithoutUniqueness(message.Headers ?? []),
+            };
         }
     }
 

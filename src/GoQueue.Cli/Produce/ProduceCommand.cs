@@ -41,7 +41,9 @@ internal sealed class ProduceCommand
                     + "unchanged. Files that are read line by line are validated completely before anything is sent.\n\n"
                     + "--input json accepts the output of `goqueue consume -o json` and the REST API: key or keyBase64, value or valueBase64, "
                     + "headers, timestamp, messageId and priority. A value that is not a string is stored as JSON. The fields topic, partition "
-                    + "and offset are ignored.\n\n"
+                    + "and offset are ignored. Copies of unique jobs are ordinary messages, to which the deduplication window applies.\n\n"
+                    + "In a topic with a job history, a single --message without an ID gets "
+                    + "a generated ID, which the command prints.\n\n"
                     + "--input csv accepts a table with a header row, separated by commas, semicolons or tabs. Each further row becomes a JSON "
                     + "object whose values are strings.\n\n"
                     + "The command reports the number of acknowledged messages (on standard output with -o json). It stops at the first "
@@ -70,7 +72,16 @@ internal sealed class ProduceCommand
         ProducerMessage template = options.Template(session);
 
         // Fail fast: the producer itself would wait a minute for a missing server or topic.
-        await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
+        TopicDescription described = await client.Admin.DescribeTopicAsync(session.Get(topic), session.Cancel);
+        bool isNamed =
+            session.IsGiven(options.MessageId)
+            || session.IsGiven(options.ScheduleKey)
+            || template.Headers.ToArray().Any(static header => header.Key == RecordId.HeaderName);
+        if (source.Total == 1 && !isNamed && described.Configuration.JobHistory > TimeSpan.Zero)
+        {
+            template = template with { MessageId = Guid.NewGuid().ToString("N") };
+        }
+
         if (source.IsRepeatable)
         {
             // Validate all input first. Otherwise a rerun after an error in a late line would duplicate the earlier lines.
@@ -157,6 +168,7 @@ internal sealed class ProduceCommand
                 await producer.EnqueueAsync(name, sent, 0, session.Cancel);
             }
 
+            tally.MessageId = number == 0 ? sent.MessageId : null;
             number++;
         }
     }
@@ -190,6 +202,11 @@ internal sealed class ProduceCommand
                     $"{tally.Acknowledged} {(tally.Acknowledged == 1 ? "message" : "messages")} {acks} in {elapsed.TotalSeconds:0.00} s{(tally.Acknowledged == 0 && failure is null ? ": there was nothing to send" : where)}"
                 )
             );
+        }
+
+        if (tally is { Acknowledged: 1, MessageId: { } id } && !session.IsGiven(options.MessageId))
+        {
+            session.Notices.Info($"message id: {id}");
         }
 
         if (tally.Duplicates > 0)
@@ -260,6 +277,7 @@ internal sealed class ProduceCommand
         return new JsonObject
         {
             ["topic"] = session.Get(topic),
+            ["messageId"] = tally.MessageId,
             ["acknowledged"] = tally.Acknowledged,
             ["duplicates"] = tally.Duplicates,
             ["failed"] = tally.Failed,

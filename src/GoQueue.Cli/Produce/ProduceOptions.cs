@@ -92,6 +92,9 @@ internal sealed class ProduceOptions
             "ID"
         );
 
+    public Option<bool> Unique { get; } =
+        OptionOf.Flag("--unique", "Treat a message ID as a duplicate exactly while its job is pending. Requires a job history.");
+
     public Option<string?> IdColumn { get; } =
         OptionOf.Text("--id-column", "With --input csv or tsv: the column that contains the message ID.", "NAME");
 
@@ -186,6 +189,7 @@ internal sealed class ProduceOptions
             IdColumn,
             Key,
             MessageId,
+            Unique,
             KeySeparator,
             Tombstone,
             Headers,
@@ -279,6 +283,11 @@ internal sealed class ProduceOptions
             throw CommandFailure.Usage("--id-column requires --input csv or tsv", "add --input, or number the messages with --message-id");
         }
 
+        if (session.Get(Unique) && !session.IsGiven(MessageId) && !session.IsGiven(IdColumn) && session.Get(Form) != InputForm.Json)
+        {
+            throw CommandFailure.Usage("--unique requires a message ID", "add --message-id or --id-column");
+        }
+
         session.Exclusive(MessageId, IdColumn);
         if (session.Get(MessageId) is { } id && RecordId.Check(id, out _) is { } bad)
         {
@@ -323,6 +332,7 @@ internal sealed class ProduceOptions
             Partition = (int?)session.Get(Partition),
             Headers = ReadHeaders(session),
             FairnessKey = session.Get(Fairness),
+            IsUnique = session.Get(Unique),
             MaxAttempts = (int?)session.Get(MaxAttempts),
         };
 

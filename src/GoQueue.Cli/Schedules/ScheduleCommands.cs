@@ -110,6 +110,7 @@ internal static class ScheduleCommands
             Required = true,
         };
         Option<string?> key = OptionOf.Text("--key", "Message key.", "KEY");
+        Option<bool> unique = OptionOf.Flag("--unique", "Skip a run while the previous run is pending. Requires a job history.");
         Option<string[]> headers = OptionOf.Texts("--header", ["-H"], "Message header.", "NAME=VALUE");
         Option<PriorityLane?> priority = OptionOf.Choice("--priority", [], "Message priority. Default: normal.", PriorityText.All);
         Option<long?> partition = OptionOf.Whole(
@@ -132,6 +133,7 @@ internal static class ScheduleCommands
             headers,
             priority,
             partition,
+            unique,
         };
         rule.AddTo(command);
         tree.Add(group, command, replaces ? UpsertText : CreateText, session => session.WithClientAsync(async client =>
@@ -141,6 +143,7 @@ internal static class ScheduleCommands
                     Headers = ProduceOptions.ReadHeaders(session.Get(headers)!),
                     Priority = session.Get(priority) ?? PriorityLane.Normal,
                     Partition = (int?)session.Get(partition),
+                    IsUnique = session.Get(unique),
                 };
                 ScheduleDescription made = await (
                     replaces
@@ -291,9 +294,16 @@ internal static class ScheduleCommands
 
     private static void Write(Session session, IEnumerable<ScheduleDescription> schedules, JsonNode document)
     {
-        ResultTable table = new ResultTable("TOPIC", "NAME", "SCHEDULE", "NEXT-RUN", "PARTITION", "PRODUCER", "LAST-RUN").AlignRight(
-            "PARTITION"
-        );
+        ResultTable table = new ResultTable(
+            "TOPIC",
+            "NAME",
+            "SCHEDULE",
+            "NEXT-RUN",
+            "PARTITION",
+            "PRODUCER",
+            "LAST-RUN",
+            "LAST-OUTCOME"
+        ).AlignRight("PARTITION");
         foreach (ScheduleDescription schedule in schedules)
         {
             table.Add(
@@ -303,7 +313,8 @@ internal static class ScheduleCommands
                 schedule.IsPaused ? "paused" : Text(schedule.NextRun),
                 schedule.Partition.ToString(CultureInfo.InvariantCulture),
                 schedule.Producer ?? "-",
-                schedule.LastRun is { } last ? Text(last) : "-"
+                schedule.LastRun is { } last ? Text(last) : "-",
+                schedule.LastOutcome ?? "-"
             );
         }
 
@@ -337,6 +348,7 @@ internal static class ScheduleCommands
         document["nextRun"] = schedule.IsPaused ? null : Text(schedule.NextRun);
         document["paused"] = schedule.IsPaused;
         document["lastRun"] = schedule.LastRun is { } last ? Text(last) : null;
+        document["lastOutcome"] = schedule.LastOutcome;
         return document;
     }
 

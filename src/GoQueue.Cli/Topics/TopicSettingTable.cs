@@ -314,6 +314,13 @@ internal static class TopicSettingTable
             static (topic, value) => topic with { DeleteSettledAfter = value },
             unlimited: true
         ),
+        TopicSetting.Duration(
+            "jobHistoryMs",
+            "job-history",
+            "Keep the id, outcome and result of a job for this long after the job has ended. Default: 0, no history.",
+            static topic => topic.JobHistory,
+            static (topic, value) => topic with { JobHistory = value }
+        ),
         TopicSetting.Switch(
             "tiered",
             "tiered",

@@ -1,4 +1,7 @@
 using System.Text.Json;
+using GoQueue.Cli.Tests.Running;
+using GoQueue.Client;
+using GoQueue.Testing;
 
 namespace GoQueue.Cli.Tests.Commands;
 
@@ -46,6 +49,74 @@ public sealed class JobCommandTests(RunningBroker broker)
         );
         Assert.False((await JsonAsync("schedule", "resume", topic, "report")).GetProperty("paused").GetBoolean());
     }
+
+    [Fact]
+    public async Task A_job_is_followed_by_its_id_to_its_result()
+    {
+        string queue = await CreateQueueAsync();
+        string id = (await JsonAsync("produce", queue, "-m", "album")).GetProperty("messageId").GetString()!;
+        Assert.Equal(4, (await broker.RunAsync("job", "get", queue, queue, "--id", id, "--wait", "10ms")).Code);
+        Assert.Contains("0 retrying jobs", (await broker.RunAsync("job", "list", queue)).Error, StringComparison.Ordinal);
+
+        Task<CommandOutcome> waiting = broker.RunAsync("job", "get", queue, queue, "--id", id, "--wait", "1m");
+        await using GoQueueClient client = GoQueueClient.Connect(broker.Grpc);
+        await using GoQueueGroupConsumer worker = client.CreateGroupConsumer(new() { Group = queue, Topics = [queue] });
+        await using IAsyncEnumerator<GroupMessage> messages = worker.ReadAsync().GetAsyncEnumerator();
+        await messages.MoveNextAsync();
+        messages.Current.Nack(TimeSpan.Zero, "Boom\r\n\tat Export\u001b[2J");
+        await messages.MoveNextAsync();
+        messages.Current.SetResult("album.zip");
+        await messages.Current.AckAsync();
+
+        CommandOutcome finished = await waiting;
+        Assert.Equal(0, finished.Code);
+        Assert.Matches("result +\"album.zip\"\nerror +Boom\n +at Export\uFFFD", finished.Text);
+        Assert.Contains("album.zip", (await broker.RunAsync("job", "list", queue, "--state", "finished")).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task Copies_keep_every_run_of_a_unique_id()
+    {
+        string queue = await CreateQueueAsync();
+        string[] produce = ["produce", queue, "-m", "run", "--unique", "--message-id", "sync"];
+        Assert.Equal(2, (await broker.RunAsync(produce[..^2])).Code);
+        await broker.RunAsync(produce);
+        Assert.Equal(1, (await JsonAsync(produce)).GetProperty("duplicates").GetInt32());
+        await broker.RunAsync("job", "cancel", queue, queue, "--id", "sync");
+        Assert.Equal(1, (await broker.RunAsync("job", "get", queue, queue, "--id", "sync", "--wait", "1m")).Code);
+        Assert.Contains("sync", (await broker.RunAsync("job", "list", queue, "--state", "cancelled")).Text, StringComparison.Ordinal);
+        await broker.RunAsync(produce);
+        string plain = await broker.CreateTopicAsync("--deduplication-window", "0");
+        using TempFolder folder = new();
+
+        await broker.RunAsync("snapshot", "create", folder.Path, "--topic", queue);
+        await broker.RunAsync("snapshot", "restore", folder.Path, "--prefix", "copy-");
+        await broker.RunWithInputAsync((await broker.RunAsync("consume", queue, "-o", "json")).Output, "produce", plain, "--input", "json");
+
+        Assert.Equal("run\nrun\n", (await broker.RunAsync("consume", "copy-" + queue)).Text);
+        Assert.Equal("run\nrun\n", (await broker.RunAsync("consume", plain)).Text);
+        JsonElement settings = (await JsonAsync("topic", "describe", "copy-" + queue)).GetProperty("settings");
+        Assert.Equal(3_600_000, settings.GetProperty("jobHistoryMs").GetInt64());
+    }
+
+    [Fact]
+    public async Task A_unique_schedule_has_one_pending_run_and_shows_its_outcome()
+    {
+        string queue = await CreateQueueAsync();
+        await broker.RunAsync("schedule", "create", queue, "report", "--every", "1d", "-m", "build it", "--unique");
+
+        Assert.Equal(0, (await broker.RunAsync("schedule", "run", queue, "report")).Code);
+        Assert.Equal(1, (await broker.RunAsync("schedule", "run", queue, "report")).Code);
+        await broker.RunAsync("job", "cancel", queue, queue, "--state", "waiting");
+
+        Assert.Contains("cancelled", (await broker.RunAsync("schedule", "list", queue)).Text, StringComparison.Ordinal);
+    }
+
+    private async Task<string> CreateQueueAsync() =>
+        (await JsonAsync("job", "create-queue", $"jobs-{Guid.NewGuid():N}", "-p", "1", "--history", "1h"))
+            .GetProperty("topic")
+            .GetString()!;
 
     private async Task<JsonElement> JsonAsync(params string[] arguments) =>
         JsonElement.Parse((await broker.RunAsync([.. arguments, "-o", "json"])).Output);

@@ -17,6 +17,8 @@ public sealed class TopicSettingRoundTripTests(RunningBroker broker) : IDisposab
     /// <summary>A value other than the default for every setting.</summary>
     private static readonly Sample[] Samples =
     [
+        new("jobHistoryMs", 3_600_000, "--job-history=1h"),
+        new("jobHistoryMs", 0, "--job-history=0"), // A history excludes compaction.
         new("tiered", true, "--tiered", "remote.storage.enable"),
         new("localRetentionMs", 3_600_000, "--local-retention=1h", "local.retention.ms"),
         new("localRetentionBytes", 2 << 20, "--local-retention-bytes=2MiB", "local.retention.bytes"),
