@@ -111,8 +111,11 @@ public sealed class PartitionState
     /// <summary>An estimate of the memory that <see cref="WriteMerge"/> reduces.</summary>
     public long RangeBytes => (Cursors.HiddenRanges + Lanes.Ranges) * 48L;
 
-    /// <inheritdoc cref="PendingSeals.SealCount"/>
-    public long SealCount => MessageIds.SealCount + Schedule.Entries.SealCount + Jobs.Entries.SealCount;
+    /// <summary>
+    /// Counts the seals toward the next snapshot. Those of the job history count eightfold, because a lookup reads every file, and files
+    /// merge only after snapshots.
+    /// </summary>
+    public long SealCount => MessageIds.SealCount + Schedule.Entries.SealCount + (8 * Jobs.Entries.SealCount);
 
     /// <summary>Whether any sealed entries are not in a file yet. Checked after every batch.</summary>
     public bool HasUnwritten

@@ -17,9 +17,6 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
     /// <summary>The ended jobs of one id that a search examines. A retried publish is recognized among these.</summary>
     private const int MaxEnded = 1000;
 
-    /// <summary>Most ranges are shorter. A search within this distance skips the files of later offsets.</summary>
-    private const int UsualRange = 1024;
-
     public PartitionLoop Loop => loop;
 
     public PartitionState State => state;
@@ -109,24 +106,20 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
         );
 
     /// <summary>Returns the outcome of a settled message without the text of its result, or null if none is recorded.</summary>
-    public EndEntry? FindOutcome(GroupCursor cursor, Offset offset)
-    {
-        return cursor.IsSettled(offset)
-            ? Enumerable
-                .Reverse(cursor.Generations)
-                .Where(one => one.From <= offset && offset < one.Below)
-                .Select(one => First(one.Id, offset.Value + UsualRange) ?? First(one.Id, long.MaxValue))
-                .FirstOrDefault(entry => entry?.Jobs.First <= offset)
-            : null;
-
-        EndEntry? First(long generation, long upTo) => Read(JobKeys.Outcome(generation, offset), upTo, FirstEnd);
-    }
+    public EndEntry? FindOutcome(GroupCursor cursor, Offset offset) =>
+        Enumerable
+            .Reverse(cursor.Generations)
+            .Where(one => one.From <= offset && offset < one.Below && cursor.IsSettled(offset))
+            .Select(one => FindEnd(JobKeys.Outcome(one.Id, offset), offset, entry => entry.Jobs.First <= offset))
+            .FirstOrDefault(static entry => entry is not null);
 
     /// <summary>Returns an outcome with the text of its result, or null if that has expired.</summary>
     public EndEntry? WithResult(GroupCursor cursor, EndEntry outcome) =>
         outcome.Jobs.Result is null
             ? outcome
-            : Read(JobKeys.Listed(cursor.Generations[0].Id, outcome.Jobs.Kind, outcome.Stamp), -outcome.Stamp, FirstEnd);
+            : FindEnd(JobKeys.Listed(cursor.Generations[0].Id, outcome.Jobs.Kind, outcome.Stamp), outcome.Jobs.First, entry =>
+                entry.Stamp == outcome.Stamp
+            );
 
     /// <summary>Returns the first cancellation of a delayed message that applies to a group.</summary>
     public EndEntry? FindCancellation(GroupCursor cursor, Offset id) =>
@@ -158,7 +151,16 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
             ? entry.Jobs.End
             : Offset.Min(entry.Jobs.End, cursor.Generations.FirstOrDefault(one => one.Id == entry.Generation).Below);
 
-    private static EndEntry? FirstEnd(IEnumerable<PendingEntry> entries) => entries.Select(EndEntry.Read).FirstOrDefault();
+    /// <summary>Finds the first entry at or after a key. Only files whose horizon has reached the job's offset can have it.</summary>
+    private EndEntry? FindEnd(PendingKey key, Offset job, Func<EndEntry, bool> isMatch)
+    {
+        PendingKey after = key with { Second = key.Second - 1 };
+        PendingEntry? found = state.Jobs.Entries.After(after).Take(1).Where(Matches).Cast<PendingEntry?>().FirstOrDefault()
+            ?? loop.PendingFilesOf(JobHistoryPart.SectionNumber)!.FindAfter(after, horizon => horizon.Second >= job.Value, Matches);
+        return found is { } entry ? EndEntry.Read(entry) : null;
+
+        bool Matches(PendingEntry one) => one.Key.First == key.First && isMatch(EndEntry.Read(one));
+    }
 
     private bool IsPastDue(IdEntry delayed) => delayed.DueAt.Value < state.Schedule.Delivered.First;
 

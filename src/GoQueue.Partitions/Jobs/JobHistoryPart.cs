@@ -31,7 +31,7 @@ public sealed class JobHistoryPart : IStatePart
     internal JobHistoryPart() { }
 
     /// <summary>A lookup reads one block of each file, so the blocks are small.</summary>
-    public PendingEntries Entries { get; } = new(JobKeys.IsGone) { MaxBlockEntries = 128 };
+    public PendingEntries Entries { get; } = new(JobKeys.IsGone) { MaxBlockEntries = 64 };
 
     public bool IsOn => !From.IsNone;
 

@@ -168,14 +168,16 @@ internal sealed class JobRecorder(PartitionState state)
             (long list, long generation) = OpenGeneration(group, before);
             EndEntry entry = new(jobs, now, History.NextStamp(now), generation, IsDelayed: false);
             byte[] whole = entry.Encode(scratch);
-            if (end.Kind is JobEndKind.Acknowledged or JobEndKind.Cancelled && !now.IsNone)
-            {
-                History.Put(JobKeys.Listed(list, end.Kind, entry.Stamp), whole);
-            }
 
             // An outcome lasts as long as its message, so only the listed entry has the text of a result.
             byte[] outcome = end.Result is null ? whole : (entry with { Jobs = jobs with { Result = string.Empty } }).Encode(scratch);
             History.Put(JobKeys.Outcome(generation, new Offset(next.Value - 1)), outcome);
+
+            // After the outcome, so that the horizon of this entry's file covers the job's offset.
+            if (end.Kind is JobEndKind.Acknowledged or JobEndKind.Cancelled && !now.IsNone)
+            {
+                History.Put(JobKeys.Listed(list, end.Kind, entry.Stamp), whole);
+            }
         }
     }
 

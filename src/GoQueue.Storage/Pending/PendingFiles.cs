@@ -160,38 +160,36 @@ public sealed class PendingFiles : IDisposable
     /// Identifies obsolete entries when that depends on their seal. Otherwise <paramref name="after"/> alone excludes them.
     /// </param>
     /// <exception cref="DamagedPendingException">A file is corrupt.</exception>
-    public T Read<T>(PendingKey after, PendingKey upTo, Func<IEnumerable<PendingEntry>, T> use, PendingLimits? limits = null)
-    {
-        while (true)
+    public T Read<T>(PendingKey after, PendingKey upTo, Func<IEnumerable<PendingEntry>, T> use, PendingLimits? limits = null) =>
+        Retrying(() =>
         {
-            try
-            {
-                PendingFile[] concerned = Array.FindAll(files, file => file.FirstAfter(after) <= upTo);
-                return use(
-                    PendingMerge
-                        .Of([
-                            .. concerned
-                                .Reverse()
-                                .Select(file =>
-                                    limits is { DifferBySeal: true }
-                                        ? file.ReadAfter(after).Where(entry => !limits.IsGone(file.Name.Last, entry.Key))
-                                        : file.ReadAfter(after)
-                                ),
-                        ])
-                        .TakeWhile(entry => entry.Key <= upTo)
-                );
-            }
-            catch (FileNotFoundException)
-            {
-                // The file was merged into another; retry.
-            }
-            catch (DamagedPendingException damage)
-            {
-                OnDamage?.Invoke(damage);
-                throw;
-            }
-        }
-    }
+            PendingFile[] concerned = Array.FindAll(files, file => file.FirstAfter(after) <= upTo);
+            return use(
+                PendingMerge
+                    .Of([
+                        .. concerned
+                            .Reverse()
+                            .Select(file =>
+                                limits is { DifferBySeal: true }
+                                    ? file.ReadAfter(after).Where(entry => !limits.IsGone(file.Name.Last, entry.Key))
+                                    : file.ReadAfter(after)
+                            ),
+                    ])
+                    .TakeWhile(entry => entry.Key <= upTo)
+            );
+        });
+
+    /// <summary>Examines the first entry after a key in each file, oldest first, and returns the first match. Thread-safe.</summary>
+    /// <param name="mayHold">Selects the files by their last keys.</param>
+    public PendingEntry? FindAfter(PendingKey after, Func<PendingKey, bool> mayHold, Func<PendingEntry, bool> isMatch) =>
+        Retrying(() =>
+            files
+                .Where(file => mayHold(file.Last))
+                .SelectMany(file => file.ReadAfter(after).Take(1))
+                .Where(isMatch)
+                .Cast<PendingEntry?>()
+                .FirstOrDefault()
+        );
 
     /// <summary>
     /// Returns the lowest key after the given one, including tombstones, or null. Reads from disk only when the result changes.
@@ -202,32 +200,18 @@ public sealed class PendingFiles : IDisposable
     /// For a component that removes entries in key order. If its limit has moved back, older files may hold obsolete entries after the key.
     /// </param>
     /// <exception cref="DamagedPendingException">A file is corrupt.</exception>
-    public PendingKey? FirstAfter(PendingKey after, PendingLimits? limits = null)
-    {
-        while (true)
+    public PendingKey? FirstAfter(PendingKey after, PendingLimits? limits = null) =>
+        Retrying(() =>
         {
-            try
-            {
-                // Null if there are no files or no keys.
-                return files
-                    .Select(file =>
-                        file.FirstAfter(
-                            limits is { DifferBySeal: true } && limits.Of(file.Name.Last) is var limit && limit > after ? limit : after
-                        )
+            // Null if there are no files or no keys.
+            return files
+                .Select(file =>
+                    file.FirstAfter(
+                        limits is { DifferBySeal: true } && limits.Of(file.Name.Last) is var limit && limit > after ? limit : after
                     )
-                    .Min();
-            }
-            catch (FileNotFoundException)
-            {
-                // The file was merged into another; retry.
-            }
-            catch (DamagedPendingException damage)
-            {
-                OnDamage?.Invoke(damage);
-                throw;
-            }
-        }
-    }
+                )
+                .Min();
+        });
 
     /// <summary>
     /// Returns false if no file can contain a key with this second number. Needs only a few memory accesses. For components with point
@@ -250,28 +234,14 @@ public sealed class PendingFiles : IDisposable
     /// <summary>Returns the value of the first key that exists. Thread-safe.</summary>
     /// <param name="keys">Keys that all have the same second number.</param>
     /// <exception cref="DamagedPendingException">A file is corrupt.</exception>
-    public ReadOnlyMemory<byte>? Find(IReadOnlyList<PendingKey> keys)
-    {
-        while (true)
+    public ReadOnlyMemory<byte>? Find(IReadOnlyList<PendingKey> keys) =>
+        Retrying(() =>
         {
-            try
-            {
-                PendingFile[] now = isSearched
-                    ? Array.FindAll(files, file => filters.MayHold(keys[0].Second, file.Name.First, file.Name.Last))
-                    : files;
-                return keys.SelectMany(key => now.Select(file => file.Find(key))).FirstOrDefault(static value => value is not null);
-            }
-            catch (FileNotFoundException)
-            {
-                // The file was merged into another; retry.
-            }
-            catch (DamagedPendingException damage)
-            {
-                OnDamage?.Invoke(damage);
-                throw;
-            }
-        }
-    }
+            PendingFile[] now = isSearched
+                ? Array.FindAll(files, file => filters.MayHold(keys[0].Second, file.Name.First, file.Name.Last))
+                : files;
+            return keys.SelectMany(key => now.Select(file => file.Find(key))).FirstOrDefault(static value => value is not null);
+        });
 
     /// <summary>
     /// Describes the files up to the given seal, for a replica that starts from a snapshot at that seal. Returns null if any has since been
@@ -356,6 +326,27 @@ public sealed class PendingFiles : IDisposable
         {
             isClosed = true;
             EndMerging();
+        }
+    }
+
+    /// <summary>Runs a read of the current files, and reports corruption.</summary>
+    private T Retrying<T>(Func<T> read)
+    {
+        while (true)
+        {
+            try
+            {
+                return read();
+            }
+            catch (FileNotFoundException)
+            {
+                // The file was merged into another; retry.
+            }
+            catch (DamagedPendingException damage)
+            {
+                OnDamage?.Invoke(damage);
+                throw;
+            }
         }
     }
 
