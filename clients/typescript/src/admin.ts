@@ -5,6 +5,10 @@ import { findGroup, groupDefinition, settingChanges, type GroupDeclaration, type
 export interface TopicSettings {
   /** How long messages are retained, in ms. -1 means no limit. */
   retentionMs?: number;
+  /** Whether retention keeps the messages that a group has not processed yet. */
+  keepUnsettled?: boolean;
+  /** How long the id, outcome and result of an ended job are kept, in ms. 0 means no job history. */
+  jobHistoryMs?: number;
   /** Uploads the topic to the object store and evicts it from local disks. Cannot be turned off again. */
   tiered?: boolean;
   /** How long a tiered topic keeps uploaded segments on local disks, in ms. -1 means no limit. */
@@ -134,6 +138,15 @@ export class Admin {
       ...(lagIsEstimate ? { lagIsEstimate } : {}),
       ...(throttledBy ? { throttledBy } : {}),
     }));
+  }
+
+  /** Stops the deliveries to a group. Leased messages can still be settled. */
+  async pauseGroup(group: string): Promise<void> {
+    await this.#connection.call('Groups', 'Pause', { group }, { isRepeatable: true });
+  }
+
+  async resumeGroup(group: string): Promise<void> {
+    await this.#connection.call('Groups', 'Pause', { group, resume: true }, { isRepeatable: true });
   }
 
   /** Deletes a group with its committed offsets. */

@@ -26,7 +26,7 @@ export class GoQueue {
     this.admin = new Admin(this.#connection);
     this.schedules = new Schedules(this.#connection);
     this.deadLetters = new DeadLetters(this.#connection, this.admin);
-    this.jobs = new Jobs(this.#connection);
+    this.jobs = this.#keep(new Jobs(this.#connection, this.admin, this.deadLetters));
   }
 
   producer(options: ProducerOptions = {}): Producer {

@@ -26,7 +26,9 @@ export interface CallOptions extends CallHooks {
   /** Whether doing it twice is the same as doing it once. Then it is tried again until the time is over, whatever happened to the answer. */
   isRepeatable: boolean;
   /** For all tries together, in ms. */
-  timeout?: number;
+  timeout?: number | undefined;
+  /** How long the broker may hold a long poll, in ms. It extends the default timeout. */
+  wait?: number;
   /** Invoked after each failed attempt. It can change the request for the next one. */
   onFailure?: (error: unknown) => void;
 }
@@ -54,7 +56,7 @@ export class Connection {
 
   /** The answer of a method of the protocol; fails with a {@link GoQueueError}, or with the reason of the signal. */
   async call<T>(service: Service, method: string, request: object, options: CallOptions): Promise<T> {
-    const end = Date.now() + (options.timeout ?? this.#requestTimeout);
+    const end = Date.now() + (options.timeout ?? this.#requestTimeout + (options.wait ?? 0));
     for (let wait = firstPause, failures = 1; ; wait = Math.min(wait * 2, longestPause), failures++) {
       options.signal?.throwIfAborted();
       const node = this.#nodes[this.#current]!;

@@ -6,12 +6,13 @@ import type { Connection } from './connection';
 import { GoQueueError } from './errors';
 import { findGroup } from './groups';
 import { InvalidPayloadError } from './json';
-import { keyOf, LeasedMessage, Leases, type CarriedAcks, type SettleResult, type WireLeased } from './leases';
+import { keyOf, LeasedMessage, Leases, maxReasonLength, type CarriedAcks, type SettleResult, type WireLeased } from './leases';
 import { MissingTopics, topicCheckInterval } from './missing-topics';
 import { checkNumbers, withDefaults } from './options';
 import { PrefetchQueue } from './prefetch';
 import { ReleaseWindow } from './release-window';
 import { drainOnSigterm } from './signals';
+import { truncate } from './text';
 import { within } from './time';
 import { UnknownMessageTypeError, UnknownTypes } from './unknown-types';
 
@@ -20,6 +21,8 @@ const cancellationGrace = 2000;
 /** The minimum time that a stopping consumer waits for the broker to confirm its last settlements, in ms. */
 const minFlushTime = 3000;
 const handlerCheckInterval = 50;
+/** Also ends a cycle of causes. */
+const maxCauses = 4;
 /** How long a stopping consumer keeps its last poll open for the confirmation of the acknowledgements that the poll carries, in ms. */
 const lastAcksTimeout = 2000;
 /** The size limit of a poll response is the broker's default for each 1,000 messages, up to four times. */
@@ -207,7 +210,9 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       try {
         const result = handler(message);
         await (typeof (result as PromiseLike<unknown> | undefined)?.then === 'function' ? this.#awaitHandler(Promise.resolve(result), message) : undefined);
-        if (!message.isSettled) this.#leases.ackWithPoll(message, (error) => this.#report(error, message, onError));
+        if (message.isSettled) continue;
+        if (message.result === undefined) this.#leases.ackWithPoll(message, (error) => this.#report(error, message, onError));
+        else await message.ack(); // The broker can reject the result, and the next message of the key must then not start.
       } catch (error) {
         this.#fail(error, message, onError);
       } finally {
@@ -247,7 +252,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       return this.#leases.releaseAfter(message, this.#releaseWindow.reserve());
     }
 
-    const reason = reasonOf(error);
+    const reason = reasonOf(error, maxReasonLength);
     if (!message.isSettled) (isPermanent(error) ? message.reject(reason) : message.nack({ reason })).catch(() => undefined);
     this.#report(error, message, onError);
   }
@@ -346,7 +351,17 @@ class StopTimeoutError extends Error {}
 
 const isPermanent = (error: unknown) => error instanceof InvalidPayloadError || error instanceof UnknownMessageTypeError;
 
-function reasonOf(error: unknown): string {
+/** Describes an error and its causes. They share the length, so that a long stack trace does not displace a cause. */
+function reasonOf(error: unknown, maxLength = Infinity): string {
+  const parts = [describe(error)];
+  for (let one = error; one instanceof Error && !isPermanent(one) && one.cause !== undefined && parts.length <= maxCauses; one = one.cause) {
+    parts.push(`\nCaused by: ${one.cause instanceof Error ? describe(one.cause) : inspect(one.cause)}`);
+  }
+
+  return parts.map((part) => truncate(part, Math.floor(maxLength / parts.length))).join('');
+}
+
+function describe(error: unknown): string {
   try {
     return (error instanceof Error && !isPermanent(error) ? error.stack : undefined) ?? String(error);
   } catch {

@@ -73,6 +73,11 @@ export class DeadLetters {
     return this.#runJob(topic, { reasonPart: reason, givenUpBy: group, allGroups, targetTopic: to, rate });
   }
 
+  /** @internal */
+  redriveOne({ topic, partition, offset }: Pick<Message, 'topic' | 'partition' | 'offset'>): Promise<RedriveResult> {
+    return this.#runJob(topic, { letters: [{ partition, offset: String(offset) }] });
+  }
+
   /** Permanently discards messages. */
   discard(topic: string, { reason, group }: DeadLetterFilter = {}): Promise<RedriveResult> {
     return this.#runJob(topic, { reasonPart: reason, givenUpBy: group, discard: true });

@@ -1,23 +1,35 @@
-import type { Connection } from './connection';
-import { GoQueueError } from './errors';
-import type { Priority } from './messages';
+import { randomUUID } from 'node:crypto';
+import type { Admin } from './admin';
+import type { CallOptions, Connection } from './connection';
+import type { DeadLetters, RedriveResult } from './dead-letters';
+import { GoQueueError, ignoring } from './errors';
+import { JobHandle } from './job-handle';
+import { createQueue, type QueueOptions } from './job-queue';
+import type { OutgoingMessage, Priority } from './messages';
+import { wholeNumber } from './options';
+import { Producer } from './producer';
+import { readable } from './text';
+import { abortable } from './time';
 
 /**
- * `finished`: acknowledged or skipped. `failed`: failed permanently, and not in the dead-letter queue. `settled`: has ended, but the broker no
- * longer knows how. `unknown`: no job has the position or the id.
+ * `finished`: acknowledged; without a job history, also skipped. `skipped`: expired, filtered, purged or deleted. `failed`: failed permanently,
+ * and not in the dead-letter queue. `settled`: has ended, but the broker no longer knows how. `unknown`: no job has the position or the id.
  */
-export type JobState = 'waiting' | 'running' | 'retrying' | 'delayed' | 'throttled' | 'dead' | 'cancelled' | 'finished' | 'failed' | 'settled' | 'unknown';
+export type JobState =
+  | 'waiting' | 'running' | 'retrying' | 'delayed' | 'throttled' | 'dead' | 'cancelled' | 'finished' | 'skipped' | 'failed' | 'settled' | 'unknown';
 
 export interface JobPosition {
   partition: number;
   offset: bigint;
 }
 
-/** A message as one shared group sees it. */
+export type JobAddress = JobPosition | { messageId: string };
+
+/** A message as one shared group sees it. In `JSON.stringify`, offsets become strings, and bytes become text or Base64. */
 export interface Job extends JobPosition {
   topic: string;
   state: JobState;
-  /** The failed attempts; for a running job, the number of the current attempt. */
+  /** The failed attempts; for a running or finished job, the number of its last attempt. */
   attempts: number;
   maxAttempts: number | undefined;
   /** The cause of the last failure or snooze, or the dead-letter reason. */
@@ -39,6 +51,29 @@ export interface Job extends JobPosition {
   deadLetter: JobPosition & { topic: string } | undefined;
   /** Undefined in the result of an action, and if the message no longer exists. */
   message: JobMessage | undefined;
+  /** When the job ended. The topic needs a job history. */
+  endedAt?: Date | undefined;
+  /** The result, parsed as JSON. A result that is not JSON is a string. */
+  result?: unknown;
+  /** Whether the job has a result, but the caller lacks the consume permission on the group. */
+  resultHidden?: boolean;
+}
+
+export interface EnqueueOptions {
+  /** The group whose job the handle follows. Default: the name of the topic. */
+  group?: string;
+  /** Makes the message's id a duplicate exactly while its job is pending. */
+  unique?: boolean;
+  /** The delay in ms. */
+  delay?: number;
+}
+
+export interface GetJobOptions {
+  /** How long to wait for the end of a pending job, in ms, at most 30,000. The call then returns the pending job. */
+  wait?: number;
+  /** The time limit of the call in ms. Default: `wait` plus the client's `requestTimeout`. */
+  timeout?: number;
+  signal?: AbortSignal;
 }
 
 /** The beginning of a job's message. */
@@ -70,7 +105,7 @@ export interface JobFilter {
   error?: string;
 }
 
-/** At most 1,000 positions, at most 1,000 message ids within the deduplication window, or all jobs in a state. */
+/** At most 1,000 positions, at most 1,000 message ids, or all jobs in a state. */
 export type JobTarget = { positions: JobPosition[] } | { messageIds: string[] } | ({ state: JobState } & JobFilter);
 
 export interface JobActionOptions {
@@ -96,6 +131,9 @@ interface WireJob extends Omit<Job, 'offset' | 'state' | 'deadLetter' | 'message
   state: string;
   nextRunMs?: string;
   runningMs?: string;
+  endedMs?: string;
+  result?: string;
+  resultHidden: boolean;
   deadLetter: { topic: string; partition: number; offset: string } | null;
   message: WireJobMessage | null;
 }
@@ -110,14 +148,44 @@ interface WireResults {
 }
 
 const states = ['waiting', 'running', 'retrying', 'delayed', 'throttled', 'dead'] as const;
+const listedStates: readonly JobState[] = [...states, 'finished', 'cancelled'];
 
-/** Shows and controls the single jobs of a shared group. An action affects one group and is safe to repeat. */
+/** Enqueues, shows and controls the single jobs of a shared group. An action affects one group and is safe to repeat. */
 export class Jobs {
   readonly #connection: Connection;
+  readonly #admin: Admin;
+  readonly #deadLetters: DeadLetters;
+  readonly #producer: Producer;
+  readonly #longPolls = new Set<AbortController>();
 
   /** @internal */
-  constructor(connection: Connection) {
+  constructor(connection: Connection, admin: Admin, deadLetters: DeadLetters) {
     this.#connection = connection;
+    this.#admin = admin;
+    this.#deadLetters = deadLetters;
+    this.#producer = new Producer(connection, {});
+  }
+
+  /**
+   * Creates a topic that keeps unprocessed jobs and a job history, and a shared group with durable leases and 10 attempts over about 3 days.
+   * Existing settings stay. Fails with PRECONDITION_FAILED if the topic has no job history or the group does not read the topic.
+   */
+  createQueue(name: string, options: QueueOptions = {}): Promise<void> {
+    return createQueue(this.#connection, this.#admin, name, options);
+  }
+
+  /** Publishes a job. Generates an id unless the message has one. */
+  async enqueue<T = unknown>(topic: string, message: OutgoingMessage, options: EnqueueOptions = {}): Promise<JobHandle<T>> {
+    const { group = topic, unique = message.unique ?? false, delay } = options;
+    if (unique && !message.messageId) throw new TypeError('a unique message needs a messageId');
+    const job = { ...message, unique, messageId: message.messageId || randomUUID() };
+    const { isDuplicate } = await (delay === undefined ? this.#producer.send(topic, job) : this.#producer.sendLater(topic, job, { delay }));
+    return new JobHandle(this, group, topic, job.messageId, isDuplicate);
+  }
+
+  /** Returns the handle for a stored id, without a request. */
+  handle<T = unknown>(topic: string, id: string, { group = topic }: Pick<EnqueueOptions, 'group'> = {}): JobHandle<T> {
+    return new JobHandle(this, group, topic, id, false);
   }
 
   /** Counts a group's jobs by state, in one topic or in all. */
@@ -126,7 +194,7 @@ export class Jobs {
     return { ...counts, ...Object.fromEntries(states.map((state) => [state, Number(counts[state])])) };
   }
 
-  /** Yields the jobs in a state from `waiting` to `dead`, by topic, partition and offset. */
+  /** Yields the jobs in a state from `waiting` to `dead`, by topic, partition and offset. With a job history, also `finished` or `cancelled`, newest first. */
   async *list(group: string, state: JobState, filter: JobFilter & { topic?: string } = {}): AsyncGenerator<Job, void, undefined> {
     const request = { group, state: wireState(state), topic: filter.topic, key: filter.key, error: filter.error, pageSize: 200 };
     let pageToken: string | undefined;
@@ -138,9 +206,42 @@ export class Jobs {
   }
 
   /** Returns the job with a position or a message id. Fails with UNKNOWN_JOB. */
-  async get(group: string, topic: string, job: JobPosition | { messageId: string }): Promise<Job> {
+  async get(group: string, topic: string, job: JobAddress, options: GetJobOptions = {}): Promise<Job> {
+    const waitMs = wholeNumber('wait', options.wait, 30_000);
     const address = 'messageId' in job ? { messageId: job.messageId } : { position: wirePosition(job) };
-    return jobOf((await this.#call<{ job: WireJob }>('Get', { group, topic, ...address })).job);
+    const call = new AbortController();
+    if (waitMs) this.#longPolls.add(call);
+    try {
+      const response = this.#call<{ job: WireJob }>('Get', { group, topic, ...address, waitMs }, { ...options, signal: call.signal });
+      return jobOf((await abortable(response, options.signal)).job);
+    } finally {
+      this.#longPolls.delete(call);
+      if (options.signal?.aborted) call.abort();
+    }
+  }
+
+  /** Makes a delayed, snoozed or retrying job due now, and returns whether it changed. A message published with a delay becomes due for all groups. */
+  async runNow(group: string, topic: string, address: JobAddress): Promise<boolean> {
+    const job = await this.get(group, topic, address);
+    if (job.state === 'delayed' && job.scheduled) {
+      const request = { topic, ...wirePosition(job), deliverAtMs: Date.now() };
+      const moved = await ignoring('ALREADY_DELIVERED', this.#connection.call('Delayed', 'Move', request, { isRepeatable: true }));
+      return moved !== undefined;
+    }
+
+    const results = await this.retry(group, topic, { positions: [job] });
+    return results.some((result) => result.changed);
+  }
+
+  /** Redelivers one dead job to its group. The count is 0 if the job is not dead, or was redriven too often. */
+  async redrive(group: string, topic: string, address: JobAddress): Promise<RedriveResult> {
+    const { partition, offset } = 'messageId' in address ? await this.get(group, topic, address) : address;
+    // Only the list has the position of a job's dead letter.
+    for await (const job of this.list(group, 'dead', { topic })) {
+      if (job.deadLetter && job.partition === partition && job.offset === BigInt(offset)) return this.#deadLetters.redriveOne(job.deadLetter);
+    }
+
+    return { count: 0, skipped: 0 };
   }
 
   /** Makes retrying and snoozed jobs due now. Their attempt counts stay. */
@@ -156,6 +257,12 @@ export class Jobs {
   /** Cancels jobs. The signal of a running job is aborted at its next lease renewal. */
   cancel(group: string, topic: string, jobs: JobTarget, options: JobActionOptions = {}): Promise<JobResult[]> {
     return this.#apply('Cancel', { group, topic, dryRun: options.dryRun, reason: options.reason }, jobs);
+  }
+
+  /** @internal An open long poll would keep the process running. */
+  close(): Promise<void> {
+    this.#longPolls.forEach((call) => call.abort(new Error('the client is closed')));
+    return this.#producer.close();
   }
 
   async #apply(method: string, request: object, jobs: JobTarget): Promise<JobResult[]> {
@@ -175,13 +282,13 @@ export class Jobs {
     return all;
   }
 
-  #call<T>(method: string, request: object): Promise<T> {
-    return this.#connection.call<T>('Jobs', method, request, { isRepeatable: true });
+  #call<T>(method: string, request: object, options: Partial<CallOptions> = {}): Promise<T> {
+    return this.#connection.call<T>('Jobs', method, request, { ...options, isRepeatable: true });
   }
 }
 
 function wireState(state: JobState): string {
-  if (!(states as readonly string[]).includes(state)) throw new TypeError(`state '${state}' is not one of ${states.join(', ')}`);
+  if (!listedStates.includes(state)) throw new TypeError(`state '${state}' is not one of ${listedStates.join(', ')}`);
   return `JOB_STATE_${state.toUpperCase()}`;
 }
 
@@ -205,7 +312,7 @@ function wireTarget(jobs: JobTarget, pageToken: string | undefined): object {
 
 function jobOf(wire: WireJob): Job {
   const { topic, partition, attempts, maxAttempts, error, scheduled, throttledBy, consumer, progress, cancelling, deadLetter } = wire;
-  return {
+  const job: Job = {
     topic, partition, attempts, maxAttempts, error, scheduled, throttledBy, consumer, progress, cancelling,
     offset: BigInt(wire.offset),
     state: wire.state.replace('JOB_STATE_', '').replace('UNSPECIFIED', 'unknown').toLowerCase() as JobState,
@@ -213,6 +320,28 @@ function jobOf(wire: WireJob): Job {
     runningFor: wire.runningMs === undefined ? undefined : Number(wire.runningMs),
     deadLetter: deadLetter ? { ...deadLetter, offset: BigInt(deadLetter.offset) } : undefined,
     message: wire.message ? messageOf(wire.message) : undefined,
+    endedAt: wire.endedMs === undefined ? undefined : new Date(Number(wire.endedMs)),
+    result: wire.result === undefined ? undefined : resultOf(wire.result),
+    resultHidden: wire.resultHidden,
+  };
+  // The method is not enumerable, so that a job can be cloned and compared as plain data.
+  return Object.defineProperty(job, 'toJSON', { value: () => jsonOf(job) });
+}
+
+function resultOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return text;
+  }
+}
+
+function jsonOf({ message, deadLetter, ...job }: Job): object {
+  return {
+    ...job,
+    offset: String(job.offset),
+    deadLetter: deadLetter && { ...deadLetter, offset: String(deadLetter.offset) },
+    message: message && { ...message, key: undefined, value: undefined, ...readable('key', message.key), ...readable('value', message.value) },
   };
 }
 

@@ -96,7 +96,7 @@ function datesOf(key: string, value: unknown): unknown {
 }
 
 /** Reads the property itself, because `Buffer.toJSON` has already converted `value` to an object. */
-function bytesAsBase64(this: Record<string, unknown>, key: string, value: unknown): unknown {
+export function bytesAsBase64(this: Record<string, unknown>, key: string, value: unknown): unknown {
   const original = this[key];
   return original instanceof Uint8Array ? Buffer.from(original.buffer, original.byteOffset, original.byteLength).toString('base64') : value;
 }

@@ -3,6 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Connection } from './connection';
 import { errorOf, GoQueueError } from './errors';
 import { Interruption } from './interruption';
+import { bytesAsBase64 } from './json';
 import { Message } from './messages';
 import { truncate } from './text';
 import { within } from './time';
@@ -40,6 +41,8 @@ export class LeasedMessage extends Message {
   readonly attempt: number;
   /** @internal */
   readonly interruption = new Interruption();
+  /** @internal The JSON from `setResult`. */
+  result: string | undefined;
   readonly #leases: Leases;
 
   /** @internal */
@@ -72,7 +75,22 @@ export class LeasedMessage extends Message {
 
   /** Acknowledges the message. Once the promise resolves, it is never redelivered to the group. Acknowledgements are sent in batches. */
   ack(): Promise<void> {
-    return this.#leases.ack(this);
+    return this.result === undefined ? this.#leases.ack(this) : this.#leases.ackWithResult(this);
+  }
+
+  /** Sets the job's result, which the acknowledgement stores as JSON. Throws RangeError above 4,096 bytes. The topic needs a job history. */
+  setResult(value: unknown): void {
+    if (this.isSettled) throw new Error('the message is already settled, or its lease was lost; call setResult before the acknowledgement');
+    const json: string | undefined = JSON.stringify(value, bytesAsBase64);
+    if (json === undefined) throw new TypeError(`a result must be a JSON value, not ${typeof value}`);
+    const size = Buffer.byteLength(json);
+    if (size > maxResultBytes) throw new RangeError(`the result has ${size} bytes as JSON; the limit is ${maxResultBytes}`);
+    this.result = json;
+  }
+
+  /** Omits the receipt, which allows settling the message. */
+  override toJSON(): Record<string, unknown> {
+    return { ...super.toJSON(), group: this.group, attempt: this.attempt };
   }
 
   /** Reports a failure. The message is redelivered after a backoff, and dead-lettered after the topic's maximum number of attempts. */
@@ -149,7 +167,8 @@ export interface CarriedAcks {
 }
 
 const maxReceipts = 10_000;
-const maxReasonLength = 1000;
+export const maxReasonLength = 1000;
+const maxResultBytes = 4096;
 const checkInterval = 250;
 /** A job starts without a check for its cancellation for this long, so quick jobs need no additional request. */
 const maxUncheckedTime = 1000;
@@ -272,6 +291,16 @@ export class Leases {
     return new Promise((resolve, reject) => this.#queueAck({ message, end: (error) => (error ? reject(error) : resolve()), mayBeCarried: false, mayBeSettled: false }));
   }
 
+  /** A result needs its own request. If the broker rejects the result, the attempt fails. */
+  async ackWithResult(message: LeasedMessage): Promise<void> {
+    try {
+      await this.settle(message, 'Ack', { result: message.result });
+    } catch (error) {
+      if (this.isOpen(message)) await message.nack({ reason: `the broker rejected the result: ${(error as Error).message}` }).catch(() => undefined);
+      throw error;
+    }
+  }
+
   /** Acknowledges a message with the next poll if one follows immediately, and otherwise like `ack`. */
   ackWithPoll(message: LeasedMessage, onError: (error: Error) => void): void {
     this.#queueAck({ message, end: (error) => error && onError(error), mayBeCarried: true, mayBeSettled: false });
@@ -315,9 +344,9 @@ export class Leases {
     };
   }
 
-  async settle(message: LeasedMessage, method: 'Nack' | 'Snooze' | 'Reject' | 'SetVisibility', fields: object): Promise<void> {
+  async settle(message: LeasedMessage, method: 'Ack' | 'Nack' | 'Snooze' | 'Reject' | 'SetVisibility', fields: object): Promise<void> {
     this.setSettling(message, true);
-    if (method !== 'Reject') this.#releaseFollowers(message);
+    if (method !== 'Ack' && method !== 'Reject') this.#releaseFollowers(message);
     try {
       const [error] = await track(this.#pending, this.#callAfterReleases(method, [message], fields));
       if (error) throw error;

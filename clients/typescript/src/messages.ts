@@ -1,4 +1,8 @@
+import { randomUUID } from 'node:crypto';
 import { wholeNumber } from './options';
+import { readable } from './text';
+
+export const uniqueHeader = 'goqueue-unique';
 
 export type Bytes = string | Uint8Array;
 export type Priority = 'critical' | 'high' | 'normal' | 'low' | 'background';
@@ -15,6 +19,11 @@ export interface OutgoingMessage {
   fairnessKey?: string;
   /** Deduplicates the message if your application resends it, for example after a crash. If omitted, the producer generates an id, which covers only its own retries. */
   messageId?: string;
+  /**
+   * Makes `messageId` a duplicate exactly while its job is pending. A schedule needs no id, and skips a run while the previous run is pending.
+   * The topic needs a job history.
+   */
+  unique?: boolean;
   /** 1 to 1,000 attempts before the message is dead-lettered, instead of the limit of the topic and of each group. */
   maxAttempts?: number;
   /** The timestamp by the producer's clock. Default: the broker's time. */
@@ -73,6 +82,11 @@ export class Message {
     return this.key?.toString();
   }
 
+  /** The id from the producer, which identifies the job. */
+  get messageId(): string | undefined {
+    return this.header('goqueue-message-id');
+  }
+
   /** The value parsed as JSON. Numbers above 2^53 lose precision, as usual in JavaScript. */
   json<T = unknown>(): T {
     return JSON.parse(this.text) as T;
@@ -81,6 +95,13 @@ export class Message {
   /** The value of the last header with this name, as text. */
   header(name: string): string | undefined {
     return this.headers.findLast((one) => one.key === name)?.value.toString();
+  }
+
+  /** For `JSON.stringify`. The offset becomes a string, and bytes become text or Base64. */
+  toJSON(): Record<string, unknown> {
+    const { topic, partition, offset, timestamp, priority, messageId, key, value } = this;
+    const headers = this.headers.map((one) => ({ key: one.key, ...readable('value', one.value) }));
+    return { topic, partition, offset: String(offset), timestamp, priority, messageId, ...readable('key', key), ...readable('value', value), headers };
   }
 }
 
@@ -92,14 +113,17 @@ function bytes(data: Bytes): Uint8Array {
   throw new TypeError(`keys, values and headers must be strings or bytes, not ${typeof data}; use JSON.stringify for an object`);
 }
 
-export function toWire(message: OutgoingMessage, messageId: string | undefined): object {
+export function toWire(message: OutgoingMessage, messageId: string | undefined): { messageId: string; [field: string]: unknown } {
   if (message.value === undefined) throw new TypeError('a message needs a value; null is a tombstone');
   if (message.priority !== undefined && !priorities.has(message.priority)) throw new TypeError(`priority '${message.priority}' is not one of ${[...priorities].join(', ')}`);
   if (message.maxAttempts === 0) throw new RangeError('maxAttempts is 0; it must be a whole number from 1 to 1000');
+  if (message.unique && !message.messageId) throw new TypeError('a unique message needs a messageId');
+  // The random token tells a retry of this publish from a new job with the same id.
+  const headers = message.unique ? { ...message.headers, [uniqueHeader]: `${randomUUID()}:${message.messageId}` } : message.headers;
   return {
     ...(message.key == null ? {} : { key: bytes(message.key) }),
     ...(message.value === null ? {} : { value: bytes(message.value) }),
-    headers: Object.entries(message.headers ?? {}).map(([key, value]) => ({ key, value: bytes(value) })),
+    headers: Object.entries(headers ?? {}).map(([key, value]) => ({ key, value: bytes(value) })),
     priority: message.priority === undefined || message.priority === 'normal' ? 0 : `PRIORITY_LANE_${message.priority.toUpperCase()}`,
     timestampMs: message.timestamp?.getTime() ?? 0,
     messageId: message.messageId ?? messageId ?? '',

@@ -31,6 +31,8 @@ export interface DeliveryReport {
   timestamp: Date;
   /** Whether a message with the same id was already stored. The report then identifies the original. */
   isDuplicate: boolean;
+  /** The given or generated id. Undefined if the message has no id and the producer is not idempotent. */
+  messageId?: string | undefined;
 }
 
 /** When a message is delivered. */
@@ -38,6 +40,7 @@ export type Due = { /** The delay from now, in ms. */ delay: number } | { delive
 
 interface Waiting {
   wire: object;
+  messageId: string;
   size: number;
   until: number;
   resolve: (report: DeliveryReport) => void;
@@ -102,7 +105,7 @@ export class Producer {
 
   async #enqueue(topic: string, message: OutgoingMessage, wrap: (wire: object) => object, isDelayed = false): Promise<DeliveryReport> {
     if (this.#isClosed) throw new Error('the producer is closed');
-    const wire = wrap(toWire(message, this.#options.idempotent ? randomUUID() : undefined));
+    const wire = toWire(message, this.#options.idempotent ? randomUUID() : undefined);
     const size = sizeOf(message);
     this.#unsettled++;
     try {
@@ -110,7 +113,7 @@ export class Producer {
       else this.#bytes += size;
       return await new Promise<DeliveryReport>((resolve, reject) => {
         const name = isDelayed ? `${topic} later` : topic; // no topic has a space in its name
-        const one = { wire, size, until: Date.now() + this.#options.deliveryTimeout, resolve, reject };
+        const one = { wire: wrap(wire), messageId: wire.messageId, size, until: Date.now() + this.#options.deliveryTimeout, resolve, reject };
         const waiting = this.#topics.get(name);
         if (waiting) {
           waiting.push(one);
@@ -136,7 +139,7 @@ export class Producer {
         results.forEach((result, i) => {
           const error = errorOf(result);
           const one = batch[i]!;
-          if (!error) one.resolve(reportOf(topic, result));
+          if (!error) one.resolve(reportOf(topic, result, one.messageId));
           else if (this.#mayRepeat(error, one)) again.push(one), (failure = error);
           else one.reject(error);
         });
@@ -197,6 +200,7 @@ export class Producer {
 }
 
 /** @internal */
-export function reportOf(topic: string, result: WireResult): DeliveryReport {
-  return { topic, partition: result.partition, offset: BigInt(result.offset), timestamp: new Date(Number(result.timestampMs)), isDuplicate: result.duplicate };
+export function reportOf(topic: string, result: WireResult, messageId: string): DeliveryReport {
+  const { partition, offset, timestampMs, duplicate } = result;
+  return { topic, partition, offset: BigInt(offset), timestamp: new Date(Number(timestampMs)), isDuplicate: duplicate, messageId: messageId || undefined };
 }

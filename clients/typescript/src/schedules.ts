@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Connection } from './connection';
-import { toWire, type OutgoingMessage } from './messages';
+import type { JobState } from './jobs';
+import { toWire, uniqueHeader, type OutgoingMessage } from './messages';
 import { wholeNumber } from './options';
 
 /** A cron expression with an IANA time zone (default UTC), or an interval in ms. No message is published before `startAt`. */
@@ -15,6 +16,8 @@ export interface Schedule {
   paused: boolean;
   /** When the schedule last published its message. */
   lastRun?: Date;
+  /** The state of the latest run that has ended. The topic needs a job history. */
+  lastOutcome?: JobState;
 }
 
 interface WireSchedule {
@@ -24,6 +27,7 @@ interface WireSchedule {
   nextRunMs: string;
   paused: boolean;
   lastRunMs?: string;
+  lastOutcome?: JobState;
 }
 
 /** Manages recurring schedules. A schedule publishes its message exactly once per occurrence. */
@@ -39,7 +43,8 @@ export class Schedules {
   async upsert(topic: string, name: string, recurrence: Recurrence, message: OutgoingMessage): Promise<Schedule> {
     const { every, startAt, ...cron } = recurrence;
     const rule = { ...cron, everyMs: wholeNumber('every', every), startAtMs: wholeNumber('startAt', startAt?.getTime()) };
-    const request = { topic, name, rule, message: toWire(message, undefined) };
+    const headers = { ...message.headers, ...(message.unique && { [uniqueHeader]: 'schedule' }) };
+    const request = { topic, name, rule, message: toWire({ ...message, headers, unique: false }, undefined) };
     return scheduleOf((await this.#call<{ schedule: WireSchedule }>('Upsert', request)).schedule);
   }
 
@@ -77,9 +82,9 @@ export class Schedules {
   }
 }
 
-function scheduleOf({ topic, name, rule, nextRunMs, paused, lastRunMs }: WireSchedule): Schedule {
+function scheduleOf({ topic, name, rule, nextRunMs, paused, lastRunMs, lastOutcome }: WireSchedule): Schedule {
   const start = rule.startAtMs === '0' ? {} : { startAt: new Date(Number(rule.startAtMs)) };
   const repeat = rule.cron ? { cron: rule.cron, timeZone: rule.timeZone || 'UTC' } : { every: Number(rule.everyMs) };
   const last = lastRunMs === undefined ? {} : { lastRun: new Date(Number(lastRunMs)) };
-  return { topic, name, recurrence: { ...repeat, ...start }, nextRun: new Date(Number(nextRunMs)), paused, ...last };
+  return { topic, name, recurrence: { ...repeat, ...start }, nextRun: new Date(Number(nextRunMs)), paused, ...last, ...(lastOutcome && { lastOutcome }) };
 }

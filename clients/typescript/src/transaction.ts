@@ -32,19 +32,20 @@ export class Transaction {
   async publish(topic: string, messages: OutgoingMessage | readonly OutgoingMessage[]): Promise<DeliveryReport[]> {
     const request = { topic, messages: [messages].flat().map((one) => toWire(one as OutgoingMessage, randomUUID())), transaction: this.#name };
     const { results } = await this.#connection.call<{ results: WireResult[] }>('GoQueue', 'Publish', request, { isRepeatable: true });
-    return results.map((one) => {
+    return results.map((one, i) => {
       const error = errorOf(one);
       if (error) throw error;
-      return reportOf(topic, one);
+      return reportOf(topic, one, request.messages[i]!.messageId);
     });
   }
 
   /** Acknowledges the messages if the transaction commits. Otherwise they are redelivered. */
   async ack(messages: LeasedMessage | readonly LeasedMessage[]): Promise<void> {
     const all = [messages].flat() as LeasedMessage[];
-    for (const [group, some] of byGroup(all)) {
+    for (const some of byRequest(all)) {
+      const { group, result } = some[0]!;
       some.forEach((one) => one.setInTransaction(true));
-      const request = { group, receipts: some.map((one) => one.receipt), transaction: this.#name };
+      const request = { group, result, receipts: some.map((one) => one.receipt), transaction: this.#name };
       try {
         const { results } = await this.#connection.call<{ results: { error: string; detail: string }[] }>('Groups', 'Ack', request, { isRepeatable: true });
         const error = results.map(errorOf).find((one) => one);
@@ -78,8 +79,13 @@ export class Transaction {
   }
 }
 
-function byGroup(messages: LeasedMessage[]): Map<string, LeasedMessage[]> {
-  const all = new Map<string, LeasedMessage[]>();
-  for (const one of messages) all.set(one.group, [...(all.get(one.group) ?? []), one]);
-  return all;
+/** A request names one group, and a message with a result needs its own request. */
+function byRequest(messages: LeasedMessage[]): Iterable<LeasedMessage[]> {
+  const all = new Map<unknown, LeasedMessage[]>();
+  for (const one of messages) {
+    const key = one.result === undefined ? one.group : one;
+    all.set(key, [...(all.get(key) ?? []), one]);
+  }
+
+  return all.values();
 }

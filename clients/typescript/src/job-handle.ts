@@ -1,0 +1,86 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { GoQueueError } from './errors';
+import type { Job, JobResult, Jobs, JobState } from './jobs';
+import { checkNumbers } from './options';
+
+const pendingStates: readonly JobState[] = ['waiting', 'running', 'retrying', 'delayed', 'throttled'];
+const longPoll = 20_000;
+/** How long after the end of a long poll its response may arrive, in ms. */
+const responseTime = 4000;
+const backoff = 100;
+
+/** `JobHandle.result` cannot return a result. */
+export class JobResultError extends Error {
+  override readonly name = 'JobResultError';
+
+  constructor(
+    /** `unsuccessful`: the job has ended in another state than `finished`. `hidden`: the caller may not read the result. */
+    readonly reason: 'unsuccessful' | 'hidden' | 'timeout',
+    /** Undefined only after a timeout during which the broker never responded. */
+    readonly job: Job | undefined,
+    message: string,
+    options?: ErrorOptions,
+  ) {
+    super(message, options);
+  }
+}
+
+/** Follows one job by its id. `T` is the type of the result. */
+export class JobHandle<T = unknown> {
+  readonly #jobs: Jobs;
+
+  /** @internal */
+  constructor(
+    jobs: Jobs,
+    readonly group: string,
+    readonly topic: string,
+    readonly id: string,
+    /** Whether `enqueue` found a job with this id. The handle then follows that job. */
+    readonly isDuplicate: boolean,
+  ) {
+    this.#jobs = jobs;
+  }
+
+  /** Returns the job's current state. Fails with UNKNOWN_JOB, also after the job's history has expired. */
+  get(): Promise<Job> {
+    return this.#jobs.get(this.group, this.topic, { messageId: this.id });
+  }
+
+  /** Cancels the job. A job that has ended stays unchanged. */
+  async cancel(): Promise<JobResult> {
+    const results = await this.#jobs.cancel(this.group, this.topic, { messageIds: [this.id] });
+    return results[0]!;
+  }
+
+  /**
+   * Waits for the job to finish, also through outages, and returns its result, if any. Fails with JobResultError.
+   * @param timeout In ms. Default: no limit. The job continues after a timeout.
+   */
+  async result(timeout = Infinity, options: { signal?: AbortSignal } = {}): Promise<T | undefined> {
+    checkNumbers({ timeout }, { timeout: [0, Infinity] });
+    const job = await this.#awaitEnd(timeout, options);
+    if (job.state !== 'finished') throw new JobResultError('unsuccessful', job, `job ${this.id} is ${job.state}${job.error ? `: ${job.error}` : ''}`);
+    if (job.resultHidden) throw new JobResultError('hidden', job, `reading the result of job ${this.id} needs the consume permission on group ${this.group}`);
+    return job.result as T | undefined;
+  }
+
+  async #awaitEnd(timeout: number, options: { signal?: AbortSignal }): Promise<Job> {
+    const deadline = performance.now() + timeout;
+    let job: Job | undefined;
+    let cause: GoQueueError | undefined;
+    do {
+      const wait = Math.ceil(Math.min(Math.max(deadline - performance.now(), 0), longPoll));
+      try {
+        job = await this.#jobs.get(this.group, this.topic, { messageId: this.id }, { ...options, wait, timeout: wait + responseTime });
+        if (!pendingStates.includes(job.state)) return job;
+        cause = undefined;
+      } catch (error) {
+        if (!(error instanceof GoQueueError && error.isRetriable)) throw error;
+        cause = error;
+      }
+
+      await sleep(backoff); // An older broker responds without waiting.
+    } while (performance.now() < deadline);
+    throw new JobResultError('timeout', job, `job ${this.id} did not end within ${timeout} ms`, cause && { cause });
+  }
+}
