@@ -3,9 +3,11 @@
 from ._async_client import AsyncClient, AsyncTransaction
 from ._client import Client, Transaction
 from ._errors import BatchError, GoQueueError, InvalidPayload, Reject, Retry, Snooze
+from ._job_handle import AsyncJobHandle, JobHandle
 from ._messages import DeadLetter, LeasedMessage, Message, OutgoingMessage, Priority, PublishResult
 from ._operations.dead_letters import RedriveResult
 from ._operations.groups import GroupPartition
+from ._operations.job_queues import JobResultError
 from ._operations.jobs import Job, JobCounts, JobMessage, JobPage, JobResult, JobState
 from ._operations.schedules import Schedule
 from ._operations.topics import Topic
@@ -16,6 +18,7 @@ from ._worker import AsyncWorker
 
 __all__ = [
     "AsyncClient",
+    "AsyncJobHandle",
     "AsyncTransaction",
     "AsyncWorker",
     "BatchError",
@@ -26,9 +29,11 @@ __all__ = [
     "InvalidPayload",
     "Job",
     "JobCounts",
+    "JobHandle",
     "JobMessage",
     "JobPage",
     "JobResult",
+    "JobResultError",
     "JobState",
     "LeasedMessage",
     "Message",

@@ -6,8 +6,9 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from weakref import WeakValueDictionary
 
+from ._job_handle import AsyncJobHandle, async_handle_method
 from ._messages import Message
-from ._operations import dead_letters, groups, jobs, publishing, schedules, topics, transactions
+from ._operations import dead_letters, groups, job_queues, jobs, publishing, schedules, topics, transactions
 from ._operations.reading import PartitionReader, Start
 from ._session import ApiKey, Session
 from ._time import Duration
@@ -55,17 +56,27 @@ class AsyncClient:
     delete_schedule = async_method(schedules.delete_schedule)
     declare_group = async_method(groups.declare_group)
     describe_group = async_method(groups.describe_group)
+    pause_group = async_method(groups.pause_group)
+    resume_group = async_method(groups.resume_group)
     delete_group = async_method(groups.delete_group)
+    create_queue = async_method(job_queues.create_queue)
+    enqueue = async_handle_method(job_queues.enqueue)
     count_jobs = async_method(jobs.count_jobs)
     list_jobs = async_method(jobs.list_jobs)
     get_job = async_method(jobs.get_job)
     retry_jobs = async_method(jobs.retry_jobs)
     dead_letter_jobs = async_method(jobs.dead_letter_jobs)
     cancel_jobs = async_method(jobs.cancel_jobs)
+    run_job_now = async_method(jobs.run_job_now)
+    redrive_job = async_method(jobs.redrive_job)
     peek_dead_letters = async_method(dead_letters.peek_dead_letters)
     redrive = async_method(dead_letters.redrive)
     discard_dead_letters = async_method(dead_letters.discard_dead_letters)
     worker = worker_method(AsyncWorker, WorkerOptions)
+
+    def job_handle(self, topic: str, message_id: str, *, group: str | None = None) -> AsyncJobHandle:
+        """Returns the handle for a stored id, without a request. The default group has the topic's name."""
+        return AsyncJobHandle(self._transport, job_queues.JobScope(self._scope, group or topic, topic, message_id))
 
     async def read(self, topic: str, partition: int, *, start: Start = "earliest", follow: bool = False) -> AsyncIterator[Message]:
         """Reads a partition from an offset or a time, without a group. With follow, waits for new messages at the end."""

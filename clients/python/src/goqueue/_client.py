@@ -6,8 +6,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from weakref import WeakValueDictionary
 
+from ._job_handle import JobHandle, handle_method
 from ._messages import Message
-from ._operations import dead_letters, groups, jobs, publishing, schedules, topics, transactions
+from ._operations import dead_letters, groups, job_queues, jobs, publishing, schedules, topics, transactions
 from ._operations.reading import PartitionReader, Start
 from ._session import ApiKey, Session
 from ._sync_worker import Worker
@@ -63,17 +64,27 @@ class Client:
     delete_schedule = sync_method(schedules.delete_schedule)
     declare_group = sync_method(groups.declare_group)
     describe_group = sync_method(groups.describe_group)
+    pause_group = sync_method(groups.pause_group)
+    resume_group = sync_method(groups.resume_group)
     delete_group = sync_method(groups.delete_group)
+    create_queue = sync_method(job_queues.create_queue)
+    enqueue = handle_method(job_queues.enqueue)
     count_jobs = sync_method(jobs.count_jobs)
     list_jobs = sync_method(jobs.list_jobs)
     get_job = sync_method(jobs.get_job)
     retry_jobs = sync_method(jobs.retry_jobs)
     dead_letter_jobs = sync_method(jobs.dead_letter_jobs)
     cancel_jobs = sync_method(jobs.cancel_jobs)
+    run_job_now = sync_method(jobs.run_job_now)
+    redrive_job = sync_method(jobs.redrive_job)
     peek_dead_letters = sync_method(dead_letters.peek_dead_letters)
     redrive = sync_method(dead_letters.redrive)
     discard_dead_letters = sync_method(dead_letters.discard_dead_letters)
     worker = worker_method(Worker, WorkerOptions)
+
+    def job_handle(self, topic: str, message_id: str, *, group: str | None = None) -> JobHandle:
+        """Returns the handle for a stored id, without a request. The default group has the topic's name."""
+        return JobHandle(self._transport, job_queues.JobScope(self._scope, group or topic, topic, message_id))
 
     def read(self, topic: str, partition: int, *, start: Start = "earliest", follow: bool = False) -> Iterator[Message]:
         """Reads a partition from an offset or a time, without a group. With follow, waits for new messages at the end."""

@@ -90,7 +90,7 @@ class Delivery:
                     log.error("The handler of the cancelled job %s failed", self.message, exc_info=error)
                 error = None
             needs_ack = error is None and not self.message.settled and not self.message.in_transaction
-            if is_last and needs_ack and self._settler.try_ack_with_poll(self.message):
+            if is_last and needs_ack and self.message.result_json is None and self._settler.try_ack_with_poll(self.message):
                 return True
             return await self._complete(error, release_rest)
         if self._renewing in finished:
@@ -104,6 +104,8 @@ class Delivery:
 
     async def _complete(self, error: BaseException | None, release_rest: Callable[[], Awaitable[None]]) -> bool:
         message = self.message
+        if error is None and message.result_json is not None and not message.in_transaction:
+            return await self._ack_with_result(release_rest)
         if error is None:
             return message.settled if message.in_transaction else await self._settle("ack")
         if isinstance(error, UnknownMessageType) and self._unknown_types.should_leave(message):
@@ -126,6 +128,20 @@ class Delivery:
             await release_rest()
             await self._settle("nack", reason=_reason("".join(lines)))
         return False
+
+    async def _ack_with_result(self, release_rest: Callable[[], Awaitable[None]]) -> bool:
+        """A result needs its own request. If the broker rejects the result, the attempt fails."""
+        try:
+            await self._settler.send("ack", [self.message.receipt], result=self.message.result_json)
+        except Exception as error:  # includes the errors of an api_key function
+            if isinstance(error, GoQueueError) and error.code in ("INVALID_ARGUMENT", "MALFORMED_REQUEST"):
+                log.error("The broker rejected the result of %s: %s", self.message, error)
+                await release_rest()
+                await self._settle("nack", reason=_reason(f"the broker rejected the result: {error}"))
+            else:
+                report_unsettled(self.message, error)
+            return False
+        return True
 
     async def _renew(self, expires_at: float) -> str:
         """Renews the lease until the task is cancelled. Returns the cause if the lease is lost."""

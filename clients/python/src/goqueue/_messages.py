@@ -3,8 +3,8 @@
 import base64
 import json
 from collections.abc import Mapping
-from dataclasses import dataclass, field
-from datetime import datetime
+from dataclasses import dataclass, field, fields
+from datetime import datetime, timedelta
 from typing import Any, Literal
 
 from ._errors import InvalidPayload
@@ -13,6 +13,8 @@ from ._typed import TYPE_HEADER, T, declared_name, from_json, to_json
 
 Priority = Literal["critical", "high", "normal", "low", "background"]
 Headers = Mapping[str, str | bytes | None]
+
+_MAX_RESULT_BYTES = 4096
 
 
 @dataclass(frozen=True)
@@ -30,6 +32,8 @@ class OutgoingMessage:
     fairness_key: str | None = None
     partition: int | None = None
     max_attempts: int | None = None
+    unique: bool = False
+    """Makes message_id a duplicate exactly while its job is pending. The topic needs a job history."""
 
 
 @dataclass(frozen=True)
@@ -40,6 +44,8 @@ class PublishResult:
     partition: int
     offset: int
     duplicate: bool
+    message_id: str = field(default="", compare=False)
+    """The given or generated id."""
 
 
 @dataclass
@@ -63,6 +69,11 @@ class Message:
         except UnicodeDecodeError as error:
             raise InvalidPayload(f"the value is not valid UTF-8: {error}") from error
 
+    @property
+    def message_id(self) -> str | None:
+        """The id from the producer, which identifies the job."""
+        return self.header("goqueue-message-id")
+
     def json(self) -> Any:
         """Parses the value as JSON. Returns None for a tombstone."""
         try:
@@ -78,6 +89,10 @@ class Message:
         """Returns the last header with this name as text."""
         value = dict(self.headers).get(name)
         return None if value is None else value.decode(errors="replace")
+
+    def to_dict(self) -> dict[str, Any]:
+        """Returns the message for json.dumps. Bytes become text or Base64."""
+        return readable({one.name: getattr(self, one.name) for one in fields(Message)} | {"message_id": self.message_id})
 
     def __str__(self) -> str:
         return f"{self.topic}/{self.partition}/{self.offset}"
@@ -100,6 +115,21 @@ class LeasedMessage(Message):
     job_cancelled: bool = False
     """Whether an operator has cancelled the job. The worker learns of it with the next lease renewal."""
     progress: str | None = None
+    result_json: str | None = field(default=None, init=False, repr=False)
+    """The encoded value from set_result."""
+
+    def set_result(self, value: object) -> None:
+        """Sets the result, which the acknowledgement stores as JSON. Raises ValueError above 4096 bytes. The topic needs a job history."""
+        if self.settled:
+            raise RuntimeError("the message is already acknowledged; call set_result before the transaction ends")
+        text = to_json(value)
+        if (size := len(text.encode())) > _MAX_RESULT_BYTES:
+            raise ValueError(f"the result has {size} bytes as JSON; the limit is {_MAX_RESULT_BYTES}")
+        self.result_json = text
+
+    def to_dict(self) -> dict[str, Any]:
+        """Returns the message for json.dumps. Omits the receipt, which allows settling the message."""
+        return super().to_dict() | {"group": self.group, "attempt": self.attempt}
 
     def report_progress(self, progress: str) -> None:
         """Sets the text that operators see with the running job, truncated to 256 characters. The worker sends it about once a second."""
@@ -161,6 +191,26 @@ def decode(topic: str, wire: dict[str, Any]) -> dict[str, Any]:
         ],
         "priority": wire["priority"],
     }
+
+
+def readable(values: Mapping[str, Any]) -> dict[str, Any]:
+    """Converts the fields of a message or a job to JSON values. Bytes that are not UTF-8 move to NAME_base64."""
+    plain: dict[str, Any] = {}
+    for name, value in values.items():
+        if isinstance(value, bytes):
+            try:
+                plain[name] = value.decode()
+            except UnicodeDecodeError:
+                plain[f"{name}_base64"] = _base64(value)
+        elif isinstance(value, datetime):
+            plain[name] = value.isoformat()
+        elif isinstance(value, timedelta):
+            plain[name] = value.total_seconds()
+        elif name == "headers":
+            plain[name] = [readable({"key": key, "value": one}) for key, one in value]
+        else:
+            plain[name] = value
+    return plain
 
 
 def _base64(data: bytes) -> str:

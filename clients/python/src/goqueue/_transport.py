@@ -85,7 +85,7 @@ def sync_method(operation: Callable[Concatenate[Any, P], Operation[T]]) -> Calla
     def method(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> T:
         return cast(Transport, self._transport).run(operation(self._scope, *args, **kwargs))
 
-    return _documented(method, operation)
+    return documented(method, operation)
 
 
 def async_method(operation: Callable[Concatenate[Any, P], Operation[T]]) -> Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]:
@@ -94,12 +94,12 @@ def async_method(operation: Callable[Concatenate[Any, P], Operation[T]]) -> Call
     async def method(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> T:
         return await cast(AsyncTransport, self._transport).run(operation(self._scope, *args, **kwargs))
 
-    return _documented(method, operation)
+    return documented(method, operation)
 
 
-def _documented(method: F, operation: Callable[..., Any]) -> F:
+def documented(method: F, operation: Callable[..., Any], returns: type | None = None) -> F:
     signature = inspect.signature(operation)
     method.__name__ = method.__qualname__ = operation.__name__
     method.__doc__ = operation.__doc__
-    method.__dict__["__signature__"] = signature.replace(return_annotation=signature.return_annotation.__args__[-1])
+    method.__dict__["__signature__"] = signature.replace(return_annotation=returns or signature.return_annotation.__args__[-1])
     return method

@@ -60,6 +60,10 @@ def redrive(
     )
 
 
+def redrive_one(session: Session, topic: str, partition: int, offset: int) -> Operation[RedriveResult]:
+    return _run_job(session, topic, {"letters": [{"partition": partition, "offset": offset}]})
+
+
 def discard_dead_letters(session: Session, topic: str, *, reason: str | None = None, group: str | None = None) -> Operation[RedriveResult]:
     """Permanently discards dead-lettered messages. `reason` (a substring) and `group` select the messages."""
     return _run_job(session, topic, fields(reason_part=reason, given_up_by=group, discard=True))

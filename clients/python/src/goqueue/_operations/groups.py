@@ -105,6 +105,16 @@ def describe_group(session: Session, group: str) -> Operation[list[GroupPartitio
     ]
 
 
+def pause_group(session: Session, group: str) -> Operation[None]:
+    """Stops the deliveries to a group. Leased messages can still be settled."""
+    yield from session.call("POST", path("groups", group, "pause"), {})
+
+
+def resume_group(session: Session, group: str) -> Operation[None]:
+    """Continues the deliveries to a paused group."""
+    yield from session.call("POST", path("groups", group, "pause"), {"resume": True})
+
+
 def delete_group(session: Session, group: str) -> Operation[None]:
     """Deletes a group with its settings and committed offsets."""
     yield from session.call("DELETE", path("groups", group), idempotent=False)

@@ -1,15 +1,20 @@
 import base64
+import json
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any, Literal
 
 from .._errors import GoQueueError
-from .._messages import Priority
+from .._messages import Priority, readable
 from .._session import Operation, Session, fields, path
-from .._time import to_datetime
+from .._time import Duration, millis, seconds, to_datetime
+from .dead_letters import RedriveResult, redrive_one
 
-JobState = Literal["waiting", "running", "retrying", "delayed", "throttled", "dead", "cancelled", "finished", "failed", "settled", "unknown"]
+JobState = Literal[
+    "waiting", "running", "retrying", "delayed", "throttled", "dead", "cancelled", "finished", "skipped", "failed", "settled", "unknown"
+]
 Position = tuple[int, int]
 
 
@@ -35,10 +40,11 @@ class Job:
     partition: int
     offset: int
     state: JobState
-    """A finished job was acknowledged or skipped. A failed one has failed permanently and is not in the dead-letter queue.
+    """A finished job was acknowledged. A skipped one expired or was filtered, purged or deleted; without a job history, it is finished.
+    A failed one has failed permanently and is not in the dead-letter queue.
     A settled one has ended, but the broker no longer knows how. An unknown one does not exist."""
     attempts: int
-    """The failed attempts; for a running job, the number of the current attempt."""
+    """The failed attempts; for a running or finished job, the number of its last attempt."""
     max_attempts: int | None
     error: str | None
     """The cause of the last failure or snooze, or the dead-letter reason."""
@@ -55,10 +61,20 @@ class Job:
     """The topic, partition and offset of a dead job's copy."""
     message: JobMessage | None
     """None in the result of an action, and if the message no longer exists."""
+    ended_at: datetime | None = None
+    """When the job ended. The topic needs a job history."""
+    result: Any = None
+    """The result, parsed as JSON. A result that is not JSON is a string."""
+    result_hidden: bool = False
+    """Whether the job has a result, but the caller lacks the consume permission on the group."""
 
     @property
     def position(self) -> Position:
         return self.partition, self.offset
+
+    def to_dict(self) -> dict[str, Any]:
+        """Returns the job for json.dumps. Bytes become text or Base64, and durations become seconds."""
+        return readable(vars(self) | {"message": self.message and readable(vars(self.message))})
 
 
 @dataclass(frozen=True)
@@ -111,16 +127,64 @@ def list_jobs(
     page_size: int | None = None,
     page_token: str | None = None,
 ) -> Operation[JobPage]:
-    """Returns a page of the jobs in a state from waiting to dead. `error` selects the jobs whose error contains the text."""
+    """Returns a page of the jobs in a state from waiting to dead. `error` selects the jobs whose error contains the text.
+
+    With a job history, the state can also be finished or cancelled. Those jobs come newest first.
+    """
     query = fields(state=state, topic=topic, key=key, error=error, page_size=page_size, page_token=page_token)
     page = yield from session.call("GET", path("groups", group, "jobs"), query=query)
     return JobPage([_job(one) for one in page["jobs"]], page.get("nextPageToken"))
 
 
-def get_job(session: Session, group: str, topic: str, *, position: Position | None = None, message_id: str | None = None) -> Operation[Job]:
-    """Returns the job at a (partition, offset), or with a message id within the deduplication window. Fails with UNKNOWN_JOB."""
-    query = fields(message_id=message_id) | (_position(position) if position else {})
-    return _job((yield from session.call("GET", path("groups", group, "topics", topic, "job"), query=query)))
+def get_job(
+    session: Session, group: str, topic: str, *, position: Position | None = None, message_id: str | None = None, wait: Duration = 0
+) -> Operation[Job]:
+    """Returns the job at a (partition, offset), or with a message id. Fails with UNKNOWN_JOB.
+
+    wait: how long to wait for the end of a pending job, at most 30 seconds. The call then returns the pending job.
+    """
+    address = fields(message_id=message_id) | (_position(position) if position else {})
+    return poll_job(session, group, topic, address, seconds("wait", wait), retry=True)
+
+
+def poll_job(session: Session, group: str, topic: str, address: dict[str, Any], wait: float, *, retry: bool) -> Operation[Job]:
+    query = address | fields(wait_ms=millis("wait", wait) or None)
+    return _job((yield from session.call("GET", path("groups", group, "topics", topic, "job"), query=query, wait=wait, retry=retry)))
+
+
+def run_job_now(
+    session: Session, group: str, topic: str, *, position: Position | None = None, message_id: str | None = None
+) -> Operation[bool]:
+    """Makes a delayed, snoozed or retrying job due now, and returns whether it changed.
+
+    A message that was published with a delay becomes due for all groups.
+    """
+    job = yield from get_job(session, group, topic, position=position, message_id=message_id)
+    if job.state != "delayed" or not job.scheduled:
+        return (yield from retry_jobs(session, group, topic, positions=[job.position]))[0].changed
+    try:
+        yield from session.call("PATCH", path("topics", topic, "delayed", *job.position), {"deliverAt": int(time.time() * 1000)})
+    except GoQueueError as error:
+        if error.code != "ALREADY_DELIVERED":
+            raise
+        return False
+    return True
+
+
+def redrive_job(
+    session: Session, group: str, topic: str, *, position: Position | None = None, message_id: str | None = None
+) -> Operation[RedriveResult]:
+    """Redelivers one dead job to its group. The count is 0 if the job is not dead, or was redriven too often."""
+    if position is None or message_id is not None:
+        position = (yield from get_job(session, group, topic, position=position, message_id=message_id)).position
+    token = None
+    while True:  # Only the list has the position of a job's dead letter.
+        page: JobPage = yield from list_jobs(session, group, "dead", topic=topic, page_size=200, page_token=token)
+        for job in page.jobs:
+            if job.dead_letter and job.position == tuple(position):
+                return (yield from redrive_one(session, *job.dead_letter))
+        if not (token := page.next_page_token):
+            return RedriveResult(0, 0)
 
 
 def retry_jobs(
@@ -228,7 +292,17 @@ def _job(wire: dict[str, Any]) -> Job:
         cancelling=wire["cancelling"],
         dead_letter=(dead["topic"], dead["partition"], dead["offset"]) if dead else None,
         message=_message(wire["message"]) if wire.get("message") else None,
+        ended_at=to_datetime(wire["endedMs"]) if wire.get("endedMs") else None,
+        result=_decode_result(wire.get("result")),
+        result_hidden=bool(wire.get("resultHidden")),
     )
+
+
+def _decode_result(text: str | None) -> Any:
+    try:
+        return None if text is None else json.loads(text, parse_constant=str)
+    except (ValueError, RecursionError):
+        return text
 
 
 def _message(wire: dict[str, Any]) -> JobMessage:

@@ -26,19 +26,22 @@ def publish(
     fairness_key: str | None = None,
     partition: int | None = None,
     max_attempts: int | None = None,
+    unique: bool = False,
 ) -> Operation[PublishResult]:
     """Publishes a message, and returns when all in-sync replicas have stored it.
 
     Bytes are stored unchanged, a string as UTF-8, None as a tombstone, and any other value as JSON.
     Without a message_id, the client generates an id that deduplicates only its own retries.
     max_attempts replaces the attempt limit of the topic and of each group.
+    With unique, message_id is a duplicate exactly while its job is pending. The topic needs a job history.
     """
-    body = _with_id(
-        OutgoingMessage(value, key, headers, priority, delay, deliver_at, message_id, schedule_key, fairness_key, partition, max_attempts)
+    message = OutgoingMessage(
+        value, key, headers, priority, delay, deliver_at, message_id, schedule_key, fairness_key, partition, max_attempts, unique
     )
+    body = _with_id(message)
     if isinstance(scope, OpenTransaction):
-        return _result(topic, (yield from scope.call("publish", body | {"topic": topic})))
-    return _result(topic, (yield from scope.call("POST", path("topics", topic, "publish"), body)))
+        return _result(topic, body, (yield from scope.call("publish", body | {"topic": topic})))
+    return _result(topic, body, (yield from scope.call("POST", path("topics", topic, "publish"), body)))
 
 
 def publish_batch(session: Session, topic: str, messages: Iterable[OutgoingMessage]) -> Operation[list[PublishResult]]:
@@ -54,8 +57,11 @@ def publish_batch(session: Session, topic: str, messages: Iterable[OutgoingMessa
                 raise
             _record(results, dict.fromkeys(pending, error))
             break
-        outcomes = (parse_error(one["error"]) if one.get("error") else _result(topic, one) for one in response["results"])
-        _record(results, dict(zip(pending, outcomes, strict=True)))
+        outcomes = {
+            index: parse_error(one["error"]) if one.get("error") else _result(topic, pending[index], one)
+            for index, one in zip(pending, response["results"], strict=True)
+        }
+        _record(results, outcomes)
         pending = {index: body for index, body in pending.items() if isinstance(one := results[index], GoQueueError) and one.retriable}
         if not pending or time.monotonic() >= deadline:
             break
@@ -79,8 +85,14 @@ def _record(results: dict[int, PublishResult | GoQueueError], outcomes: dict[int
 
 
 def _with_id(message: OutgoingMessage) -> dict[str, Any]:
-    return {"messageId": uuid.uuid4().hex} | encode(message)
+    body: dict[str, Any] = {"messageId": uuid.uuid4().hex} | encode(message)
+    if message.unique:
+        if not message.message_id:
+            raise ValueError("a unique message needs a message_id")
+        # The random token tells a retry of this publish from a new job with the same id.
+        body["headers"]["goqueue-unique"] = f"{uuid.uuid4().hex}:{message.message_id}"
+    return body
 
 
-def _result(topic: str, wire: dict[str, Any]) -> PublishResult:
-    return PublishResult(topic, wire["partition"], wire["offset"], bool(wire.get("duplicate")))
+def _result(topic: str, body: dict[str, Any], wire: dict[str, Any]) -> PublishResult:
+    return PublishResult(topic, wire["partition"], wire["offset"], bool(wire.get("duplicate")), body["messageId"])

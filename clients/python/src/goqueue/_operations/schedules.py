@@ -6,6 +6,7 @@ from typing import Any
 from .._messages import Headers, OutgoingMessage, Priority, encode
 from .._session import Operation, Session, fields, path
 from .._time import Duration, millis, to_datetime, unix_millis
+from .jobs import JobState
 
 
 @dataclass(frozen=True)
@@ -19,6 +20,8 @@ class Schedule:
     """The beginning of 1970 while the schedule is paused."""
     paused: bool = False
     last_run: datetime | None = None
+    last_outcome: JobState | None = None
+    """The state of the latest run that has ended. The topic needs a job history."""
 
 
 def upsert_schedule(
@@ -35,14 +38,18 @@ def upsert_schedule(
     headers: Headers | None = None,
     priority: Priority | None = None,
     max_attempts: int | None = None,
+    unique: bool = False,
 ) -> Operation[Schedule]:
-    """Creates or replaces a recurring schedule. Set either cron or every. Identical arguments change nothing."""
+    """Creates or replaces a recurring schedule. Set either cron or every. Identical arguments change nothing.
+
+    A unique schedule skips a run while the previous run is pending. The topic needs a job history.
+    """
     body = fields(
         cron=cron,
         time_zone=time_zone,
         every=None if every is None else f"{millis('every', every)}ms",
         start_at=unix_millis("start_at", start_at),
-        message=encode(OutgoingMessage(value, key, headers, priority, max_attempts=max_attempts)),
+        message=encode(OutgoingMessage(value, key, headers, priority, max_attempts=max_attempts)) | fields(unique=unique or None),
     )
     return _schedule((yield from session.call("PUT", path("schedules", topic, name), body)))
 
@@ -81,4 +88,5 @@ def cancel_delayed(session: Session, topic: str, schedule_key: str) -> Operation
 def _schedule(wire: dict[str, Any]) -> Schedule:
     every = timedelta(milliseconds=wire["everyMs"]) if wire.get("everyMs") else None
     next_run, last_run = to_datetime(wire["nextRun"]), to_datetime(wire["lastRun"]) if wire.get("lastRun") else None
-    return Schedule(wire["topic"], wire["name"], wire.get("cron"), wire.get("timeZone"), every, next_run, bool(wire.get("paused")), last_run)
+    paused, outcome = bool(wire.get("paused")), wire.get("lastOutcome")
+    return Schedule(wire["topic"], wire["name"], wire.get("cron"), wire.get("timeZone"), every, next_run, paused, last_run, outcome)

@@ -46,7 +46,7 @@ def commit(transaction: OpenTransaction) -> Operation[None]:
         # Acknowledgements go last, so that a failing handler still holds its lease and can report the failed attempt.
         for message in transaction.acknowledged:
             message.in_transaction = True
-            yield from transaction.call("ack", {"group": message.group, "receipts": [message.receipt]})
+            yield from transaction.call("ack", fields(group=message.group, receipts=[message.receipt], result=message.result_json))
     except GoQueueError:
         yield from abort(transaction)
         raise

@@ -1,0 +1,147 @@
+import math
+import time
+from dataclasses import dataclass
+from datetime import timedelta
+from fnmatch import fnmatchcase
+from typing import Any, Literal
+
+from .._errors import GoQueueError
+from .._messages import Headers, Priority
+from .._session import Operation, Session, fields, ignoring, path
+from .._time import Duration, millis, seconds
+from .jobs import Job, JobResult, cancel_jobs, get_job, poll_job
+from .publishing import publish
+from .topics import create_topic
+
+_RETRY_SECONDS = (10, 60, 5 * 60, 30 * 60, 2 * 3600, 6 * 3600, 12 * 3600, 24 * 3600, 24 * 3600)
+_PENDING_STATES = ("waiting", "running", "retrying", "delayed", "throttled")
+_LONG_POLL_SECONDS = 20
+_BACKOFF_SECONDS = 0.25
+
+
+class JobResultError(Exception):
+    """A job handle cannot return a result."""
+
+    def __init__(self, reason: Literal["unsuccessful", "hidden", "timeout"], job: Job | None, detail: str) -> None:
+        super().__init__(reason, job, detail)
+        self.reason = reason
+        """unsuccessful: the job has ended in another state than finished. hidden: the caller may not read the result."""
+        self.job = job
+        """None only after a timeout during which the broker never responded."""
+        self.detail = detail
+
+    def __str__(self) -> str:
+        return self.detail
+
+
+@dataclass(frozen=True)
+class JobScope:
+    session: Session
+    group: str
+    topic: str
+    id: str
+    duplicate: bool = False
+
+
+def create_queue(
+    session: Session, name: str, *, group: str | None = None, partitions: int | None = None, history: Duration = timedelta(days=7)
+) -> Operation[None]:
+    """Creates a topic that keeps unprocessed jobs and a job history, and a group with durable leases and 10 attempts over about 3 days.
+
+    Existing settings stay. Fails with PRECONDITION_FAILED if the topic has no job history or the group does not read the topic.
+    """
+    if not (history_ms := millis("history", history)):
+        raise ValueError("history must be greater than 0")
+    topic = yield from create_topic(session, name, partitions=partitions, exist_ok=True, keep_unsettled=True, job_history_ms=history_ms)
+    if not topic.settings.get("jobHistoryMs"):
+        detail = f"topic {name} exists without a job history; set its jobHistoryMs, or choose another name"
+        raise GoQueueError("PRECONDITION_FAILED", detail)
+
+    group = group or name
+    settings = fields(topics=[name], durable_leases=True, retry_schedule_ms=[delay * 1000 for delay in _RETRY_SECONDS])
+    if (yield from ignoring("GROUP_ALREADY_EXISTS", session.call("POST", path("groups"), fields(group=group, settings=settings)))):
+        return
+
+    existing = yield from session.call("GET", path("groups", group))
+    declared = existing.get("settings") or {}
+    if existing["type"] != "shared":
+        raise GoQueueError("PRECONDITION_FAILED", f"group {group} exists and is not a shared group; choose another group")
+    if not declared and all(one["topic"] == name for one in existing["partitions"]):
+        # The poll of a worker that was waiting for the topic has created the group first.
+        yield from session.call("PATCH", path("groups", group), {"settings": settings})
+    elif not any(fnmatchcase(name, pattern) for pattern in declared.get("topics", [])):
+        detail = f"group {group} exists without topic {name}; add the topic to the group's topics, or choose another group"
+        raise GoQueueError("PRECONDITION_FAILED", detail)
+
+
+def enqueue(
+    session: Session,
+    topic: str,
+    value: object,
+    *,
+    group: str | None = None,
+    message_id: str | None = None,
+    unique: bool = False,
+    delay: Duration | None = None,
+    key: str | bytes | None = None,
+    headers: Headers | None = None,
+    priority: Priority | None = None,
+    fairness_key: str | None = None,
+    max_attempts: int | None = None,
+) -> Operation[JobScope]:
+    """Publishes a job as `publish` does, and returns a handle that follows the job in `group`. The default group has the topic's name."""
+    stored = yield from publish(
+        session,
+        topic,
+        value,
+        message_id=message_id or None,
+        unique=unique,
+        delay=delay,
+        key=key,
+        headers=headers,
+        priority=priority,
+        fairness_key=fairness_key,
+        max_attempts=max_attempts,
+    )
+    return JobScope(session, group or topic, topic, stored.message_id, stored.duplicate)
+
+
+def get(scope: JobScope) -> Operation[Job]:
+    """Returns the job's current state. Fails with UNKNOWN_JOB, also after the job's history has expired."""
+    return get_job(scope.session, scope.group, scope.topic, message_id=scope.id)
+
+
+def cancel(scope: JobScope) -> Operation[JobResult]:
+    """Cancels the job. A job that has ended stays unchanged."""
+    return (yield from cancel_jobs(scope.session, scope.group, scope.topic, message_ids=[scope.id]))[0]
+
+
+def result(scope: JobScope, timeout: Duration | None = None) -> Operation[Any]:
+    """Waits for the job to finish, also through outages, and returns its result or None. Raises JobResultError.
+
+    The job continues after a timeout.
+    """
+    job = yield from _await_end(scope, math.inf if timeout is None else seconds("timeout", timeout))
+    if job.state != "finished":
+        raise JobResultError("unsuccessful", job, f"job {scope.id} is {job.state}" + (f": {job.error}" if job.error else ""))
+    if job.result_hidden:
+        raise JobResultError("hidden", job, f"reading the result of job {scope.id} needs the consume permission on group {scope.group}")
+    return job.result
+
+
+def _await_end(scope: JobScope, timeout: float) -> Operation[Job]:
+    deadline = time.monotonic() + timeout
+    job: Job | None = None
+    while True:
+        wait, cause = min(max(deadline - time.monotonic(), 0), _LONG_POLL_SECONDS), None
+        try:
+            job = yield from poll_job(scope.session, scope.group, scope.topic, {"messageId": scope.id}, wait, retry=False)
+            if job.state not in _PENDING_STATES:
+                return job
+        except GoQueueError as error:
+            if not error.retriable:
+                raise
+            cause = error
+        if time.monotonic() >= deadline:
+            raise JobResultError("timeout", job, f"job {scope.id} did not end within {timeout:g} s") from cause
+        yield _BACKOFF_SECONDS
