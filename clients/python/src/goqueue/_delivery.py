@@ -36,11 +36,15 @@ class Delivery:
         self._lease_seconds = min(max(lease_seconds, _MIN_LEASE_SECONDS), _MAX_LEASE_SECONDS)
         self._handling: asyncio.Task[None] | None = None
         self._received_at = time.monotonic()
-        self._renewing = asyncio.create_task(self._renew(time.monotonic() + self._lease_seconds))
+        loop = asyncio.get_running_loop()
+        self._lost: asyncio.Future[str] = loop.create_future()
+        # The first renewal is early, because clock skew can distort the lease duration that the poll reported.
+        # A quick job ends before it, and then costs only a timer instead of a task.
+        self._renewing: asyncio.TimerHandle | asyncio.Task[None] = loop.call_later(_MIN_LEASE_SECONDS / 3, self._start_renewing)
 
     @property
     def is_lost(self) -> bool:
-        return self._renewing.done()
+        return self._lost.done()
 
     def stop_renewing(self) -> None:
         self._renewing.cancel()
@@ -76,7 +80,7 @@ class Delivery:
             await handler(self.message)
 
         handling = self._handling = asyncio.create_task(handle())
-        endings: list[asyncio.Future[Any]] = [handling, self._renewing, abandon]
+        endings: list[asyncio.Future[Any]] = [handling, self._lost, abandon]
         try:
             finished, _ = await asyncio.wait(endings, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
         finally:
@@ -93,8 +97,8 @@ class Delivery:
             if is_last and needs_ack and self.message.result_json is None and self._settler.try_ack_with_poll(self.message):
                 return True
             return await self._complete(error, release_rest)
-        if self._renewing in finished:
-            log.warning("The lease of %s was lost; the broker redelivers the message: %s", self.message, self._renewing.result())
+        if self._lost in finished:
+            log.warning("The lease of %s was lost; the broker redelivers the message: %s", self.message, self._lost.result())
         elif abandon in finished:
             log.warning("The handler of %s did not finish within stop_timeout; releasing the message", self.message)
             await self._settle("visibility", visibility_ms=0)
@@ -143,10 +147,11 @@ class Delivery:
             return False
         return True
 
-    async def _renew(self, expires_at: float) -> str:
-        """Renews the lease until the task is cancelled. Returns the cause if the lease is lost."""
-        # The first renewal is early, because clock skew can distort the lease duration that the poll reported.
-        await asyncio.sleep(_MIN_LEASE_SECONDS / 3)
+    def _start_renewing(self) -> None:
+        self._renewing = asyncio.create_task(self._renew(self._received_at + self._lease_seconds))
+
+    async def _renew(self, expires_at: float) -> None:
+        """Renews the lease until the task is cancelled or the lease is lost."""
         while True:
             sent_at, progress = time.monotonic(), self.message.progress
             try:
@@ -162,7 +167,8 @@ class Delivery:
             except Exception as error:  # includes the errors of an api_key function
                 is_rejected = isinstance(error, GoQueueError) and error.code in ("LEASE_EXPIRED", "UNKNOWN_RECEIPT")
                 if not self.message.in_transaction and (is_rejected or time.monotonic() >= expires_at):
-                    return str(error) or "it expired while the broker did not respond"
+                    self._lost.set_result(str(error) or "it expired while the broker did not respond")
+                    return
             await self._wait_for_renewal(progress)
 
     async def _wait_for_renewal(self, reported: str | None) -> None:

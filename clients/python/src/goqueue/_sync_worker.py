@@ -5,7 +5,7 @@ import inspect
 import queue
 import threading
 from collections.abc import Callable
-from concurrent.futures import Future
+from contextlib import suppress
 
 from ._messages import LeasedMessage
 from ._session import Session
@@ -13,6 +13,7 @@ from ._signals import stop_on_signals
 from ._worker import AsyncWorker, WorkerOptions
 
 Handler = Callable[[LeasedMessage], object]
+_Job = tuple[LeasedMessage, asyncio.AbstractEventLoop, Callable[[BaseException | None], None]]
 
 
 class Worker:
@@ -44,21 +45,30 @@ class _HandlerThreads:
 
     def __init__(self, handler: Handler) -> None:
         self._handler = handler
-        self._jobs: queue.SimpleQueue[tuple[LeasedMessage, Future[BaseException | None]] | None] = queue.SimpleQueue()
-        self._idle = threading.Semaphore(0)
+        self._jobs: queue.SimpleQueue[_Job | None] = queue.SimpleQueue()
+        self._idle = 0  # Only the event loop uses this count, so it needs no lock.
 
     async def handle(self, message: LeasedMessage) -> None:
-        outcome: Future[BaseException | None] = Future()
-        outcome.set_running_or_notify_cancel()
-        if not self._idle.acquire(blocking=False):
+        ended = asyncio.Event()
+        error: BaseException | None = None
+
+        def end(outcome: BaseException | None) -> None:
+            nonlocal error
+            error = outcome
+            self._idle += 1
+            ended.set()
+
+        if self._idle > 0:
+            self._idle -= 1
+        else:
             threading.Thread(target=self._serve, name="goqueue-handler", daemon=True).start()
-        self._jobs.put((message, outcome))
+        self._jobs.put((message, asyncio.get_running_loop(), end))
         try:
-            error = await asyncio.wrap_future(outcome)
+            await ended.wait()
         except asyncio.CancelledError:
             if not message.job_cancelled:
                 raise
-            error = await asyncio.wrap_future(outcome)  # A thread cannot be cancelled, and the job keeps its lease while it runs.
+            await ended.wait()  # A thread cannot be cancelled, and the job keeps its lease while it runs.
         if error is not None:
             raise error
 
@@ -67,10 +77,10 @@ class _HandlerThreads:
 
     def _serve(self) -> None:
         while job := self._jobs.get():
-            message, outcome = job
+            message, loop, end = job
             error = self._invoke(message)
-            self._idle.release()
-            outcome.set_result(error)
+            with suppress(RuntimeError):  # An abandoned handler can outlive the event loop.
+                loop.call_soon_threadsafe(end, error)
         self.close()
 
     def _invoke(self, message: LeasedMessage) -> BaseException | None:
