@@ -15,6 +15,7 @@ import { FindScreen } from './screens/find';
 import { GroupScreen } from './screens/group';
 import { GroupsScreen } from './screens/groups';
 import { HealthScreen } from './screens/health';
+import { JobQueuesScreen, JobScreen } from './screens/job-queues';
 import { KeysScreen } from './screens/keys';
 import { LettersScreen } from './screens/letters';
 import { RunbookScreen } from './screens/runbook';
@@ -118,6 +119,8 @@ function screenOf(place: string, route: Route, session: Session): ComponentChild
       return <FindScreen route={route} key={route.query.toString()} />;
     case 'groups':
       return route.path[1] ? <GroupScreen name={route.path[1]} route={route} session={session} key={route.path[1]} /> : <GroupsScreen route={route} session={session} />;
+    case 'jobs':
+      return route.path[1] ? <JobScreen group={route.path[1]} route={route} /> : <JobQueuesScreen route={route} />;
     case 'letters':
       return <LettersScreen route={route} session={session} />;
     case 'schedules':

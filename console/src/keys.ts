@@ -6,6 +6,7 @@ export const places: Record<string, [string, string]> = {
   f: ['find', 'Find a message'],
   t: ['topics', 'Topics'],
   q: ['groups', 'Consumer groups'],
+  j: ['jobs', 'Jobs'],
   d: ['letters', 'Dead letters'],
   s: ['schedules', 'Schedules'],
   x: ['transactions', 'Transactions'],

@@ -34,6 +34,7 @@ export function parseSetting(name: string, text: string): number | undefined {
 /** Formats the value of a setting with the unit that its name implies. Returns undefined for a setting without a unit. */
 export function formatSetting(name: string, value: unknown): string | undefined {
   if (!/(Ms|Bytes)$/.test(name)) return undefined;
+  if (name === 'jobHistoryMs' && Number(value) === 0) return 'off';
   if (Number(value) < 0) return name.endsWith('AfterMs') ? 'never' : 'unlimited';
   return name.endsWith('Ms') ? duration(Number(value)) : bytes(Number(value));
 }

@@ -7,22 +7,35 @@ import { useLive } from '../live';
 import type { Job, JobCounts, Proto, Session } from '../model';
 import { indentJson } from '../payload';
 import { changed, go, link, type Route } from '../route';
-import { Empty, Facts, Loaded, Said, Search, State, Time } from '../ui/basics';
+import { Empty, Facts, Loaded, type Mood, Said, Search, State, Time } from '../ui/basics';
 import { type Column, Table } from '../ui/table';
 import { type JobAction, JobActionDialog, labels } from './job-actions';
 import { Coloured, Plain } from './message';
 import { DiscardDialog, RedriveDialog } from './redrives';
 
-const states = {
+export const states = {
   waiting: 'Waiting',
   running: 'Running',
   retrying: 'Retrying',
   delayed: 'Delayed',
   throttled: 'Throttled',
   dead: 'Dead',
+  finished: 'Finished',
+  cancelled: 'Cancelled',
 };
 
 type Listed = keyof typeof states;
+
+export const countedStates = ['waiting', 'running', 'retrying', 'delayed', 'throttled', 'dead'] as const;
+
+/** The job history has lists, but no counts. */
+const isHistory = (state: Listed) => state === 'finished' || state === 'cancelled';
+
+const moods: Partial<Record<Job['state'], Mood>> = { finished: 'good', retrying: 'warn', skipped: 'warn', dead: 'bad', failed: 'bad' };
+
+export const JobState = ({ job }: { job: Job }) => (
+  <State mood={moods[job.state] ?? 'calm'}>{job.cancelling ? 'Cancelling' : job.state.replace(/^./, (first) => first.toUpperCase())}</State>
+);
 
 const actionsOf: Record<Listed, JobAction[]> = {
   waiting: ['dead-letter', 'cancel'],
@@ -31,6 +44,8 @@ const actionsOf: Record<Listed, JobAction[]> = {
   delayed: ['retry', 'dead-letter', 'cancel'],
   throttled: ['dead-letter', 'cancel'],
   dead: [],
+  finished: [],
+  cancelled: [],
 };
 
 const pageSize = 25;
@@ -38,8 +53,14 @@ const pageSize = 25;
 /** A dead job can have several dead letters. */
 const idOf = (job: Job) => `${job.topic}/${job.partition}/${job.offset}${job.deadLetter ? `/${job.deadLetter.offset}` : ''}`;
 
+/** The position of a pending job can change, and the id of an ended job can be reused. */
+function pageOf(group: string, { topic, partition, offset, state, message }: Job): string {
+  const id = ['finished', 'cancelled', 'dead'].includes(state) ? undefined : message?.messageId;
+  return link(['jobs', group], { topic, partition, offset, id: id ?? undefined });
+}
+
 /** Marks a count that is an estimate or a lower bound. */
-export function jobCount(counts: JobCounts, state: Listed): string {
+export function jobCount(counts: JobCounts, state: (typeof countedStates)[number]): string {
   const isEstimate = counts.isEstimate && counts[state] > 0 && (state === 'waiting' || state === 'throttled' || state === 'delayed');
   return `${isEstimate ? '~' : ''}${count(counts[state])}${state === 'dead' && counts.hasMoreDead ? '+' : ''}`;
 }
@@ -69,6 +90,12 @@ const lastError: Column<Job> = {
 const attemptColumn: Column<Job> = { name: 'Attempts', cell: attempts, isFigure: true };
 const nextRun: Column<Job> = { name: 'Next run', cell: (job) => <NextRun at={job.nextRunMs} />, class: 'unbroken', isExtra: true };
 const published: Column<Job> = { name: 'Published', cell: (job) => job.message && <Time at={job.message.timestampMs} />, isExtra: true };
+const ended: Column<Job> = { name: 'Ended', cell: (job) => job.endedMs && <Time at={job.endedMs} /> };
+const resultColumn: Column<Job> = {
+  name: 'Result',
+  cell: (job) => <Said text={excerpt(job.result)} none={job.resultHidden ? 'hidden' : 'none'} />,
+  class: 'wrapped',
+};
 
 const keyColumn: Column<Job> = {
   name: 'Key',
@@ -95,6 +122,8 @@ const columnsOf: Record<Listed, Column<Job>[]> = {
   delayed: [nextRun, { name: 'Cause', cell: (job) => <Cause job={job} />, class: 'wrapped' }],
   throttled: [published, { name: 'Held back by', cell: (job) => describeLimit(job.throttledBy ?? 'a limit') }],
   dead: [attemptColumn, { ...published, name: 'Dead-lettered' }, lastError],
+  finished: [ended, attemptColumn, resultColumn],
+  cancelled: [ended, attemptColumn, lastError],
 };
 
 /** The jobs of a shared group by state, with the actions on them. */
@@ -115,7 +144,8 @@ export function Jobs({ group, path, route, session }: { group: string; path: str
             <nav class="states" aria-label="Job states">
               {(Object.keys(states) as Listed[]).map((one) => (
                 <a href={show({ state: one, error: undefined })} aria-current={one === state ? 'page' : undefined} key={one}>
-                  <span>{states[one]}</span> <strong>{shown && jobCount(shown, one)}</strong>
+                  <span>{states[one]}</span>{' '}
+                  {isHistory(one) ? <div class="small">History</div> : <strong>{shown && jobCount(shown, one)}</strong>}
                 </a>
               ))}
             </nav>
@@ -126,6 +156,7 @@ export function Jobs({ group, path, route, session }: { group: string; path: str
                   {topics.map((one) => <option key={one}>{one}</option>)}
                 </select>
               )}
+              <Search label="Find a job by ID" value="" onSearch={(id) => id && go(link(['jobs', group], { topic, id }))} />
               <Search label="Key" value={filter.key ?? ''} onSearch={(key) => go(show({ key }))} />
               {(state === 'retrying' || state === 'dead') && (
                 <Search label="Error contains" value={filter.error ?? ''} onSearch={(error) => go(show({ error }))} />
@@ -167,7 +198,7 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
   // Without jobs, the action applies to all jobs that match the current filter.
   const [open, setOpen] = useState<{ action: JobAction; jobs?: Job[] }>();
   const [redrive, setRedrive] = useState<{ isDiscard: boolean; jobs: Job[] }>();
-  const mayChange = session.console === 'write';
+  const mayChange = session.console === 'write' && !isHistory(state);
   const close = () => {
     setOpen(undefined);
     setRedrive(undefined);
@@ -195,6 +226,9 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
   const canSelect = listed.length === 0 || chosen.length < listed.length;
   // A click on a button also applies a filter that was just typed, so the buttons must stay while that filter's list loads.
   const hasActions = mayChange && (live.data ? listed.length > 0 || Object.values(filter).some(Boolean) : !live.failure);
+  if (isHistory(state) && !after && live.failure?.problem.code === 'INVALID_ARGUMENT') {
+    return <Empty title="No job history is available."><p><Said text={live.failure.problem.detail} /></p></Empty>;
+  }
   return (
     <>
       {hasActions && (
@@ -261,6 +295,7 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
                   <aside class="detail" aria-label="Job">
                     <a class="up" href={changed(route, { job: undefined })} data-back>Close</a>
                     <JobDetail job={detail} />
+                    <p><a href={pageOf(group, detail)}>Open the job's page</a></p>
                     {mayChange && <div class="actions left">{buttons([detail])}</div>}
                   </aside>
                 )}
@@ -277,11 +312,15 @@ function JobList({ group, path, route, session, state, topic, topics, filter, re
   );
 }
 
-function JobDetail({ job }: { job: Job }) {
+function TextOrJson({ text }: { text: string }) {
+  const lines = indentJson(text);
+  return lines ? <Coloured lines={lines} /> : <Plain text={text} />;
+}
+
+export function JobDetail({ job }: { job: Job }) {
   const { message } = job;
   const position = `${job.topic}/${job.partition}/${job.offset}`;
-  const text = payload(job) ?? '';
-  const lines = indentJson(text);
+  const time = (name: string, at: number | null): [string, ComponentChildren][] => (at ? [[name, <Time at={at} key={name} />]] : []);
   const optional = (name: string, value: string | null | undefined): [string, ComponentChildren][] =>
     (value ? [[name, <Said text={value} key={name} />]] : []);
   return (
@@ -289,8 +328,10 @@ function JobDetail({ job }: { job: Job }) {
       <h2>Job {position}</h2>
       <Facts
         facts={[
+          ['State', <JobState job={job} key="state" />],
           [job.state === 'running' ? 'Attempt' : 'Attempts', attempts(job)],
-          ...(job.nextRunMs === null ? [] : [['Next run', <Time at={job.nextRunMs} key="next" />] as [string, ComponentChildren]]),
+          ...time('Next run', job.nextRunMs),
+          ...time('Ended', job.endedMs),
           ...optional('Worker', job.consumer),
           ...optional('Progress', job.progress),
           ...optional('Type', message?.type),
@@ -298,9 +339,11 @@ function JobDetail({ job }: { job: Job }) {
           ...optional('Message ID', message?.messageId),
         ]}
       />
-      {job.error !== null && <><h2>Last error</h2><Plain text={job.error} /></>}
+      {job.result !== null && <><h2>Result</h2><TextOrJson text={job.result} /></>}
+      {job.resultHidden && <><h2>Result</h2><p class="muted">Reading the result needs the consume permission on the group.</p></>}
+      {job.error !== null && <><h2>{job.state === 'skipped' ? 'Cause' : 'Last error'}</h2><Plain text={job.error} /></>}
       <h2>Payload</h2>
-      {!message ? <p class="muted">The message no longer exists.</p> : lines ? <Coloured lines={lines} /> : <Plain text={text} />}
+      {!message ? <p class="muted">The message no longer exists.</p> : <TextOrJson text={payload(job) ?? ''} />}
       <p>
         <a href={link(['find'], { what: position })}>Message and delivery history</a>
         {job.scheduled && <> · <a href={link(['schedules', job.topic])}>Reschedule for all groups</a></>}

@@ -77,6 +77,7 @@ function Overview({ session }: { session: Session }) {
                   },
                   { name: 'Time zone', cell: (schedule) => schedule.timeZone ?? '–', isExtra: true },
                   { name: 'Last run', cell: (schedule) => (schedule.lastRun ? <Time at={schedule.lastRun} /> : '–') },
+                  { name: 'Last outcome', cell: (schedule) => schedule.lastOutcome ?? '–', isExtra: true },
                   {
                     name: 'Next run',
                     cell: (schedule) => (schedule.paused ? <State mood="warn">Paused</State> : schedule.nextRun ? <Time at={schedule.nextRun} /> : 'never'),

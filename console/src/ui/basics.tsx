@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { Failure } from '../api';
 import { duration, time, visible } from '../format';
 import type { Live } from '../live';
@@ -10,6 +10,7 @@ const shapes: Record<string, string> = {
   find: 'M10.5 17a6.5 6.5 0 1 0 0-13 6.5 6.5 0 0 0 0 13ZM15.5 15.5 21 21',
   topics: 'M4 6h16M4 12h16M4 18h10',
   groups: 'M8 11a3 3 0 1 0 0-6 3 3 0 0 0 0 6ZM2.5 19c.6-3 2.700-4.500 5.500-4.500s4.900 1.500 5.500 4.500M16 11a2.500 2.500 0 1 0 0-5M17 14.500c2.300.2 3.900 1.600 4.500 4',
+  jobs: 'M4 7l2 2 3-4M13 7h7M4 17l2 2 3-4M13 17h7',
   letters: 'M4 6h16v12H4zM4 7l8 6 8-6',
   schedules: 'M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18ZM12 7v5l3.500 2',
   transactions: 'M4 8h13M14 4.500 17.500 8 14 11.500M20 16H7M10 12.500 6.500 16l3.500 3.500',
@@ -144,18 +145,24 @@ export const Field = ({ label, hint, children }: { label: string; hint?: string;
 );
 
 /** A field that tells its text when one has finished typing. */
-export const Search = ({ label, value, onSearch, ...rest }: { label: string; value: string; onSearch: (text: string) => void; class?: string; inputMode?: 'numeric' }) => (
-  <input
-    type="search"
-    aria-label={label}
-    placeholder={label}
-    value={value}
-    spellcheck={false}
-    autocomplete="off"
-    onChange={(event) => onSearch(event.currentTarget.value)}
-    {...rest}
-  />
-);
+export const Search = ({ label, value, onSearch, ...rest }: { label: string; value: string; onSearch: (text: string) => void; class?: string; inputMode?: 'numeric' }) => {
+  // Without the draft, a live refresh of the page would erase the typed text.
+  const [draft, setDraft] = useState(value);
+  useLayoutEffect(() => setDraft(value), [value]);
+  return (
+    <input
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      value={draft}
+      spellcheck={false}
+      autocomplete="off"
+      onInput={(event) => setDraft(event.currentTarget.value)}
+      onChange={(event) => onSearch(event.currentTarget.value)}
+      {...rest}
+    />
+  );
+};
 
 export const Tabs = ({ label, items }: { label: string; items: { name: string; href: string; isHere: boolean }[] }) => (
   <nav class="tabs" aria-label={label}>

@@ -1,4 +1,4 @@
-// The Jobs tab of a group, and the controls of a schedule.
+// The Jobs pages, the Jobs tab of a group, and the controls of a schedule.
 export async function jobs({ check, open, see, shoot, publish, poll, until, topic, rest, page, axe, assert }) {
   const button = (name) => page.getByRole('button', { name, exact: true });
   const confirm = async (name) => {
@@ -9,6 +9,10 @@ export async function jobs({ check, open, see, shoot, publish, poll, until, topi
   const settle = (verb, message, more) => rest('POST', `/v1/groups/senders/${verb}`, { receipts: [message.receipt], ...more });
   const counts = async () => (await rest('GET', '/v1/groups/senders/jobs/counts')).counts;
   const send = (i, more) => publish('newsletters', { key: `customer-${i}`, value: JSON.stringify({ to: `user${i}@example.org`, template: 'welcome' }), headers: { 'message-type': 'SendMail' }, ...more });
+  const checkAccessibility = async () => {
+    await page.evaluate(axe);
+    assert.deepEqual((await page.evaluate(() => globalThis.axe.run())).violations.map((one) => `${one.id}: ${one.nodes[0].html}`), []);
+  };
   let running;
 
   await check('the Jobs tab shows each state, with the error beside the payload', async () => {
@@ -26,14 +30,13 @@ export async function jobs({ check, open, see, shoot, publish, poll, until, topi
     await send(8, { delay: '1d' });
 
     await open('groups/senders');
-    await page.getByRole('link', { name: /^Jobs/ }).click();
+    await page.locator('main').getByRole('link', { name: /^Jobs/ }).click();
     for (const text of ['<img src=x onerror=alert(1)> is no address', '1 of 5', 'SendMail', 'user0@example.org']) await see(text);
     await shoot('jobs');
     await page.getByRole('link', { name: '0/0', exact: true }).click();
     await see('at send (mailer.js:17)');
     await shoot('job');
-    await page.evaluate(axe);
-    assert.deepEqual((await page.evaluate(() => globalThis.axe.run())).violations.map((one) => `${one.id}: ${one.nodes[0].html}`), []);
+    await checkAccessibility();
     for (const [state, text] of [['Running', '300 of 1200 recipients'], ['Delayed', '429 from the mail provider'], ['Waiting', 'user7@example.org'], ['Dead', 'no such mailbox']]) {
       await show(state);
       await see(text);
@@ -94,5 +97,71 @@ export async function jobs({ check, open, see, shoot, publish, poll, until, topi
     await control('Resume');
     await confirm('Resume schedule');
     await until('the schedule is resumed', async () => !(await schedule()).paused);
+  });
+
+  const markup = '<img src=x onerror=alert(2)>';
+  const lease = async () => (await poll('album-zip', 'albums', { waitMs: 30_000 }))[0];
+  const report = (verb, { receipt }, more) => rest('POST', `/v1/groups/album-zip/${verb}`, { receipts: [receipt], ...more });
+
+  await check('the job history is turned on in the topic settings', async () => {
+    await topic('albums');
+    await rest('PUT', '/v1/groups/album-zip', { settings: { topics: ['albums'], visibilityMs: 600_000, durableLeases: true } });
+    await open('groups/album-zip/jobs?state=finished');
+    await see('No job history is available.');
+    await see('jobHistoryMs');
+    await open('topics/albums/settings');
+    await page.getByRole('row', { name: /^jobHistoryMs off/ }).waitFor();
+    await button('Change settings').click();
+    await page.getByLabel('jobHistoryMs').fill('7d');
+    await button('Preview changes').click();
+    await confirm('Change 1 setting');
+    assert.equal((await rest('GET', '/v1/topics/albums')).settings.jobHistoryMs, 604_800_000);
+  });
+
+  await check('a job is found by its id from the menu, and its page follows it to its result', async () => {
+    const messageId = 'album/7?<b>&#';
+    await publish('albums', { messageId, value: '{"album":7}' });
+    await report('nack', await lease(), { reason: 'DiskError: no space\n    at zip (export.js:4)', delayMs: 0 });
+    const message = await lease();
+    await report('visibility', message, { visibilityMs: 600_000, progress: '12 of 40 photos' });
+    await page.getByRole('navigation', { name: 'Console' }).getByRole('link', { name: 'Jobs' }).click();
+    await page.getByRole('link', { name: 'album-zip' }).waitFor();
+    await shoot('job-queues');
+    await checkAccessibility();
+    await page.getByLabel('Find a job by ID').fill(messageId);
+    await page.keyboard.press('Enter');
+    await page.getByRole('link', { name: /^albums\/0\// }).click();
+    await see('12 of 40 photos');
+    await report('ack', message, { result: JSON.stringify({ url: '/files/7.zip', title: markup }) });
+    for (const text of [markup, messageId, 'Finished', 'at zip (export.js:4)']) await see(text);
+    assert.equal(await page.locator('main img, main b').count(), 0);
+    await shoot('job-page');
+    await checkAccessibility();
+  });
+
+  await check('finished and cancelled jobs are listed, and a schedule shows its last outcome', async () => {
+    await publish('albums', { messageId: 'unwanted', value: 'album 8' });
+    await rest('POST', '/v1/groups/album-zip/jobs/cancel', { topic: 'albums', messageIds: ['unwanted'] });
+    await page.getByRole('link', { name: 'Jobs of album-zip' }).click();
+    await show('Finished');
+    await see(markup);
+    await shoot('jobs-finished');
+    await show('Cancelled');
+    await page.getByRole('row', { name: /album 8/ }).getByRole('link').click();
+    await page.getByRole('link', { name: "Open the job's page" }).click();
+    await see('Jobs of album-zip');
+    await see('unwanted');
+    await page.goBack();
+    await page.getByLabel('Find a job by ID').fill('missing');
+    await publish('albums', { value: 'album 9', delay: '1d' });
+    await page.getByRole('link', { name: /^Delayed ~?1/ }).waitFor(); // A refresh keeps the typed text.
+    await page.keyboard.press('Enter');
+    await see('No job was found.');
+
+    await rest('PUT', '/v1/schedules/albums/leap', { cron: '0 9 29 2 *', message: { value: 'all', unique: true } });
+    await rest('POST', '/v1/schedules/albums/leap/run');
+    await report('ack', await lease());
+    await open('schedules');
+    await page.getByRole('row', { name: /leap.*finished/ }).waitFor();
   });
 }

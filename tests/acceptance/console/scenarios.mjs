@@ -23,7 +23,7 @@ export async function scenarios(kit) {
     await until('everything is there', async () => (await page.locator('.loading').count()) === 0);
   };
 
-  const places = ['health', 'find', 'topics', 'topics/orders', 'topics/orders/consumers', 'topics/orders/partitions', 'topics/orders/settings', 'groups', 'groups/billing', 'letters', 'letters/orders.dlq', 'letters/orders.dlq/single', 'schedules', 'transactions', 'schemas', 'cluster', 'capacity', 'keys', 'acls', 'audit', 'runbook/GoQueueDiskFull'];
+  const places = ['health', 'find', 'topics', 'topics/orders', 'topics/orders/consumers', 'topics/orders/partitions', 'topics/orders/settings', 'groups', 'groups/billing', 'jobs', 'letters', 'letters/orders.dlq', 'letters/orders.dlq/single', 'schedules', 'transactions', 'schemas', 'cluster', 'capacity', 'keys', 'acls', 'audit', 'runbook/GoQueueDiskFull'];
   Object.assign(kit, { visit, places });
 
   await topic('orders', { maxMessageBytes: 8 << 20, maxAttempts: 5, retryBackoffMs: 0, tracing: '100%' }, 3);
