@@ -317,7 +317,7 @@ internal sealed class DuePartition(
             history =>
                 (
                     from run in chunk.Runs
-                    let current = history.State.Schedule.Recurring.GetValueOrDefault(run.Schedule.Id.Value)
+                    let current = CollectionExtensions.GetValueOrDefault(history.State.Schedule.Recurring, run.Schedule.Id.Value)
                     where current?.Run == run.Schedule.Run && new UniqueJobs(history).HasPendingRun(current)
                     select (current, run.DueAt)
                 ).ToList()

@@ -1,4 +1,3 @@
-using GoQueue.Broker.Delivery;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Partitions;
