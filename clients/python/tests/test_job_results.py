@@ -83,6 +83,7 @@ def test_a_unique_id_is_a_duplicate_until_its_job_ends(client: Client, url: str,
             with pytest.raises(JobResultError, match="is cancelled"):
                 await job.result(30)
             assert not (await other.enqueue(queue, "a", message_id="u", unique=True, delay=600)).duplicate
+            assert ((await job.cancel()).changed, (await job.get()).state) == (False, "cancelled")
             assert await other.run_job_now(queue, queue, message_id="u")
             assert await other.job_handle(queue, "u").result(30) == {"a": 1}
             assert not await other.run_job_now(queue, queue, message_id="u")

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GoQueueError } from './errors';
-import type { Job, JobResult, Jobs, JobState } from './jobs';
+import type { Job, JobPosition, JobResult, Jobs, JobState } from './jobs';
 import { checkNumbers } from './options';
 
 const pendingStates: readonly JobState[] = ['waiting', 'running', 'retrying', 'delayed', 'throttled'];
@@ -28,6 +28,7 @@ export class JobResultError extends Error {
 /** Follows one job by its id. `T` is the type of the result. */
 export class JobHandle<T = unknown> {
   readonly #jobs: Jobs;
+  readonly #origin: JobPosition | undefined;
 
   /** @internal */
   constructor(
@@ -37,19 +38,20 @@ export class JobHandle<T = unknown> {
     readonly id: string,
     /** Whether `enqueue` found a job with this id. The handle then follows that job. */
     readonly isDuplicate: boolean,
+    origin?: JobPosition,
   ) {
     this.#jobs = jobs;
+    this.#origin = origin;
   }
 
   /** Returns the job's current state. Fails with UNKNOWN_JOB, also after the job's history has expired. */
   get(): Promise<Job> {
-    return this.#jobs.get(this.group, this.topic, { messageId: this.id });
+    return this.#jobs.get(this.group, this.topic, { messageId: this.id, origin: this.#origin });
   }
 
   /** Cancels the job. A job that has ended stays unchanged. */
-  async cancel(): Promise<JobResult> {
-    const results = await this.#jobs.cancel(this.group, this.topic, { messageIds: [this.id] });
-    return results[0]!;
+  cancel(): Promise<JobResult> {
+    return this.#jobs.cancelOne(this.group, this.topic, this.id, this.#origin);
   }
 
   /**
@@ -71,7 +73,7 @@ export class JobHandle<T = unknown> {
     do {
       const wait = Math.ceil(Math.min(Math.max(deadline - performance.now(), 0), longPoll));
       try {
-        job = await this.#jobs.get(this.group, this.topic, { messageId: this.id }, { ...options, wait, timeout: wait + responseTime });
+        job = await this.#jobs.get(this.group, this.topic, { messageId: this.id, origin: this.#origin }, { ...options, wait, timeout: wait + responseTime });
         if (!pendingStates.includes(job.state)) return job;
         cause = undefined;
       } catch (error) {

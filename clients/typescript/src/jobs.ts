@@ -23,7 +23,8 @@ export interface JobPosition {
   offset: bigint;
 }
 
-export type JobAddress = JobPosition | { messageId: string };
+/** `origin` is the position that a publish returned. It selects that job among the jobs with the id. */
+export type JobAddress = JobPosition | { messageId: string; origin?: JobPosition | undefined };
 
 /** A message as one shared group sees it. In `JSON.stringify`, offsets become strings, and bytes become text or Base64. */
 export interface Job extends JobPosition {
@@ -179,8 +180,8 @@ export class Jobs {
     const { group = topic, unique = message.unique ?? false, delay } = options;
     if (unique && !message.messageId) throw new TypeError('a unique message needs a messageId');
     const job = { ...message, unique, messageId: message.messageId || randomUUID() };
-    const { isDuplicate } = await (delay === undefined ? this.#producer.send(topic, job) : this.#producer.sendLater(topic, job, { delay }));
-    return new JobHandle(this, group, topic, job.messageId, isDuplicate);
+    const { isDuplicate, partition, offset } = await (delay === undefined ? this.#producer.send(topic, job) : this.#producer.sendLater(topic, job, { delay }));
+    return new JobHandle(this, group, topic, job.messageId, isDuplicate, offset < 0n ? undefined : { partition, offset });
   }
 
   /** Returns the handle for a stored id, without a request. */
@@ -208,7 +209,7 @@ export class Jobs {
   /** Returns the job with a position or a message id. Fails with UNKNOWN_JOB. */
   async get(group: string, topic: string, job: JobAddress, options: GetJobOptions = {}): Promise<Job> {
     const waitMs = wholeNumber('wait', options.wait, 30_000);
-    const address = 'messageId' in job ? { messageId: job.messageId } : { position: wirePosition(job) };
+    const address = 'messageId' in job ? { messageId: job.messageId, origin: job.origin && wirePosition(job.origin) } : { position: wirePosition(job) };
     const call = new AbortController();
     if (waitMs) this.#longPolls.add(call);
     try {
@@ -257,6 +258,12 @@ export class Jobs {
   /** Cancels jobs. The signal of a running job is aborted at its next lease renewal. */
   cancel(group: string, topic: string, jobs: JobTarget, options: JobActionOptions = {}): Promise<JobResult[]> {
     return this.#apply('Cancel', { group, topic, dryRun: options.dryRun, reason: options.reason }, jobs);
+  }
+
+  /** @internal */
+  async cancelOne(group: string, topic: string, messageId: string, origin: JobPosition | undefined): Promise<JobResult> {
+    const results = await this.#apply('Cancel', { group, topic, origin: origin && wirePosition(origin) }, { messageIds: [messageId] });
+    return results[0]!;
   }
 
   /** @internal An open long poll would keep the process running. */

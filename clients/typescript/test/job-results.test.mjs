@@ -86,10 +86,11 @@ test('a unique id is a duplicate until its job ends', async (t) => {
   await assert.rejects(job.result(50), (error) => error.reason === 'timeout' && error.job.state === 'delayed');
   assert.equal((await job.cancel()).changed, true);
   await assert.rejects(job.result(), (error) => error.reason === 'unsuccessful' && error.job.state === 'cancelled');
-  assert.equal((await enqueue()).isDuplicate, false);
+  const next = await enqueue();
+  assert.deepEqual([next.isDuplicate, (await job.cancel()).changed, (await job.get()).state], [false, false, 'cancelled']);
   work(t, name, (message) => message.setResult(null));
   assert.equal(await jobs.runNow(name, name, { messageId: 'u' }), true);
-  assert.equal(await job.result(), null);
+  assert.equal(await next.result(), null);
   assert.equal(await jobs.runNow(name, name, { messageId: 'u' }), false);
   await assert.rejects(jobs.enqueue(name, { value: 'a' }, { unique: true }), TypeError);
   await assert.rejects(jobs.handle(name, 'other').result(), { code: 'UNKNOWN_JOB' });

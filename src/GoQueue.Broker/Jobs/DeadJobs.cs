@@ -18,7 +18,7 @@ namespace GoQueue.Broker.Jobs;
 /// </summary>
 internal sealed class DeadJobs(BrokerEnvironment environment, IMetadataLog metadata, IPartitionRoutes routes)
 {
-    private const string Removed = "the job was dead-lettered, and its dead letter has since been redriven, discarded or deleted";
+    public const string Removed = "the job was dead-lettered, and its dead letter has since been redriven, discarded or deleted";
 
     private static readonly JobCommand Lookup = new(JobAction.None, JobState.Unknown, string.Empty, string.Empty);
 

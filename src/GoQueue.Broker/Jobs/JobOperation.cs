@@ -24,6 +24,9 @@ internal sealed record JobOperation(
     /// <summary>Whether the leader also searches the log for the ids, and not only the deduplication index.</summary>
     public bool SearchesLog { get; init; }
 
+    /// <summary>See <see cref="JobActionRequest.Origin"/>. Requires format level 4.</summary>
+    public Offset Origin { get; init; } = Offset.None;
+
     public static JobOperation? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
@@ -48,8 +51,9 @@ internal sealed record JobOperation(
         }
 
         bool searchesLog = from.ReadBoolean();
+        Offset origin = from.IsAtEnd ? Offset.None : new Offset(from.ReadNumber());
         bool isValid = from.IsAtEnd && Enum.IsDefined(command.Action) && command.Reason is not null && !ids.Contains(IdHash.OfNext);
-        return isValid ? new JobOperation(group, command, isDryRun, offsets, ids) { SearchesLog = searchesLog } : null;
+        return isValid ? new JobOperation(group, command, isDryRun, offsets, ids) { SearchesLog = searchesLog, Origin = origin } : null;
     }
 
     /// <param name="results">Each with the index of its offset or id in the request. An unknown id has no result.</param>
@@ -92,6 +96,11 @@ internal sealed record JobOperation(
         }
 
         to.WriteBoolean(SearchesLog);
+        if (!Origin.IsNone)
+        {
+            to.WriteInt64(Origin.Value);
+        }
+
         return new PartitionOperation(kind, to.WrittenMemory) { IsIdempotent = true, WaitsForOpening = true };
     }
 

@@ -161,6 +161,7 @@ internal sealed class JobRequests(
             BoundedText.Cut(reason, JobSelection.MaxTextLength)
         );
         JobOperation operation = new(group.Id, command, request.IsDryRun, [], []);
+        (PartitionIndex Partition, Offset Offset)? origin = request.Origin;
         if (request.Selection is not { } selection)
         {
             bool asksLeader = metadata.Image.Level >= FormatLevel.Four;
@@ -186,8 +187,17 @@ internal sealed class JobRequests(
                 return await ApplyAsync(topic, operation, request.Positions, cancellationToken);
             }
 
+            if (
+                origin is { } first
+                && await ApplyAtOriginAsync(topic, operation, request.MessageIds[0], first, cancellationToken) is { } own
+            )
+            {
+                return own;
+            }
+
             // A job looks failed if it was redriven between the requests to its partition and to the dead-letter topic.
             JobResult[] results = await ApplyAsync(topic, operation, request.MessageIds, cancellationToken);
+            origin = results is [{ Job: var job }] ? (job.Partition.Partition, job.Offset) : null; // a wait stays with this job
             return results is [{ Job.State: JobState.Failed }]
                 ? await ApplyAsync(topic, operation, request.MessageIds, cancellationToken)
                 : results;
@@ -212,6 +222,11 @@ internal sealed class JobRequests(
         if ((request.Positions.Count > 0 ? 1 : 0) + (request.MessageIds.Count > 0 ? 1 : 0) + (request.Selection is null ? 0 : 1) != 1)
         {
             return Invalid("name the jobs in exactly one way: by positions, by message ids or by a selection");
+        }
+
+        if (request.Origin is not null && request.MessageIds.Count != 1)
+        {
+            return Invalid("an origin needs exactly one message id");
         }
 
         if (request.Positions.Count + request.MessageIds.Count > JobSelection.MaxPage)
@@ -550,6 +565,36 @@ internal sealed class JobRequests(
             }
         );
         return await dead.CheckAsync(results, cancellationToken);
+    }
+
+    /// <summary>Returns null if the partition does not know the job, or if a redrive may have moved the job.</summary>
+    private async Task<JobResult[]?> ApplyAtOriginAsync(
+        TopicImage topic,
+        JobOperation operation,
+        string id,
+        (PartitionIndex Partition, Offset Offset) origin,
+        CancellationToken cancellationToken
+    )
+    {
+        if (topic.Settings.JobHistoryMillis == 0 || (uint)origin.Partition.Value >= topic.Partitions.Count || origin.Offset < Offset.Zero)
+        {
+            return null;
+        }
+
+        operation = operation with { Ids = [IdHash.Of(Encoding.UTF8.GetBytes(id))], Origin = origin.Offset };
+        Result<(int Index, JobResult Result)[]> reply = await operation.SendAsync(
+            routes,
+            new TopicPartition(topic.Id, origin.Partition),
+            OperationKind.ChangeJobs,
+            cancellationToken
+        );
+        JobResult[] found = reply.IsOk
+            ? await dead.CheckAsync(Array.ConvertAll(reply.Value, static one => one.Result), cancellationToken)
+            : [JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), reply.Error)];
+        JobResult[] chosen = JobOutcomes.OfIdInHistory(found, topic.Id);
+        return found is [] || chosen is [{ Detail: DeadJobs.Removed }]
+            ? null
+            : Array.ConvertAll(chosen, one => one with { MessageId = id });
     }
 
     /// <summary>Searches the logs only for the ids that lead to no pending job in the deduplication indexes.</summary>

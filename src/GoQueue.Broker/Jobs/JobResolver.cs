@@ -100,6 +100,7 @@ internal sealed class JobResolver(TimeProvider time)
         GroupCursor cursor = history.CursorOf(operation.Group);
         long group = IdEntry.HashOfGroup(TenantName.Unqualified(operation.Command.GroupName));
         List<IdEntry> all = history.Find(id, cursor.Start).FindAll(one => one.IsFor(group));
+        all = operation.Origin.IsNone ? all : CopiesOf(operation.Origin, all);
         List<IdEntry> pending = all.FindAll(one =>
             one.IsDelayed
                 ? history.IsScheduled(one) || history.IsUncommitted(one)
@@ -114,8 +115,18 @@ internal sealed class JobResolver(TimeProvider time)
         JobHistoryPart part = history.State.Jobs;
         long window = history.Loop.Topic.DeduplicationWindowMillis;
         bool isYoung = !part.IsOn || (part.From > Offset.Zero && history.Now.Value - part.Since.Value < 2 * window);
-        return (pending, ended.Select(static one => one.Offset).FirstOrDefault(Offset.None), all.Count == 0 && window > 0 && isYoung);
+        bool mayBeOlder = all.Count == 0 && window > 0 && isYoung && operation.Origin.IsNone;
+        return (pending, ended.Select(static one => one.Offset).FirstOrDefault(Offset.None), mayBeOlder);
     }
+
+    /// <summary>Returns the messages of one publish. The due copy and the redrives of a unique job have its token.</summary>
+    private static List<IdEntry> CopiesOf(Offset origin, List<IdEntry> all) =>
+        all.FindAll(one => one.Offset == origin) switch
+        {
+            [] => [],
+            [{ Token: 0, IsDelayed: false } only, ..] => [only],
+            [var first, ..] => all.FindAll(one => one.Offset >= origin && one.Token == first.Token),
+        };
 
     private static Result<ResolvedJobs> Bounded(ResolvedJobs resolved) =>
         resolved.Targets.Count + resolved.Results.Count <= JobOperation.MaxResults

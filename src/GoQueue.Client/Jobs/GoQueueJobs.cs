@@ -59,6 +59,7 @@ public sealed class GoQueueJobs : IGoQueueJobs
         ProducerMessage job = message with { IsUnique = message.IsUnique || options?.IsUnique == true };
         job = job.WithToken() with { MessageId = id };
         bool isDuplicate;
+        JobPosition origin = new();
         if (options?.Delay is { Ticks: not 0 } delay)
         {
             DelayedReport report = await WithRetriesAsync(
@@ -66,16 +67,21 @@ public sealed class GoQueueJobs : IGoQueueJobs
                     cancellationToken
                 )
                 .ConfigureAwait(false);
-            isDuplicate = report.IsDuplicate;
+            (isDuplicate, origin.Partition, origin.Offset) = (report.IsDuplicate, report.Partition, report.Offset);
         }
         else
         {
             Task<DeliveryReport> sending = producer.Value.SendAsync(topic, job, cancellationToken).AsTask();
-            isDuplicate = (await sending.WaitAsync(cancellationToken).ConfigureAwait(false)).IsDuplicate;
+            DeliveryReport report = await sending.WaitAsync(cancellationToken).ConfigureAwait(false);
+            (isDuplicate, origin.Partition, origin.Offset) = (report.IsDuplicate, report.Partition, report.Offset);
         }
 
         // The duplicate of a generated id can only be a retry of this call.
-        return new JobHandle(this, options?.Group ?? topic, topic, id) { IsDuplicate = isDuplicate && message.MessageId is not null };
+        return new JobHandle(this, options?.Group ?? topic, topic, id)
+        {
+            IsDuplicate = isDuplicate && message.MessageId is not null,
+            Origin = origin,
+        };
     }
 
     /// <summary>Returns a job when it has ended, or the pending job at the timeout. The wait continues through failovers.</summary>
@@ -248,6 +254,7 @@ public sealed class GoQueueJobs : IGoQueueJobs
             {
                 Group = jobs.Group,
                 Topic = jobs.Topic,
+                Origin = jobs.Origin,
                 Positions = { jobs.Positions },
                 MessageIds = { jobs.MessageIds },
                 Selection = selection,

@@ -19,12 +19,27 @@ public sealed class JobHandle(IGoQueueJobs jobs, string group, string topic, str
     /// <summary>Whether the broker already had a job with this id. The handle then follows that job.</summary>
     public bool IsDuplicate { get; init; }
 
+    /// <summary>The position of the publish, which tells this job from later jobs with its id.</summary>
+    internal JobPosition? Origin { get; init; }
+
+    private JobsGetRequest Request =>
+        new()
+        {
+            Group = group,
+            Topic = topic,
+            MessageId = id,
+            Origin = Origin,
+        };
+
     /// <summary>Returns the job in its current state. Error codes: UnknownJob.</summary>
-    public Task<Job> GetAsync(CancellationToken cancellationToken = default) => jobs.FindAsync(group, topic, id, cancellationToken);
+    public Task<Job> GetAsync(CancellationToken cancellationToken = default) => jobs.WaitAsync(Request, TimeSpan.Zero, cancellationToken);
 
     /// <summary>Cancels the job. A job that has ended stays unchanged, and the response has its actual state.</summary>
     public async Task<JobResult> CancelAsync(string? reason = null, CancellationToken cancellationToken = default) =>
-        (await jobs.CancelAsync(JobTarget.WithIds(group, topic, id), reason, cancellationToken).ConfigureAwait(false))[0];
+        (
+            await jobs.CancelAsync(JobTarget.WithIds(group, topic, id) with { Origin = Origin }, reason, cancellationToken)
+                .ConfigureAwait(false)
+        )[0];
 
     /// <summary>Waits until the job has finished, also through failovers. Returns null if the handler has set no result.</summary>
     /// <param name="timeout">Null waits indefinitely.</param>
@@ -33,13 +48,7 @@ public sealed class JobHandle(IGoQueueJobs jobs, string group, string topic, str
     /// <exception cref="GoQueueException">UnknownJob, another permanent error, or no response within the timeout.</exception>
     public async Task<JsonElement?> ResultAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
-        JobsGetRequest request = new()
-        {
-            Group = group,
-            Topic = topic,
-            MessageId = id,
-        };
-        Job job = await jobs.WaitAsync(request, timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
+        Job job = await jobs.WaitAsync(Request, timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
         if (job.State != JobState.Finished || job.ResultHidden)
         {
             throw new JobResultException(id, job);

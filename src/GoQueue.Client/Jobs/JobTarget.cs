@@ -21,6 +21,8 @@ public sealed record JobTarget
 
     internal IReadOnlyList<string> MessageIds { get; private init; } = [];
 
+    internal JobPosition? Origin { get; init; }
+
     internal JobSelection? Selection { get; private init; }
 
     /// <summary>Names at most 1000 jobs by their positions.</summary>

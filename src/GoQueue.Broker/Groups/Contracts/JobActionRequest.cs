@@ -10,6 +10,9 @@ public sealed record JobActionRequest(string Group, string Topic, JobAction Acti
     /// <summary>An id is known for the topic's job history, or else for its deduplication window.</summary>
     public IReadOnlyList<string> MessageIds { get; init; } = [];
 
+    /// <summary>The position that a publish returned. It selects that job among the jobs with the only message id.</summary>
+    public (PartitionIndex Partition, Offset Offset)? Origin { get; init; }
+
     /// <summary>A job that leaves the selected state before the action reaches it is not changed.</summary>
     public JobSelection? Selection { get; init; }
 

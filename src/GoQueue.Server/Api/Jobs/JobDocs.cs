@@ -87,6 +87,8 @@ internal static class JobDocs
                 string.Empty
             ),
             new("waitMs", "integer", "How long to wait for the end of a pending job, up to 30000. Default 0.", "0"),
+            new("originPartition", "integer", "The partition that the publish returned.", string.Empty),
+            new("originOffset", "integer", "The offset that the publish returned. Selects that job among those with the id.", string.Empty),
         ],
     };
 

@@ -39,18 +39,21 @@ internal static class JobQueries
     {
         request.WaitMs = query.Number("waitMs", 0, 0, JobService.MaxWaitMillis);
         Copy(query, "messageId", value => request.MessageId = value);
-        if (query.Has("partition") != query.Has("offset"))
+        request.Position = ReadPosition(query, "partition", "offset");
+        request.Origin = ReadPosition(query, "originPartition", "originOffset");
+    }
+
+    private static V1.JobPosition? ReadPosition(QueryReader query, string partition, string offset)
+    {
+        if (query.Has(partition) != query.Has(offset))
         {
-            query.Refuse(query.Has("offset") ? "partition" : "offset", "both a partition and an offset");
+            query.Refuse(query.Has(offset) ? partition : offset, "both a partition and an offset");
+            return null;
         }
-        else if (query.Has("offset"))
-        {
-            request.Position = new V1.JobPosition
-            {
-                Partition = query.Number("partition", 0, 0, int.MaxValue),
-                Offset = query.NonNegativeInt64("offset", 0),
-            };
-        }
+
+        return query.Has(offset)
+            ? new() { Partition = query.Number(partition, 0, 0, int.MaxValue), Offset = query.NonNegativeInt64(offset, 0) }
+            : null;
     }
 
     private static void Copy(QueryReader query, string name, Action<string> set)

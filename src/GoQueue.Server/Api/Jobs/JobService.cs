@@ -122,12 +122,12 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
             request.Position is { } position ? [position] : [],
             request.HasMessageId ? [request.MessageId] : [],
             null
-        );
-        IReadOnlyList<JobResult> found = (
-            await Jobs.ApplyAsync(lookup with { Wait = TimeSpan.FromMilliseconds(request.WaitMs) }, cancellationToken)
-        )
-            .OrThrowRpc()
-            .Results;
+        ) with
+        {
+            Wait = TimeSpan.FromMilliseconds(request.WaitMs),
+            Origin = request.Origin is { } origin ? ToPosition(origin) : null,
+        };
+        IReadOnlyList<JobResult> found = (await Jobs.ApplyAsync(lookup, cancellationToken)).OrThrowRpc().Results;
         if (access.Reauthorize(http, AccessActions.Consume, ResourceKind.Topic, request.Topic) is { } revoked)
         {
             return revoked; // during the wait
@@ -214,6 +214,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
         {
             IsDryRun = request.DryRun,
             Reason = request.HasReason ? request.Reason : null,
+            Origin = request.Origin is { } origin ? ToPosition(origin) : null,
         };
         (V1.JobResult[] results, string? next) = await ApplyAsync(action, http, cancellationToken);
         V1.JobsCancelResponse response = new() { Results = { results }, Changed = results.Count(static result => result.Changed) };

@@ -158,6 +158,32 @@ public sealed class JobHistoryTests
         Assert.False(await IsDuplicateAsync(broker, "a", "after a cancellation", delay));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_origin_tells_the_jobs_of_one_id_apart(bool isDelayed)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await CreateAsync(broker);
+        TimeSpan? delay = isDelayed ? TimeSpan.FromMilliseconds(100) : null;
+        StoredMessage first = await EnqueueAsync(broker, "a", UniqueJob.ToHeader("1", "a"), delay);
+        await SettleNextAsync(broker, Settlement.Reject, "bad");
+        await BecomesAsync(broker, "a", "Dead 1 bad");
+        StoredMessage second = await EnqueueAsync(broker, "a", UniqueJob.ToHeader("2", "a"));
+        Assert.Equal("Dead 1 bad", await ActAsync(JobAction.Cancel, first));
+
+        await broker.RunRedriveAsync("orders.dlq", new RedriveChoice());
+        Assert.Equal("Waiting 0", await ActAsync(JobAction.None, second));
+        await SettleNextAsync(broker, Settlement.Acknowledge, "second");
+        await SettleNextAsync(broker, Settlement.Acknowledge, "first");
+
+        Assert.Equal("Finished 1 first", await ActAsync(JobAction.None, first));
+        Assert.Equal("Finished 1 second", await ActAsync(JobAction.None, second));
+
+        async Task<string> ActAsync(JobAction action, StoredMessage job) =>
+            Describe(await broker.TryActAsync(JobCalls.WithId(action, "a") with { Origin = (partition.Partition, job.Offset) }));
+    }
+
     [Fact]
     public async Task Added_partitions_keep_ids_unique_and_lists_newest_first()
     {

@@ -9,7 +9,7 @@ from .._errors import GoQueueError
 from .._messages import Headers, Priority
 from .._session import Operation, Session, fields, ignoring, path
 from .._time import Duration, millis, seconds
-from .jobs import Job, JobResult, cancel_jobs, get_job, poll_job
+from .jobs import Job, JobResult, cancel_one, poll_job
 from .publishing import publish
 from .topics import create_topic
 
@@ -41,6 +41,13 @@ class JobScope:
     topic: str
     id: str
     duplicate: bool = False
+    origin: tuple[int, int] | None = None
+    """The position of the publish, which tells this job from later jobs with its id."""
+
+    @property
+    def address(self) -> dict[str, Any]:
+        partition, offset = self.origin or (None, None)
+        return fields(message_id=self.id, origin_partition=partition, origin_offset=offset)
 
 
 def create_queue(
@@ -103,17 +110,18 @@ def enqueue(
         fairness_key=fairness_key,
         max_attempts=max_attempts,
     )
-    return JobScope(session, group or topic, topic, stored.message_id, stored.duplicate)
+    origin = (stored.partition, stored.offset) if stored.offset >= 0 else None
+    return JobScope(session, group or topic, topic, stored.message_id, stored.duplicate, origin)
 
 
 def get(scope: JobScope) -> Operation[Job]:
     """Returns the job's current state. Fails with UNKNOWN_JOB, also after the job's history has expired."""
-    return get_job(scope.session, scope.group, scope.topic, message_id=scope.id)
+    return poll_job(scope.session, scope.group, scope.topic, scope.address, 0, retry=True)
 
 
 def cancel(scope: JobScope) -> Operation[JobResult]:
     """Cancels the job. A job that has ended stays unchanged."""
-    return (yield from cancel_jobs(scope.session, scope.group, scope.topic, message_ids=[scope.id]))[0]
+    return cancel_one(scope.session, scope.group, scope.topic, scope.id, scope.origin)
 
 
 def result(scope: JobScope, timeout: Duration | None = None) -> Operation[Any]:
@@ -135,7 +143,7 @@ def _await_end(scope: JobScope, timeout: float) -> Operation[Job]:
     while True:
         wait, cause = min(max(deadline - time.monotonic(), 0), _LONG_POLL_SECONDS), None
         try:
-            job = yield from poll_job(scope.session, scope.group, scope.topic, {"messageId": scope.id}, wait, retry=False)
+            job = yield from poll_job(scope.session, scope.group, scope.topic, scope.address, wait, retry=False)
             if job.state not in _PENDING_STATES:
                 return job
         except GoQueueError as error:

@@ -243,6 +243,11 @@ def cancel_jobs(
     return (yield from _apply(session, group, "cancel", body))
 
 
+def cancel_one(session: Session, group: str, topic: str, message_id: str, origin: Position | None) -> Operation[JobResult]:
+    body = fields(topic=topic, message_ids=[message_id], origin=_position(origin) if origin else None)
+    return (yield from _apply(session, group, "cancel", body))[0]
+
+
 def _target(
     topic: str, positions: Sequence[Position], message_ids: Sequence[str], state: JobState | None, key: str | None, error: str | None
 ) -> dict[str, Any]:
