@@ -13,12 +13,14 @@ namespace GoQueue.Broker.Jobs;
 /// <summary>Waits for the end of a job. The leader reports a settlement, and a periodic lookup detects any other end. Thread-safe.</summary>
 internal sealed class JobWaits(IPartitionRoutes routes, TimeProvider time)
 {
-    /// <summary>Further callers only repeat their lookups, so that they leave room for the other calls between the nodes.</summary>
+    /// <summary>Further callers poll the leader, so that they leave room for the other calls between the nodes.</summary>
     private const int MaxAtLeaders = 256;
 
     private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly byte[] StillPending = [1];
 
     private int atLeaders;
 
@@ -56,13 +58,14 @@ internal sealed class JobWaits(IPartitionRoutes routes, TimeProvider time)
                 await Task.Delay(MinInterval, time, cancellationToken);
             }
 
-            wasEarly = asksLeader && !job.IsScheduled && await AskLeaderAsync(group, job, left, cancellationToken);
+            wasEarly = asksLeader && !job.IsScheduled && await AskLeaderAsync(group, job, Shorter(left, LookupInterval), cancellationToken);
             if (!wasEarly)
             {
                 TimeSpan due = job.IsScheduled
                     ? TimeSpan.FromMilliseconds(Math.Max(0, job.NextRun.Value - UnixMillis.From(time).Value))
                     : left;
-                await Task.Delay(Shorter(Shorter(left, due), LookupInterval) + MinInterval, time, cancellationToken);
+                TimeSpan interval = job.IsScheduled ? Shorter(PollInterval + wait - left, LookupInterval) : PollInterval;
+                await Task.Delay(Shorter(Shorter(left, due), interval) + MinInterval, time, cancellationToken);
             }
         }
     }
@@ -79,7 +82,7 @@ internal sealed class JobWaits(IPartitionRoutes routes, TimeProvider time)
     {
         long started = time.GetTimestamp();
         LeaderEpoch leadership = partition.LeadingEpoch;
-        for (TimeSpan waited = TimeSpan.Zero; waited < wait && partition.LeadingEpoch == leadership; waited = time.GetElapsedTime(started))
+        for (TimeSpan waited = TimeSpan.Zero; partition.LeadingEpoch == leadership; waited = time.GetElapsedTime(started))
         {
             Offset end = partition.HighWatermark;
             Result<bool> isSettled = await partition.InspectAsync(state =>
@@ -90,6 +93,11 @@ internal sealed class JobWaits(IPartitionRoutes routes, TimeProvider time)
                 break;
             }
 
+            if (waited >= wait)
+            {
+                return OperationReply.Of(StillPending);
+            }
+
             // The pause keeps the commits of a busy partition from waking every caller that has waited for long.
             await Task.Delay(TimeSpan.FromMilliseconds(1) + (waited / 16), time, CancellationToken.None);
             await partition.WaitForCommitAsync(end, wait - waited, CancellationToken.None);
@@ -98,27 +106,40 @@ internal sealed class JobWaits(IPartitionRoutes routes, TimeProvider time)
         return OperationReply.Of(default);
     }
 
-    /// <summary>Returns false if the leader has not waited.</summary>
+    /// <summary>Waits for a settlement without a lookup, which would cost quorum reads. Returns false if the leader has failed.</summary>
     private async Task<bool> AskLeaderAsync(GroupId group, Job job, TimeSpan wait, CancellationToken cancellationToken)
     {
-        try
+        long started = time.GetTimestamp();
+        for (TimeSpan left = wait; left > TimeSpan.Zero; left = wait - time.GetElapsedTime(started))
         {
-            if (Interlocked.Increment(ref atLeaders) > MaxAtLeaders)
+            bool holdsCall = TryHoldCall();
+            try
             {
-                return false;
+                await Task.Delay(holdsCall ? TimeSpan.Zero : Shorter(left, PollInterval) + MinInterval, time, cancellationToken);
+                ArrayBufferWriter<byte> to = new(32);
+                to.WriteGuid(group.Value);
+                to.WriteInt64(job.Offset.Value);
+                to.WriteInt32(holdsCall ? (int)Math.Ceiling(left.TotalMilliseconds) : 0);
+                PartitionOperation operation = new(OperationKind.AwaitJob, to.WrittenMemory) { IsIdempotent = true };
+                using OperationReply reply = await routes.OperateAsync(job.Partition, operation, cancellationToken);
+                if (reply.Error.Code != ErrorCode.None || reply.Body.IsEmpty)
+                {
+                    return reply.Error.Code == ErrorCode.None;
+                }
             }
+            finally
+            {
+                Interlocked.Add(ref atLeaders, holdsCall ? -1 : 0);
+            }
+        }
 
-            ArrayBufferWriter<byte> to = new(32);
-            to.WriteGuid(group.Value);
-            to.WriteInt64(job.Offset.Value);
-            to.WriteInt32((int)Math.Ceiling(wait.TotalMilliseconds));
-            PartitionOperation operation = new(OperationKind.AwaitJob, to.WrittenMemory) { IsIdempotent = true };
-            using OperationReply reply = await routes.OperateAsync(job.Partition, operation, cancellationToken);
-            return reply.Error.Code == ErrorCode.None;
-        }
-        finally
-        {
-            Interlocked.Decrement(ref atLeaders);
-        }
+        return true;
+    }
+
+    private bool TryHoldCall()
+    {
+        bool isFree = Interlocked.Increment(ref atLeaders) <= MaxAtLeaders;
+        Interlocked.Add(ref atLeaders, isFree ? 0 : -1);
+        return isFree;
     }
 }
