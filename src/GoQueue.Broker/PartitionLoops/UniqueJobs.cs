@@ -58,7 +58,7 @@ internal sealed class UniqueJobs
     /// <summary>Returns how a schedule's latest ended run has ended. A failure in any group takes precedence.</summary>
     public JobEndKind LastOutcomeOf(RecurringSchedule schedule) =>
         RunsOf(schedule)
-            .Where(run => !run.IsDelayed && !IsPending(run))
+            .Where(run => !run.IsDelayed && !IsPending(run) && !history.IsAborted(run))
             .Take(1)
             .SelectMany(run => groups.Select(group => history.FindOutcome(group.Cursor, run.Offset)?.Jobs.Kind ?? JobEndKind.Skipped))
             .OrderBy(static kind => (kind is not (JobEndKind.DeadLettered or JobEndKind.Failed), kind))

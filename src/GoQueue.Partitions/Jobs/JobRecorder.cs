@@ -28,7 +28,7 @@ internal sealed class JobRecorder(PartitionState state)
         }
 
         bool isDue = DeliveredMessages.TryRead(header, out PendingKey last);
-        Index(batch, null, mayBeRun: isDue);
+        Index(batch, null, mayBeRun: isDue || header.IsTransactional); // a redrive is a transaction
         foreach ((GroupId group, GroupCursor cursor) in state.Cursors.Purging)
         {
             if (isDue && cursor.Purge!.Covers(new Offset(last.Second)))

@@ -231,6 +231,13 @@ public sealed class JobHistoryTests
         await SettleNextAsync(broker, Settlement.Acknowledge);
         Assert.Equal("finished", await RunThreeTimesAsync());
 
+        (await broker.Schedules.ControlAsync(topic, "pulse", ScheduleAction.Pause, null, default)).Require();
+        await SettleNextAsync(broker, Settlement.Reject, "bad");
+        await Eventually.TrueAsync(async () => (await broker.Api.CountJobsAsync()).Dead == 1, "the run is dead");
+        await broker.RunRedriveAsync("orders.dlq", new RedriveChoice());
+        (await broker.Schedules.ControlAsync(topic, "pulse", ScheduleAction.Resume, null, default)).Require();
+        Assert.Equal("dead", await RunThreeTimesAsync());
+
         async Task<string?> RunThreeTimesAsync()
         {
             long end = UnixMillis.From(broker.Time).Value + 3000;
