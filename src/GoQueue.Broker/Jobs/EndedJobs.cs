@@ -179,22 +179,21 @@ internal sealed class EndedJobs(PartitionLoop partition, GroupId group, JobReade
                     : null,
         };
 
-    /// <summary>A restore keeps the offsets of a dead-letter topic, but can change its id.</summary>
+    /// <summary>A restore keeps the offsets of a dead-letter topic, but can change its id or omit the topic.</summary>
     private TopicPartition CopiesOf(EndEntry entry, GroupCursor cursor)
     {
         MetadataImage image = services.Image;
         TopicPartition copies = entry.Jobs.Copies.Partition;
-        return
-            cursor.Generations.Any(one => one.Id == entry.Generation && one.IsRestored)
-            && image.TryGetTopic(
+        return !cursor.Generations.Any(one => one.Id == entry.Generation && one.IsRestored) ? copies
+            : image.TryGetTopic(
                 DeliveryPolicy.DeadLetterTopicOf(image, image.NameOf(partition.Partition.Topic), services.NameOf(group)),
                 out TopicImage? topic
             )
             && copies.Partition.Value < topic.Partitions.Count
-            ? copies with
-            {
-                Topic = topic.Id,
-            }
-            : copies;
+                ? copies with
+                {
+                    Topic = topic.Id,
+                }
+            : default;
     }
 }

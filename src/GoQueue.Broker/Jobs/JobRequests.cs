@@ -376,6 +376,12 @@ internal sealed class JobRequests(
         // The consumer lag is the backlog without the expired and filtered messages.
         GroupPartition raw = new(topic.Name, partition, null, Offset.Zero, Offset.Zero, backlog, 0, (int)counts.Running, default);
         GroupPartition lag = (await BacklogTable.CompleteAsync(routes, query.Group, [raw], services.Time, cancellationToken))[0];
+        if (counts.Retrying + counts.Delayed > 0 && lag.Expired > 0 && query.Selection.State == JobState.Waiting)
+        {
+            // A failed job may have expired. With this state, the leader also reads the failed jobs.
+            return await CountAsync(topic, partition, query with { Selection = new JobSelection(JobState.Retrying, 1) }, cancellationToken);
+        }
+
         long ready = Math.Max(0, counts.Waiting - Math.Max(0, backlog - lag.Lag));
         counts = counts with { IsEstimate = counts.IsEstimate || lag.IsLagEstimate };
         return counted.Value.IsThrottled
@@ -483,11 +489,25 @@ internal sealed class JobRequests(
                 return new JobPage(jobs, here);
             }
 
+            bool ignoredLimits = ignoresLimits;
             ignoresLimits |=
                 mayIgnoreLimits
                 && found.Jobs.Any(job =>
                     selection.Key is not null || !hasKeyLimits || job.Limit is DeliveryLimit.Rate or DeliveryLimit.Concurrency
                 );
+            if (
+                ignoresLimits
+                && !ignoredLimits
+                && at > 0
+                && token is null
+                && found.Jobs[0].Limit is DeliveryLimit.None or DeliveryLimit.Rate or DeliveryLimit.Concurrency
+            )
+            {
+                // The backlog may have been in the other state when the earlier partitions responded.
+                (at, from, jobs, bytes, continuations) = (0, JobPosition.First, [], 0, 0);
+                continue;
+            }
+
             jobs.AddRange(found.Jobs);
             bytes += found.Jobs.Sum(JobPageBuilder.SizeOf);
             from = found.Next ?? JobPosition.First;

@@ -112,20 +112,22 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         {
             IsEstimate = scheduled.IsEstimate,
         };
-        if (!await NeedsScanAsync(partition, jobs))
+        bool checksFailed = query.Selection.State == JobState.Retrying;
+        if (!checksFailed && !await NeedsScanAsync(partition, jobs))
         {
             return JobQuery.Reply(counts, found.Backlog, jobs.IsThrottled);
         }
 
-        (long ready, long throttled) = (0, 0);
-        Result<Offset> unscanned = await reader.ScanAsync(Offset.Zero, jobs.NextReady, MaxCountBytes, (in record, in _) =>
-        {
-            JobState state = jobs.Describe(record).State;
-            (ready, throttled) = (ready + (state == JobState.Waiting ? 1 : 0), throttled + (state == JobState.Throttled ? 1 : 0));
-            return true;
-        });
+        long[] byState = new long[(int)JobState.Skipped + 1];
+        Func<Offset, Offset> next = checksFailed ? jobs.Cursor.SkipSettled : jobs.NextReady;
+        Result<Offset> unscanned = await reader.ScanAsync(Offset.Zero, next, MaxCountBytes, (in record, in _) =>
+            ++byState[(int)jobs.Describe(record).State] > 0
+        );
+        (long ready, long throttled) = (byState[(int)JobState.Waiting], byState[(int)JobState.Throttled]);
         if (unscanned is { IsOk: true, Value.IsNone: true })
         {
+            (long retrying, long snoozed) = (byState[(int)JobState.Retrying], byState[(int)JobState.Delayed]);
+            counts = checksFailed ? counts with { Retrying = retrying, Delayed = snoozed + scheduled.Count } : counts;
             return JobQuery.Reply(counts with { Waiting = ready, Throttled = throttled }, 0, isThrottled: false);
         }
 

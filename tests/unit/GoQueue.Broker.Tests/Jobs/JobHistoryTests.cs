@@ -83,6 +83,19 @@ public sealed class JobHistoryTests
     }
 
     [Fact]
+    public async Task A_retrying_job_that_has_expired_is_not_counted()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await CreateAsync(broker);
+        await EnqueueAsync(broker, "expired", RecordHeader.OfText(RecordTtl.HeaderName, "60000"));
+        await SettleNextAsync(broker, Settlement.Return);
+        broker.Time.Advance(Minute);
+        await EnqueueAsync(broker, "waiting");
+
+        Assert.Equal(new JobCounts(1, 0, 0, 0, 0, 0), await broker.Api.CountJobsAsync());
+    }
+
+    [Fact]
     public async Task An_id_follows_a_redrive_and_an_offset_reset_clears_only_the_replayed_outcomes()
     {
         await using TestBroker broker = TestBroker.Open();
