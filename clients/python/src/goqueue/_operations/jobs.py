@@ -219,7 +219,7 @@ def dead_letter_jobs(
 ) -> Operation[list[JobResult]]:
     """Moves jobs that are not running to the dead-letter topic. Name them as in cancel_jobs."""
     body = _target(topic, positions, message_ids, state, key, error) | fields(reason=reason, dry_run=dry_run)
-    return (yield from _apply(session, group, "dead-letter", body))
+    return (yield from _apply(session, group, "dead-letter", body, wait=30))  # The broker copies the jobs one by one.
 
 
 def cancel_jobs(
@@ -264,10 +264,10 @@ def _position(position: Position) -> dict[str, int]:
     return {"partition": int(partition), "offset": int(offset)}
 
 
-def _apply(session: Session, group: str, action: str, body: dict[str, Any]) -> Operation[list[JobResult]]:
+def _apply(session: Session, group: str, action: str, body: dict[str, Any], wait: float = 0) -> Operation[list[JobResult]]:
     results: list[JobResult] = []
     while True:
-        page = yield from session.call("POST", path("groups", group, "jobs", action), body)
+        page = yield from session.call("POST", path("groups", group, "jobs", action), body, wait=wait)
         results += [JobResult(_job(one["job"]), one["changed"], one.get("detail"), one.get("messageId")) for one in page["results"]]
         if failed := next((one for one in page["results"] if one.get("error")), None):
             changed = sum(one.changed for one in results)
