@@ -47,6 +47,7 @@ public sealed class JobResultTests : HostTest
 
         Assert.Equal(JobState.Cancelled, (await Assert.ThrowsAsync<JobResultException>(() => job.ResultAsync(Deadline))).Job.State);
         Assert.False((await Jobs.EnqueueAsync("orders", named, options)).IsDuplicate);
+        Assert.Equal((false, JobState.Cancelled), ((await job.CancelAsync()).Changed, (await job.GetAsync()).State));
     }
 
     [Fact]
