@@ -145,7 +145,7 @@ public sealed class JobHistoryPart : IStatePart
     bool IStatePart.TryRead(short version, ReadOnlySpan<byte> section)
     {
         FieldReader from = new(section);
-        (From, Since, EndOfGaps) = (new Offset(from.ReadInt64()), new UnixMillis(from.ReadNumber()), new Offset(from.ReadNumber()));
+        (From, Since, EndOfGaps) = (new Offset(from.ReadInt64()), new UnixMillis(from.ReadInt64()), new Offset(from.ReadNumber()));
         (markedAt, latestTime, highestOffset) = (from.ReadNumber(), from.ReadNumber(), from.ReadNumber());
         (lastStamp, lastGeneration, HasDelays) = (from.ReadInt64(), from.ReadNumber(), from.ReadBoolean());
         for (int left = from.ReadCount(2 * sizeof(long), MaxLogStarts); left > 0; left--)

@@ -7,16 +7,17 @@ namespace GoQueue.Fuzz.Targets;
 
 /// <summary>
 /// Arbitrary state records through the fold: it takes whatever they say, can be saved and restored, and a replica restored half way is the
-/// same in the end. The input is a row of records: type from 100 on, or that of message ids (1 byte), length of the value (1), value.
+/// same in the end. The input is a row of records: type from 100 on, or that of a mark (1 byte), length of the value (1), value.
 /// </summary>
 internal sealed class StateRecordTarget : IFuzzTarget
 {
     private const byte FirstType = 100;
     private const short IdMark = 140;
+    private const short HistoryMark = 170;
 
     public string Name => "state-records";
 
-    public IEnumerable<byte[]> Seeds { get; } = [Rows()];
+    public IEnumerable<byte[]> Seeds { get; } = [Rows(), [31, 17, 1, .. new byte[16], .. Rows()]];
 
     public void Run(ReadOnlySpan<byte> input)
     {
@@ -26,7 +27,7 @@ internal sealed class StateRecordTarget : IFuzzTarget
         for (ReadOnlySpan<byte> rest = input; rest.Length >= 2; end += 2)
         {
             ReadOnlySpan<byte> value = rest.Slice(2, Math.Min(rest[1], rest.Length - 2));
-            using (SharedBuffer record = Record(rest[0] % 32 < 16 ? (short)(FirstType + (rest[0] % 32)) : IdMark, value))
+            using (SharedBuffer record = Record(TypeOf(rest[0] % 32), value))
             {
                 RecordBatchHeader.Stamp(record.Span, end, new LeaderEpoch(1)); // a message between each two
                 whole.Apply(record.Span);
@@ -46,6 +47,11 @@ internal sealed class StateRecordTarget : IFuzzTarget
             "a restored replica folds the same"
         );
     }
+
+    private static short TypeOf(int code) =>
+        code < 16 ? (short)(FirstType + code)
+        : code == 31 ? HistoryMark
+        : IdMark;
 
     private static SharedBuffer Record(short type, ReadOnlySpan<byte> value)
     {
