@@ -143,8 +143,10 @@ internal static class ApiDescription
 
     private static OpenApiSchema Plain(string type) => new() { Type = type == "integer" ? JsonSchemaType.Integer : JsonSchemaType.String };
 
-    private static JsonValue Value(string type, string example) =>
-        type == "integer" ? JsonValue.Create(int.Parse(example)) : JsonValue.Create(example);
+    private static JsonValue? Value(string type, string example) =>
+        type != "integer" ? JsonValue.Create(example)
+        : example.Length > 0 ? JsonValue.Create(int.Parse(example))
+        : null;
 
     /// <summary>Adds a type's schema to the components once and returns a reference to it.</summary>
     private static async Task<IOpenApiSchema> SchemaAsync(
