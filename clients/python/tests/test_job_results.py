@@ -6,7 +6,7 @@ from unittest.mock import Mock
 import httpx
 import pytest
 from goqueue import AsyncClient, Client, GoQueueError, JobResultError, LeasedMessage, OutgoingMessage, Reject
-from goqueue._operations import job_queues
+from goqueue._operations import job_queues, jobs
 from goqueue._session import Session
 from support import running, until
 
@@ -136,3 +136,8 @@ def test_result_continues_after_an_outage(url: str, outcome: dict[str, object], 
     next(operation)
     with pytest.raises(ending, match=text):
         operation.send(httpx.Response(200, json=job | outcome))
+
+
+def test_dead_lettering_waits_for_a_slow_page(url: str) -> None:
+    request = next(jobs.dead_letter_jobs(Session(url, None, None, 60), "g", "t", state="waiting"))
+    assert request.extensions["timeout"]["read"] > 30
