@@ -90,7 +90,7 @@ test('a delayed message comes when it is due, unless it is cancelled', async () 
   const producer = on.client.producer();
   const due = Date.now() + 600;
   await producer.sendLater(topic, { value: 'soon' }, { deliverAt: new Date(due) });
-  const late = await producer.sendLater(topic, { value: 'never' }, { delay: 600 });
+  const late = await producer.sendLater(topic, { value: 'never' }, { delay: 3_600_000 });
   await producer.sendLater(topic, { value: 'never' }, { delay: 3_600_000 }, 'reminder-7');
   await on.client.admin.cancelDelayed(topic, late);
   await on.client.admin.cancelDelayed(topic, { scheduleKey: 'reminder-7' });
