@@ -27,6 +27,14 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <summary>Whether a consumer has snoozed the messages. Retention then treats them like failed ones.</summary>
     public bool WasSnoozed { get; init; }
 
+    /// <summary>How often consumers have returned the messages to this leader in any way, up to 2.</summary>
+    public byte Returns { get; init; }
+
+    /// <summary>The number of other messages that go before the next delivery of each message.</summary>
+    public byte Yields { get; init; }
+
+    public bool KeepsReturning => Returns > 1;
+
     /// <summary>The messages' own <see cref="AttemptLimit"/>, or 0. It is read from each message when the message is leased.</summary>
     public int Limit { get; init; }
 
@@ -37,10 +45,12 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <param name="ofGroup">The group's limit. A message cannot restrict an unlimited count.</param>
     public int MaxFailures(int ofGroup) => Limit > 0 && ofGroup < int.MaxValue ? Limit : ofGroup;
 
-    public DeliveryAttempts Delivered() => this with { Deliveries = Deliveries + 1 };
+    public DeliveryAttempts Delivered() => this with { Deliveries = Deliveries + 1, Yields = 0 };
 
     /// <summary>Undoes <see cref="Delivered"/>.</summary>
     public DeliveryAttempts Withdrawn() => this with { Deliveries = Deliveries - 1 };
+
+    public DeliveryAttempts Returned() => this with { Returns = (byte)Math.Min(2, Returns + 1) };
 
     public DeliveryAttempts Failed() => this with { Failures = Failures + 1, IsSuspect = false };
 }

@@ -12,10 +12,14 @@ internal sealed class DeliveryPolicy
     /// <summary>The reason of a failed message that retention removes before its next attempt.</summary>
     public const string RetentionReason = "retention ended before the next attempt";
 
+    /// <summary>A worker holds a message of an unknown type for seconds before it releases the message, and with it a permit.</summary>
+    private const byte YieldsOfUnwanted = 8;
+
     private readonly long version;
     private readonly GroupSettings settings;
     private readonly TopicSettings topic;
     private readonly bool protectsRetries;
+    private readonly bool keepsLogOrder;
 
     /// <param name="topic">The settings that the partition has applied.</param>
     public DeliveryPolicy(MetadataImage image, GroupId groupId, TopicId topicId, TopicSettings topic)
@@ -24,6 +28,7 @@ internal sealed class DeliveryPolicy
         string name = image.TryGetTopic(topicId, out TopicImage? source) ? source.Name : string.Empty;
         (version, settings, this.topic) = (image.Version, group?.Settings ?? GroupSettings.Empty, topic);
         protectsRetries = group is not null && source is not null && ProtectsRetries(group, source);
+        keepsLogOrder = group is not { Type: GroupType.Shared } || (group.Name == name && DeadLetterTopic.IsDeadLetterTopic(name));
         bool lacksTarget =
             IsSqs
             && settings.DeadLetterTopic is { } target
@@ -107,6 +112,22 @@ internal sealed class DeliveryPolicy
             FailureCause.Nack when isExhausted => "returned too often",
             _ => hasOutlivedRetention ? RetentionReason : null,
         };
+    }
+
+    /// <summary>
+    /// Records that a consumer has returned a message. The first redelivery goes before new messages, and later ones take turns with them.
+    /// Exclusive groups commit by offset and redrives republish in order, so their messages never yield.
+    /// </summary>
+    public DeliveryAttempts Returned(in DeliveryAttempts history, bool isUnstarted = false)
+    {
+        if (keepsLogOrder)
+        {
+            return history;
+        }
+
+        bool isUnwanted = isUnstarted && (settings.HasGroupLimits() || settings.HasKeyLimits());
+        byte yields = isUnwanted ? YieldsOfUnwanted : (byte)1;
+        return history.Returned() with { Yields = history.Returns > 0 ? yields : default };
     }
 
     /// <summary>Returns the redelivery delay from the group's retry schedule, or else from the topic's backoff.</summary>

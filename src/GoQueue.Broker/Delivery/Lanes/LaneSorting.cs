@@ -63,7 +63,7 @@ internal sealed class LaneSorting(LaneQueues lanes, GroupLeases? settled, List<O
             {
                 leases.GiveBack(run with { First = reached, Count = (int)(run.End - reached) });
             }
-        } while (leases.TryTakeWaiting(read, out run));
+        } while (leases.Ready.TryTake(read, out run));
     }
 
     private void AddBatch(PriorityLane lane, ReadOnlySpan<byte> batch, Offset from, Offset upTo, DeliveryAttempts attempts)

@@ -80,9 +80,6 @@ internal sealed class DeliveryState : ITransitionHost
     /// <summary>Null until the group has a limit.</summary>
     public DeliveryLimiter? Limiter => limiter;
 
-    /// <summary>Null until a consumer releases a message under a limit. Guarded by <see cref="Gate"/>.</summary>
-    public UnwantedReleases? Unwanted { get; private set; }
-
     public DeliveryUsage Usage { get; } = new();
 
     public DeliveryTracer Tracer { get; }
@@ -179,11 +176,6 @@ internal sealed class DeliveryState : ITransitionHost
         if (limiter is not null && settlement is Settlement.Withdraw or Settlement.Expire)
         {
             limiter.Refund(run);
-        }
-
-        if (limiter is not null && settlement == Settlement.Withdraw)
-        {
-            (Unwanted ??= new()).Add(run);
         }
     }
 

@@ -312,7 +312,7 @@ internal sealed partial class GroupLeases
         {
             // A consumer processes a key in order, so it has not started this message, and the delivery was no attempt.
             MessageRun run = Take(delivery, later, 1, TimeSpan.Zero).Value; // even if the lease has expired
-            back.Add(run with { History = run.History.Withdrawn() });
+            back.Add(run with { History = run.History.Withdrawn().Returned() });
         }
 
         if (back.Count > 0)

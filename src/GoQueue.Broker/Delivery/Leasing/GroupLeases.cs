@@ -25,8 +25,6 @@ internal sealed partial class GroupLeases
     private readonly Dictionary<long, List<Lease>> deliveries = [];
     private readonly LeaseExpiries expiries = new();
 
-    // Ready for redelivery, lowest offset first: a consumer must receive all earlier messages before it commits an offset.
-    private readonly PriorityQueue<MessageRun, Offset> ready = new();
     private readonly PriorityQueue<MessageRun, (int Rank, Offset First)> suspects = new(); // ready for an isolated attempt
     private readonly PriorityQueue<MessageRun, TimeSpan> rejected = new(); // awaiting dead-lettering, by retry time
     private readonly EndedDeliveries ended = new();
@@ -44,6 +42,9 @@ internal sealed partial class GroupLeases
 
     public BackoffQueue Backoffs { get; } = new();
 
+    /// <summary>Call <see cref="HasWaiting"/> first, which adds the messages whose backoff has ended.</summary>
+    public ReadyQueue Ready { get; } = new();
+
     /// <summary>The first unscanned offset.</summary>
     public Offset Next { get; private set; }
 
@@ -59,7 +60,7 @@ internal sealed partial class GroupLeases
     public TimeSpan? NextExpiry => expiries.TryPeek(out _, out TimeSpan at) ? at : null;
 
     /// <summary>The time of the next lease expiry, redelivery or release of a throttled key, or null.</summary>
-    public TimeSpan? NextEvent => ready.Count > 0 ? TimeSpan.Zero : NextTimer;
+    public TimeSpan? NextEvent => Ready.IsEmpty ? NextTimer : TimeSpan.Zero;
 
     /// <summary>Like <see cref="NextEvent"/>, without the messages that are ready now.</summary>
     public TimeSpan? NextTimer
@@ -101,7 +102,7 @@ internal sealed partial class GroupLeases
     /// <summary>Returns the messages that wait for a poll, a backoff or their key.</summary>
     public IEnumerable<MessageRun> Waiting() =>
         [
-            .. ready.UnorderedItems.Select(static one => one.Element),
+            .. Ready.All,
             .. suspects.UnorderedItems.Select(static one => one.Element),
             .. Backoffs.UnorderedItems.Select(static one => one.Element),
             .. keyStates.Values.SelectMany(static key => key.Blocked),
@@ -166,29 +167,19 @@ internal sealed partial class GroupLeases
             }
             else
             {
-                ready.Enqueue(run, run.First);
+                Ready.Add(run);
             }
         }
 
-        return ready.Count > 0;
+        return !Ready.IsEmpty;
     }
 
     /// <summary>Dequeues up to <paramref name="max"/> messages ready for redelivery, lowest offset first.</summary>
     public bool TryTakeWaiting(TimeSpan now, int max, out MessageRun run)
     {
-        run = HasWaiting(now) ? ready.Dequeue() : default;
-        if (run.Count > max)
-        {
-            ready.Enqueue(new MessageRun(run.First + max, run.Count - max, run.History), run.First + max);
-            run = run with { Count = max };
-        }
-
-        return run.Count > 0;
+        _ = HasWaiting(now);
+        return Ready.TryTake(max, out run);
     }
-
-    /// <summary>Dequeues the next run that is ready for redelivery if it starts within the range.</summary>
-    public bool TryTakeWaiting(OffsetRange range, out MessageRun run) =>
-        ready.TryPeek(out run, out _) && run.First >= range.First && run.First < range.End && ready.TryDequeue(out run, out _);
 
     /// <summary>Returns whether a suspected poison message is ready for its isolated attempt.</summary>
     public bool HasSuspects(TimeSpan now)
@@ -300,22 +291,8 @@ internal sealed partial class GroupLeases
     public List<MessageRun> TakeAll(long delivery) =>
         [.. Of(delivery).ToArray().Select(lease => Take(delivery, lease.First, lease.Count, TimeSpan.MinValue).Value)];
 
-    /// <summary>Returns the lanes of the next redeliveries as bits. The lane of a later one is found when a poll sorts them.</summary>
-    public int LanesOfWaiting(TimeSpan now)
-    {
-        int lanes = HasSuspects(now) ? Readiness.BitOf(suspects.Peek().History.Lane) : 0;
-        int left = 64;
-        foreach ((MessageRun run, _) in ready.UnorderedItems)
-        {
-            lanes |= Readiness.BitOf(run.History.Lane);
-            if (--left == 0)
-            {
-                break;
-            }
-        }
-
-        return lanes;
-    }
+    /// <inheritdoc cref="ReadyQueue.Lanes"/>
+    public int LanesOfWaiting(TimeSpan now) => (HasSuspects(now) ? Readiness.BitOf(suspects.Peek().History.Lane) : 0) | Ready.Lanes();
 
     /// <summary>Settles everything below the position, for all consumers. Returns the runs that were leased.</summary>
     public IReadOnlyList<MessageRun> SettleBelow(Offset position)
@@ -331,11 +308,11 @@ internal sealed partial class GroupLeases
 
         (MessageRun Run, TimeSpan Until)[] all =
         [
-            .. ready.UnorderedItems.Select(static one => (one.Element, TimeSpan.Zero)),
+            .. Ready.All.Select(static one => (one, TimeSpan.Zero)),
             .. suspects.UnorderedItems.Select(static one => (one.Element, TimeSpan.Zero)),
             .. Backoffs.UnorderedItems,
         ];
-        ready.Clear();
+        Ready.Clear();
         suspects.Clear();
         Backoffs.Clear();
         foreach ((MessageRun run, TimeSpan until) in all)

@@ -79,6 +79,7 @@ internal sealed class LeaseGranter(DeliveryState state)
                 services.Poison.NoteRetry(state.Group, poll.Request.Consumer, poll.Visibility, state.Now);
             }
 
+            leases.Ready.Delivered(run, state.Lanes);
             Rates.Add(run.History.Lane, poll.Request.IsSweep ? 0 : run.Count, state.Now);
         }
     }

@@ -5,23 +5,69 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 
-/// <summary>Finds the messages for a poll: a suspect first, then by priority, or else redeliveries and new messages in log order.</summary>
+/// <summary>
+/// Finds the messages for a poll: by priority, or else redeliveries and new messages in log order. Suspects and messages that keep
+/// returning take turns with the others.
+/// </summary>
 internal sealed class MessageSelector(DeliveryState state, GroupReader reader, LeaseGranter granter, LaneSelector byLane)
 {
     private readonly Lock gate = state.Gate;
     private readonly GroupLeases leases = state.Leases;
     private readonly GroupView partition = state.Partition;
     private readonly DeliveryServices services = state.Services;
+    private volatile bool suspectsYield; // whether the last poll was isolated
 
     /// <summary>Leases messages to the poll. The leases do not expire until the caller starts their time.</summary>
     public async ValueTask<Error> SelectAsync(Poll poll)
     {
-        await LeaseSuspectAsync(poll);
-        if (poll.MessagesLeft > 0 && state.Unwanted is { FreshTurns: > 0 } unwanted && poll.Visibility != LeaseRequest.Forever)
+        bool yields = suspectsYield && !poll.Request.IsSweep;
+        suspectsYield = !yields && await LeaseSuspectAsync(poll);
+        Admit(poll, isFilling: false);
+        Error error = await LeaseAdmittedAsync(poll);
+        if (error.Code == ErrorCode.None && Admit(poll, isFilling: true))
         {
-            await LeaseOthersFirstAsync(poll, unwanted);
+            error = await LeaseAdmittedAsync(poll);
         }
 
+        if (yields && poll.Messages == 0)
+        {
+            suspectsYield = await LeaseSuspectAsync(poll);
+        }
+
+        return error;
+    }
+
+    /// <summary>Returns an upper bound on the messages that the poll can lease. The caller holds <c>gate</c>.</summary>
+    public int DemandOf(Poll poll) =>
+        leases.HasWaiting(state.Now) || leases.HasSuspects(state.Now) || state.Lanes is { IsEmpty: false }
+            ? granter.CapacityFor(poll)
+            : (int)Math.Min(granter.CapacityFor(poll), leases.MayLookFurther ? partition.StableEnd - leases.Next : 0);
+
+    /// <summary>Returns whether any messages were yielding. A sweep must reach all of them.</summary>
+    /// <param name="isFilling">Whether the poll has found all other messages.</param>
+    private bool Admit(Poll poll, bool isFilling)
+    {
+        lock (gate)
+        {
+            if (!leases.HasWaiting(state.Now) || !leases.Ready.HasYielding)
+            {
+                return false;
+            }
+
+            if (poll.Request.IsSweep)
+            {
+                leases.Ready.Admit(int.MaxValue, null, goesLast: false);
+                return true;
+            }
+
+            int spare = isFilling && leases.Ready.Admitted == 0 ? granter.CapacityFor(poll) : 0;
+            leases.Ready.Admit(spare, state.Lanes, goesLast: !leases.IsOrdered);
+            return true;
+        }
+    }
+
+    private async ValueTask<Error> LeaseAdmittedAsync(Poll poll)
+    {
         long started = services.Time.GetTimestamp();
         while (true)
         {
@@ -47,12 +93,6 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
         }
     }
 
-    /// <summary>Returns an upper bound on the messages that the poll can lease. The caller holds <c>gate</c>.</summary>
-    public int DemandOf(Poll poll) =>
-        leases.HasWaiting(state.Now) || leases.HasSuspects(state.Now) || state.Lanes is { IsEmpty: false }
-            ? granter.CapacityFor(poll)
-            : (int)Math.Min(granter.CapacityFor(poll), leases.MayLookFurther ? partition.StableEnd - leases.Next : 0);
-
     /// <summary>Returns whether redeliveries must go first. Required for exclusive members, which commit by offset.</summary>
     private bool MustWait(TimeSpan? visibility)
     {
@@ -62,47 +102,8 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
         }
     }
 
-    /// <summary>Ignores a failed read, which the selection that follows repeats and reports.</summary>
-    private async ValueTask LeaseOthersFirstAsync(Poll poll, UnwantedReleases unwanted)
-    {
-        int before = poll.Messages;
-        List<MessageRun> passed = [];
-        lock (gate)
-        {
-            while (leases.TryTakeWaiting(state.Now, int.MaxValue, out MessageRun run))
-            {
-                int overtaken = unwanted.CountOvertaken(run);
-                if (overtaken > 0)
-                {
-                    passed.Add(run with { Count = overtaken });
-                }
-
-                if (overtaken < run.Count)
-                {
-                    leases.GiveBack(run with { First = run.First + overtaken, Count = run.Count - overtaken });
-                    break;
-                }
-            }
-        }
-
-        try
-        {
-            bool isByLane = byLane.IsByLane(poll.Request);
-            poll.IsByLane |= isByLane;
-            _ = isByLane ? await byLane.LeaseByLaneAsync(poll) : await LeaseWaitingAsync(poll);
-            _ = isByLane ? default : await LeaseFreshAsync(poll);
-        }
-        finally
-        {
-            lock (gate)
-            {
-                state.Transitions.Release(passed);
-                unwanted.Spend(poll.Messages - before);
-            }
-        }
-    }
-
-    private async ValueTask LeaseSuspectAsync(Poll poll)
+    /// <summary>Returns whether the poll has leased a suspect.</summary>
+    private async ValueTask<bool> LeaseSuspectAsync(Poll poll)
     {
         MessageRun? suspect;
         lock (gate)
@@ -113,7 +114,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
 
         if (suspect is not { } run)
         {
-            return;
+            return false;
         }
 
         bool isReserved = await services.Poison.TryReserveAsync(state.Group, poll.Request.Consumer);
@@ -134,6 +135,8 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
         {
             services.Poison.Release(state.Group, poll.Request.Consumer);
         }
+
+        return poll.Messages > 0;
     }
 
     private async ValueTask<Error> LeaseWaitingAsync(Poll poll)

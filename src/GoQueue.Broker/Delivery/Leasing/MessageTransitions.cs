@@ -128,7 +128,7 @@ internal sealed class MessageTransitions
 
         if ((request.Settlement == Settlement.Withdraw ? runs : withdrawn) is { } unstarted)
         {
-            Withdraw(unstarted);
+            Withdraw([.. unstarted.Select(one => Returned(one, isUnstarted: true))]);
         }
 
         List<PendingChange> changes = cancelled is null ? [] : [BeginCancelled(cancelled, request)];
@@ -263,7 +263,9 @@ internal sealed class MessageTransitions
     {
         using Lock.Scope held = Gate.EnterScope();
         Invariant.Check(!change.IsStored, "only the end of a stored transaction releases its messages");
-        IEnumerable<MessageRun> runs = Pending.TakeMessages(change, ChangeKinds.Holding & ~ChangeKinds.Expiring);
+        IEnumerable<MessageRun> runs = Pending
+            .TakeMessages(change, ChangeKinds.Holding & ~ChangeKinds.Expiring)
+            .Select(one => Returned(one));
         if (undeliverable > 0)
         {
             MessageRun run = runs.Single();
@@ -341,12 +343,12 @@ internal sealed class MessageTransitions
                 if (!TryDeadLetter(failed, cause, change.Request, moves))
                 {
                     long backoff = Math.Clamp(failure.RetryAt.Value - wall.Value, 0, failure.BackoffMillis);
-                    leases.Wait(failed, now + TimeSpan.FromMilliseconds(backoff));
+                    leases.Wait(Returned(failed), now + TimeSpan.FromMilliseconds(backoff));
                 }
             }
             else
             {
-                leases.GiveBack(run);
+                leases.GiveBack(Returned(run));
             }
         }
 
@@ -452,7 +454,7 @@ internal sealed class MessageTransitions
         }
 
         // The same delivery continues, so its next expiry restores the same failure count.
-        MessageRun run = new(message, 1, new DeliveryAttempts(failures - 1, failures - 1));
+        MessageRun run = new(message, 1, new DeliveryAttempts(failures - 1, failures - 1) { Returns = 1 });
         (holders[message] = leases.Add(receipt.Delivery, run, leases.ConsumerOf(receipt.Delivery), now + SettlingTime)).StartedAt = now;
         Marks!.Superseded.Add(message, host.LogStart);
         return receipt.Delivery;
@@ -562,11 +564,17 @@ internal sealed class MessageTransitions
         }
         else if (extended is not null)
         {
-            Wait([run], TimeSpan.Zero); // returned unprocessed, so not a failure
+            Wait([Returned(run)], TimeSpan.Zero); // returned unprocessed, so not a failure
         }
 
         return run;
     }
+
+    private MessageRun Returned(in MessageRun run, bool isUnstarted = false) =>
+        run with
+        {
+            History = host.Policy.Returned(run.History, isUnstarted),
+        };
 
     private void Begin(List<MessageRun> runs, SettleOperation request, ProducerIdentity? transaction, List<PendingChange> changes)
     {

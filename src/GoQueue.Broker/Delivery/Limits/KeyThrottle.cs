@@ -129,9 +129,15 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
     public void Park(long hash, in MessageRun message)
     {
         ThrottledKey key = StateOf(hash);
-        runs -= key.Runs;
-        key.Park(message.First, message.History.Lane);
-        runs += key.Runs;
+        if (message.History.KeepsReturning && key.Runs > 0)
+        {
+            (key.Yielding ??= new()).Enqueue(message);
+        }
+        else
+        {
+            Enqueue(key, message);
+        }
+
         Parked++;
         if (message.History != new DeliveryAttempts { Lane = message.History.Lane })
         {
@@ -213,7 +219,12 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
 
     /// <summary>Returns all parked messages, in no order.</summary>
     public IEnumerable<OffsetRange> AllParked() =>
-        Parked == 0 ? [] : keys.Values.SelectMany(static key => key.Lanes).SelectMany(static lane => lane.Ranges());
+        Parked == 0
+            ? []
+            : keys
+                .Values.SelectMany(static key => key.Lanes)
+                .SelectMany(static lane => lane.Ranges())
+                .Concat(keys.Values.SelectMany(static key => key.Yielding ?? [], static (_, run) => run.Range));
 
     /// <summary>Releases the next parked messages of each key while they are obsolete. They use no capacity.</summary>
     public void Release(ObsoleteOffsets obsolete)
@@ -243,6 +254,13 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
 
     private DeliveryLimit LimitOf(ThrottledKey key) =>
         rate is null || key.InFlight + key.Released >= concurrency ? DeliveryLimit.KeyConcurrency : DeliveryLimit.KeyRate;
+
+    private void Enqueue(ThrottledKey key, in MessageRun message)
+    {
+        runs -= key.Runs;
+        key.Park(message.First, message.History.Lane);
+        runs += key.Runs;
+    }
 
     private void SetBucket(ThrottledKey key, RateBucket bucket)
     {
@@ -321,11 +339,18 @@ internal sealed class KeyThrottle(Action<MessageRun> release)
         MessageRun run = lane.Take(live);
         runs += lane.Runs;
         Parked -= run.Count;
-        Invariant.Check(Parked >= runs && (Parked == 0) == (runs == 0), "every parked message is in one run", Parked, runs);
+
         for (Offset message = run.First; attempts.Count > 0 && message < run.End; message = message.Next)
         {
             run = attempts.Remove(message, out DeliveryAttempts known) ? run with { History = known } : run;
         }
+
+        if ((key.Runs == 0 || !run.History.KeepsReturning) && key.Yielding?.Count > 0)
+        {
+            Enqueue(key, key.Yielding.Dequeue());
+        }
+
+        Invariant.Check(Parked >= runs && (Parked == 0) == (runs == 0), "every parked message is in one run", Parked, runs);
 
         // Deleted messages are released too, without using capacity: key ordering must see that they are gone.
         key.Released += run.First >= live && released.TryAdd(run.First, key) ? 1 : 0;

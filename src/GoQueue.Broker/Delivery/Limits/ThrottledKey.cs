@@ -1,4 +1,5 @@
 using GoQueue.Broker.Delivery.Lanes;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 
@@ -15,6 +16,9 @@ internal sealed class ThrottledKey(long hash)
     public RateBucket Bucket { get; set; } = RateBucket.Full;
 
     public int InFlight { get; set; }
+
+    /// <summary>The messages that keep returning. One of them is parked after each other message. Null for most keys.</summary>
+    public Queue<MessageRun>? Yielding { get; set; }
 
     /// <summary>Messages that are no longer parked but have not been leased yet.</summary>
     public int Released { get; set; }
