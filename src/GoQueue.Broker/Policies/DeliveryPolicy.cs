@@ -29,6 +29,7 @@ internal sealed class DeliveryPolicy
         (version, settings, this.topic) = (image.Version, group?.Settings ?? GroupSettings.Empty, topic);
         protectsRetries = group is not null && source is not null && ProtectsRetries(group, source);
         keepsLogOrder = group is not { Type: GroupType.Shared } || (group.Name == name && DeadLetterTopic.IsDeadLetterTopic(name));
+        BatchesByKey = IsSqs && group!.Order == GroupOrder.Key;
         bool lacksTarget =
             IsSqs
             && settings.DeadLetterTopic is { } target
@@ -62,8 +63,11 @@ internal sealed class DeliveryPolicy
     /// <summary>Whether dead-lettering is suspended while every delivery fails.</summary>
     public bool HasCircuitBreaker => !IsSqs;
 
-    /// <summary>Whether a returned message waits for the later leases of its key instead of revoking them.</summary>
+    /// <summary>Whether the later leases of a key outlast the return of a message, which is then available immediately.</summary>
     public bool KeepsFollowers => IsSqs;
+
+    /// <summary>Whether a batch takes as few keys as possible, and a returned key goes after the waiting ones.</summary>
+    public bool BatchesByKey { get; }
 
     /// <summary>How long an ordered group holds each message back after its timestamp.</summary>
     public int DelayMillis => settings.Queue?.DelayMillis ?? 0;
@@ -127,7 +131,7 @@ internal sealed class DeliveryPolicy
 
         bool isUnwanted = isUnstarted && (settings.HasGroupLimits() || settings.HasKeyLimits());
         byte yields = isUnwanted ? YieldsOfUnwanted : (byte)1;
-        return history.Returned() with { Yields = history.Returns > 0 ? yields : default };
+        return history.Returned() with { Yields = history.Returns > 0 || (BatchesByKey && !isUnstarted) ? yields : default };
     }
 
     /// <summary>Returns the redelivery delay from the group's retry schedule, or else from the topic's backoff.</summary>

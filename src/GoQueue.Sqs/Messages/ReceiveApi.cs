@@ -72,9 +72,15 @@ internal static class ReceiveApi
             await call.Broker.Groups.SettleAsync(SettleApi.ToSetVisibility(queue, ReceiptsOf(messages), 0), CancellationToken.None);
         }
 
-        // As at AWS, the messages of one message group are adjacent.
+        // As at AWS, the messages of one message group are adjacent, and a returned group comes last.
         return queue.IsFifo
-            ? [.. messages.GroupBy(static message => message.GroupId, StringComparer.Ordinal).SelectMany(static group => group)]
+            ?
+            [
+                .. messages
+                    .GroupBy(static message => message.GroupId, StringComparer.Ordinal)
+                    .OrderBy(static group => group.First().IsRedelivered)
+                    .SelectMany(static group => group),
+            ]
             : messages;
     }
 

@@ -55,6 +55,7 @@ internal sealed class ReceivedMessage
                 : published ?? record.Timestamp.Value;
         VisibleAt = record.Timestamp;
         ReceiveCount = earlierReceives + attempt;
+        IsRedelivered = attempt > 1;
         Id = (wasMoved || !Guid.TryParseExact(Header(SqsHeaders.Id), "D", out _) ? null : Header(SqsHeaders.Id))
             ?? DeriveId($"{origin ?? $"{queue.Name}/{handle.Receipt.Partition.Partition}/{record.Offset}"} {SentAt}");
         GroupId =
@@ -83,6 +84,9 @@ internal sealed class ReceivedMessage
     public UnixMillis VisibleAt { get; }
 
     public int ReceiveCount { get; }
+
+    /// <summary>Whether this queue has delivered the message before.</summary>
+    public bool IsRedelivered { get; }
 
     /// <summary>The queue that has last dead-lettered the message, or null.</summary>
     public string? SourceQueue => Header("goqueue-dlq-source")?.Split('/')[0];

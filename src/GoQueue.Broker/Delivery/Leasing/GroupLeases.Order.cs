@@ -11,12 +11,15 @@ namespace GoQueue.Broker.Delivery.Leasing;
 
 /// <content>
 /// Per-key ordering (Q15). At most one delivery holds messages of a key; later messages wait until those are settled. Returning a message
-/// also revokes the consumer's later messages of that key, so that it is processed first.
+/// also revokes the consumer's later messages of that key, so that it is processed first. An SQS queue keeps those leases.
 /// </content>
 internal sealed partial class GroupLeases
 {
     /// <summary>Maximum messages blocked by earlier ones with the same key. The scan pauses at this limit.</summary>
     public const int MaxHeld = 100_000;
+
+    /// <summary>How many messages an SQS queue sorts by key before it fills a batch.</summary>
+    private const int LookAhead = 10_000;
 
     private readonly Dictionary<long, KeyOrderState> keyStates = []; // by key id
     private readonly Dictionary<Offset, long> keyOf = []; // key ids of active messages
@@ -27,7 +30,7 @@ internal sealed partial class GroupLeases
     /// <summary>Whether the group keeps the order of each key.</summary>
     public bool IsOrdered { get; init; }
 
-    /// <summary>Whether a returned message waits for the later leases of its key instead of revoking them, as in an SQS queue.</summary>
+    /// <summary>Whether the later leases of a key outlast the return of a message, as in an SQS queue.</summary>
     public Func<bool> KeepsFollowers { get; set; } = static () => false;
 
     /// <summary>Messages that wait for an earlier one of their key.</summary>
@@ -37,13 +40,17 @@ internal sealed partial class GroupLeases
     public KeyThrottle? Keys { get; private set; }
 
     /// <summary>An estimate of the memory of the leases and the waiting keys. The cursor accounts for failed messages.</summary>
-    public long SizeBytes => ((deliveries.Count + keyStates.Count) * 300L) + (Held * 48L) + (Keys?.SizeBytes ?? 0);
+    public long SizeBytes => ((deliveries.Count + keyStates.Count) * 300L) + (Held * 64L) + (Keys?.SizeBytes ?? 0);
 
     /// <summary>Set by <see cref="DeliveryMemory"/>.</summary>
     public bool LacksMemory { get; set; }
 
     /// <summary>A new leader of an ordered group finds the retries only by scanning, so a lack of memory must not stop it before them.</summary>
     public bool MayLookFurther => Held < MaxHeld && Keys is not { IsFull: true } && (!LacksMemory || Next < restoredEnd);
+
+    /// <summary>Whether an SQS queue scans further. Blocked and failing keys must not hide the keys after them.</summary>
+    public bool WantsMoreKeys(TimeSpan now) =>
+        !HasWaiting(now) || Next < restoredEnd || Ready.Admitted + (Ready.HasYielding ? 0 : Held) < LookAhead;
 
     /// <summary>Returns the id under which a record's key is tracked; null without a key.</summary>
     public long? KeyOf(in Record record) => record.KeyIsNull ? null : Resolve(KeyId.Of(record.Key));
@@ -69,7 +76,7 @@ internal sealed partial class GroupLeases
             return true;
         }
 
-        if (keyStates.TryGetValue(hash, out KeyOrderState? state) && state.ActiveCount > 1)
+        if (keyStates.TryGetValue(hash, out KeyOrderState? state) && state.HasActiveBefore(message.First))
         {
             Return(message, TimeSpan.Zero); // it must also wait for the earlier messages of its key
             return false;
@@ -95,7 +102,7 @@ internal sealed partial class GroupLeases
 
         if (IsOrdered && key is { } hash)
         {
-            (CollectionsMarshal.GetValueRefOrAddDefault(keyStates, hash, out _) ??= new KeyOrderState()).ActiveCount++;
+            (CollectionsMarshal.GetValueRefOrAddDefault(keyStates, hash, out _) ??= new KeyOrderState(isTracked: true)).Activate(message);
             keyOf.Add(message, hash);
         }
     }
@@ -126,7 +133,7 @@ internal sealed partial class GroupLeases
     /// <summary>Returns the deliveries that hold the keys of some active messages.</summary>
     public IEnumerable<long> DeliveriesOfKeys(IEnumerable<MessageRun> runs) =>
         runs.SelectMany(static run => Enumerable.Range(0, run.Count), static (run, i) => run.First + i)
-            .Select(message => keyOf.TryGetValue(message, out long key) ? keyStates[key].Delivery : null)
+            .Select(message => keyOf.TryGetValue(message, out long key) ? keyStates[key].DeliveryOf(message) : null)
             .OfType<long>()
             .Distinct();
 
@@ -144,23 +151,25 @@ internal sealed partial class GroupLeases
     /// Returns true if a scanned message can join the delivery now. Otherwise queues it until its key is free or its backoff ends.
     /// </summary>
     /// <param name="key">Hash of the key; null without one.</param>
-    public bool TryBegin(long? key, Offset message, long delivery, TimeSpan now, out DeliveryAttempts attempts)
+    /// <param name="delivery">Null always queues the message.</param>
+    public bool TryBegin(long? key, Offset message, long? delivery, TimeSpan now, out DeliveryAttempts attempts)
     {
         (attempts, TimeSpan until) = failedBefore.Remove(message, out (DeliveryAttempts, TimeSpan) known) ? known : default;
         MessageRun run = new(message, 1, attempts);
-        bool waits = until > now || attempts.IsSuspect;
+        bool waits = delivery is null || until > now || attempts.IsSuspect;
         if (key is { } hash)
         {
             ref KeyOrderState? state = ref CollectionsMarshal.GetValueRefOrAddDefault(keyStates, hash, out _);
-            state ??= new KeyOrderState();
+            state ??= new KeyOrderState(KeepsFollowers());
             if (state.ActiveCount > 0 && (state.Delivery != delivery || state.HasBlocked || waits))
             {
                 state.Hold(run, until);
                 Held++;
+                Unblock(hash, state);
                 return false;
             }
 
-            state.ActiveCount++;
+            state.Activate(message);
             keyOf.Add(message, hash);
             state.Delivery = waits ? null : delivery;
         }
@@ -184,6 +193,7 @@ internal sealed partial class GroupLeases
             || until > now
             || next.First >= upTo
             || next.History.IsSuspect
+            || !keyStates[key].Follows(leased, next.First)
         )
         {
             return false;
@@ -240,7 +250,7 @@ internal sealed partial class GroupLeases
 
         (DeliveryAttempts history, TimeSpan backoffEnds) = failedBefore.GetValueOrDefault(message);
         failedBefore[message] = (history, backoffEnds > until ? backoffEnds : until);
-        TryBegin(key, message, 0, now, out _);
+        TryBegin(key, message, null, now, out _);
     }
 
     /// <summary>Discards all messages below the position, blocked or not.</summary>
@@ -264,7 +274,8 @@ internal sealed partial class GroupLeases
     {
         if (keyOf.Remove(message, out long key))
         {
-            Finish(key);
+            keyStates[key].Deactivate(message);
+            Unblock(key, keyStates[key]);
         }
     }
 
@@ -281,7 +292,8 @@ internal sealed partial class GroupLeases
         state.Hold(message, until);
         Held++;
         HoldFollowers(state, key, message.First);
-        Finish(key);
+        state.Deactivate(message.First);
+        Unblock(key, state);
     }
 
     private void HoldFollowers(KeyOrderState state, long key, Offset message)
@@ -290,7 +302,7 @@ internal sealed partial class GroupLeases
         {
             keyOf.Remove(later.First);
             state.Hold(later, TimeSpan.Zero);
-            state.ActiveCount--;
+            state.Deactivate(later.First);
             Held++;
         }
     }
@@ -323,32 +335,34 @@ internal sealed partial class GroupLeases
         return back;
     }
 
-    /// <summary>Decrements the key's active count. At zero, its next message becomes available.</summary>
-    private void Finish(long key)
+    /// <summary>Makes the key's next message available if no active message holds it back.</summary>
+    private void Unblock(long key, KeyOrderState state)
     {
-        KeyOrderState state = keyStates[key];
-        if (--state.ActiveCount > 0)
-        {
-            return;
-        }
-
-        state.Delivery = null;
-        if (state.TryPeek(out MessageRun next, out TimeSpan until))
+        if (
+            state.TryPeek(out MessageRun next, out TimeSpan until)
+            && (state.ActiveCount == 0 || (state.Precedes(next.First) && KeepsFollowers()))
+        )
         {
             Advance(key, state);
             Enqueue(next, until);
         }
-        else
+        else if (state.ActiveCount == 0)
         {
             keyStates.Remove(key);
         }
     }
 
+    /// <summary>A restored lease can end before the scan has found an earlier message of its key that was returned.</summary>
+    private bool MayOvertake(Offset message) =>
+        keyOf.TryGetValue(message, out long key)
+        && KeepsFollowers()
+        && (keyStates[key].HasActiveBefore(message) || (Next < Offset.Min(message, restoredEnd) && MayLookFurther));
+
     private void Advance(long key, KeyOrderState state)
     {
         state.TryPeek(out MessageRun next, out _);
         state.Next();
-        state.ActiveCount++;
+        state.Activate(next.First);
         Held--;
         Invariant.Check(Held >= 0, "no negative number of messages is held back");
         keyOf.Add(next.First, key);

@@ -178,7 +178,12 @@ internal sealed partial class GroupLeases
     public bool TryTakeWaiting(TimeSpan now, int max, out MessageRun run)
     {
         _ = HasWaiting(now);
-        return Ready.TryTake(max, out run);
+        while (Ready.TryTake(max, out run) && MayOvertake(run.First))
+        {
+            Return(run, now + TimeSpan.FromMilliseconds(1));
+        }
+
+        return run.Count > 0;
     }
 
     /// <summary>Returns whether a suspected poison message is ready for its isolated attempt.</summary>
@@ -233,7 +238,7 @@ internal sealed partial class GroupLeases
         {
             if (keyOf.TryGetValue(run.First + i, out long key))
             {
-                keyStates[key].Delivery = delivery;
+                keyStates[key].Leased(run.First + i, delivery);
             }
         }
 

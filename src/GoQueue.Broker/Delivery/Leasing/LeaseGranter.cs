@@ -174,7 +174,9 @@ internal sealed class LeaseGranter(DeliveryState state)
                     }
 
                     bool isNextOfKey =
-                        known is not null || !leases.IsOrdered || leases.TryBegin(key, record.Offset, poll.Delivery, now, out attempts);
+                        known is not null
+                        || !leases.IsOrdered
+                        || leases.TryBegin(key, record.Offset, poll.IsByKey ? null : poll.Delivery, now, out attempts);
                     if (isNextOfKey && leases.TryAdmit(key, new MessageRun(record.Offset, 1, attempts), now))
                     {
                         room--;

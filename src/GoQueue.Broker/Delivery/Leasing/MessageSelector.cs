@@ -22,6 +22,8 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
     {
         bool yields = suspectsYield && !poll.Request.IsSweep;
         suspectsYield = !yields && await LeaseSuspectAsync(poll);
+        poll.IsByKey = leases.IsOrdered && partition.Policy.BatchesByKey;
+        Error unscanned = poll.IsByKey ? await LeaseFreshAsync(poll) : default;
         Admit(poll, isFilling: false);
         Error error = await LeaseAdmittedAsync(poll);
         if (error.Code == ErrorCode.None && Admit(poll, isFilling: true))
@@ -34,7 +36,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
             suspectsYield = await LeaseSuspectAsync(poll);
         }
 
-        return error;
+        return error.Code == ErrorCode.None ? unscanned : error;
     }
 
     /// <summary>Returns an upper bound on the messages that the poll can lease. The caller holds <c>gate</c>.</summary>
@@ -54,9 +56,9 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
                 return false;
             }
 
-            if (poll.Request.IsSweep)
+            if (poll.Request.IsSweep || poll.IsByKey)
             {
-                leases.Ready.Admit(int.MaxValue, null, goesLast: false);
+                leases.Ready.Admit(int.MaxValue, null, goesLast: poll.IsByKey);
                 return true;
             }
 
@@ -75,7 +77,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
             bool isByLane = byLane.IsByLane(poll.Request);
             poll.IsByLane |= isByLane;
             Error error = isByLane ? await byLane.LeaseByLaneAsync(poll) : await LeaseWaitingAsync(poll);
-            if (!isByLane && error.Code == ErrorCode.None && !MustWait(poll.Request.Visibility))
+            if (!isByLane && !poll.IsByKey && error.Code == ErrorCode.None && !MustWait(poll.Request.Visibility))
             {
                 error = await LeaseFreshAsync(poll);
             }
@@ -186,7 +188,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
             using FetchResult read = await reader.ReadAsync(
                 poll,
                 run.First,
-                leases.IsOrdered ? poll.BytesLeft : reader.BytesFor(run.Count, poll.BytesLeft)
+                leases.IsOrdered && !poll.IsByKey ? poll.BytesLeft : reader.BytesFor(run.Count, poll.BytesLeft)
             );
             if (read.IsOk ? poll.Overflows(read) : read.Error.Code != ErrorCode.OffsetOutOfRange)
             {
@@ -215,6 +217,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
             {
                 leased = granter.LeaseFollowers(poll, read, run.First);
                 poll.Carry(read);
+                reads -= poll.IsByKey ? 1 : 0; // the messages of a key can be far apart
             }
             else if (leases.Keys is not null)
             {
@@ -239,6 +242,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
                     granter.CapacityFor(poll) <= 0
                     || leases.Next == partition.StableEnd
                     || !leases.MayLookFurther
+                    || (poll.IsByKey && !leases.WantsMoreKeys(state.Now))
                     || !byLane.IsLogOrderGood(poll.Request)
                 )
                 {
@@ -257,7 +261,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
                 continue; // deleted by retention during the read
             }
 
-            if (!read.IsOk || read.Slices.Count == 0 || poll.Overflows(read))
+            if (!read.IsOk || read.Slices.Count == 0 || (!poll.IsByKey && poll.Overflows(read)))
             {
                 return read.Error;
             }

@@ -37,6 +37,9 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
     /// <summary>Whether the response puts higher-priority batches first.</summary>
     public bool IsByLane { get; set; }
 
+    /// <summary>Whether the scan only sorts messages by key, and the poll then takes one key after another.</summary>
+    public bool IsByKey { get; set; }
+
     /// <summary>The group's filter. It is fixed for the poll, so that rereading a batch returns the same records.</summary>
     public GroupFilter? Filter { get; set; }
 

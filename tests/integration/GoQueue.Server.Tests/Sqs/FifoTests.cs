@@ -47,13 +47,15 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
         SqsMessage[] batch = await Sqs.ReceiveAsync(queue, count: 3);
 
         Assert.Null(await Sqs.SetVisibilityAsync(queue, batch[0], 0));
-        Assert.Empty(await Sqs.ReceiveAsync(queue, wait: 0));
+        SqsMessage returned = Assert.Single(await Sqs.ReceiveAsync(queue, wait: 0));
         Assert.Null(await Sqs.DeleteAsync(queue, batch[1]));
         Assert.Null(await Sqs.SetVisibilityAsync(queue, batch[2], 0));
+        Assert.Empty(await Sqs.ReceiveAsync(queue, wait: 0));
+        Assert.Null(await Sqs.SetVisibilityAsync(queue, returned, 0));
 
         SqsMessage[] again = await Sqs.ReceiveAsync(queue);
         Assert.Equal("a1 a3 a4", BodiesOf(again));
-        Assert.Equal(["2", "2", "1"], again.Select(static message => message.Receives), StringComparer.Ordinal);
+        Assert.Equal(["3", "2", "1"], again.Select(static message => message.Receives), StringComparer.Ordinal);
     }
 
     [Fact]
@@ -74,9 +76,8 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
         await using TestNode second = await TestNode.StartAsync(["sqs-port=0"], folder: folder.Path);
         SqsClient after = new(second);
 
-        Assert.Empty(await after.ReceiveAsync("q.fifo", wait: 1));
-        Assert.Null(await after.DeleteAsync("q.fifo", batch[1]));
         SqsMessage again = Assert.Single(await after.ReceiveAsync("q.fifo"));
+        Assert.Null(await after.DeleteAsync("q.fifo", batch[1]));
         Assert.Equal(("a1", "2"), (again.Body, again.Receives));
     }
 
@@ -173,6 +174,31 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
 
         Assert.Single(first["Messages"]!.AsArray());
         Assert.Equal(first.ToJsonString(), (await Sqs.CallAsync("ReceiveMessage", Receive)).ToJsonString());
+    }
+
+    [Fact]
+    public async Task A_batch_takes_as_few_groups_as_possible()
+    {
+        string queue = await Sqs.CreateAsync("batches.fifo");
+        await SendAsync(queue, "a1", "b1", "c1", "a2", "b2", "c2", "a3", "a4");
+
+        Assert.Equal("a1 a2 a3", BodiesOf(await Sqs.ReceiveAsync(queue, count: 3)));
+        Assert.Equal("b1 b2 c1", BodiesOf(await Sqs.ReceiveAsync(queue, count: 3)));
+        Assert.Empty(await Sqs.ReceiveAsync(queue, wait: 0));
+    }
+
+    [Fact]
+    public async Task A_returned_group_goes_after_the_waiting_ones()
+    {
+        string queue = await Sqs.CreateAsync("last.fifo");
+        await SendAsync(queue, "a1", "a2", "b1");
+        SqsMessage first = Assert.Single(await Sqs.ReceiveAsync(queue, count: 1));
+        await SendAsync(queue, "c1", "d1");
+        Assert.Null(await Sqs.SetVisibilityAsync(queue, first, 0));
+
+        Assert.Equal("b1", BodiesOf(await Sqs.ReceiveAsync(queue, count: 1)));
+        Assert.Equal("c1", BodiesOf(await Sqs.ReceiveAsync(queue, count: 1)));
+        Assert.Equal("d1 a1 a2", BodiesOf(await Sqs.ReceiveAsync(queue)));
     }
 
     private static string BodiesOf(SqsMessage[] messages) => string.Join(' ', messages.Select(static message => message.Body));

@@ -1,0 +1,66 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+using GoQueue.Testing;
+
+namespace GoQueue.Broker.Tests.Delivery;
+
+/// <summary>The rules of SQS queues that need a failover or a large backlog.</summary>
+public sealed class SqsQueueTests
+{
+    private const string Group = "orders.sqs";
+
+    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Visibility = TimeSpan.FromMinutes(10);
+
+    [Fact]
+    public async Task A_failing_key_with_a_large_backlog_does_not_hide_the_keys_after_it()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        Worker worker = await DeclareAsync(broker.Api);
+        for (int i = 0; i < 30; i++)
+        {
+            await broker.PublishAsync(partition, Batches.Keyed(Enumerable.Repeat("a=" + new string('x', 100), 1000)));
+        }
+
+        await broker.PublishAsync(partition, Batches.Keyed("b=healthy"));
+        await worker.SettleAsync(Settlement.Return, await worker.PollAsync(max: 1), TimeSpan.Zero);
+        Assert.Equal("healthy", Assert.Single(await worker.PollAsync(max: 1)).Value);
+    }
+
+    [Fact]
+    public async Task A_restored_lease_that_ends_does_not_overtake_a_returned_message()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
+        Worker worker = await DeclareAsync(cluster["n2"].Broker.Api);
+        await cluster["n1"].PublishAsync(Batches.Keyed("a=1", "a=2"));
+        IReadOnlyList<Delivered> batch = await worker.PollAsync(2, Visibility, Wait);
+        await worker.SettleAsync(Settlement.Return, [batch[0]], TimeSpan.Zero);
+
+        await FailOverAsync(cluster);
+        Assert.Equal([ErrorCode.None], await worker.SettleAsync(Settlement.Return, [batch[1]], TimeSpan.Zero));
+
+        Delivered first = Assert.Single(await worker.PollAsync(1, Visibility, Wait));
+        Assert.Equal("1", first.Value);
+        Assert.Empty(await worker.PollAsync());
+        await worker.AckAsync(first);
+        Assert.Equal("2", Assert.Single(await worker.PollAsync(1, Visibility, Wait)).Value);
+    }
+
+    private static async Task FailOverAsync(TestCluster cluster)
+    {
+        await cluster["n1"].CrashAsync();
+        await cluster.FenceAsync("n1");
+        await Eventually.TrueAsync(() => cluster.Leader.Offsets(cluster.Partition).IsOk, "the new leader serves requests");
+    }
+
+    private static async Task<Worker> DeclareAsync(BrokerApi api)
+    {
+        GroupSettings settings = DeclaredGroups.OfOrders with { DurableLeases = true, Queue = new QueueSettings(0, "{}") };
+        await api.GroupAdmin.DeclareAsync(settings, order: GroupOrder.Key, name: Group);
+        return new Worker(api.Groups, Group, "orders");
+    }
+}
