@@ -102,5 +102,5 @@ internal sealed record GroupPosition(Offset Start, long Lag)
     }
 
     private static DeliveryAttempts HistoryOf(in FailedMessages run) =>
-        new(run.Failures, run.Failures) { WasSnoozed = run.Kind == FailureKind.Snoozed };
+        new(run.Failures, run.Failures) { WasSnoozed = run.Kind == FailureKind.Snoozed, Stamp = run.Stamp };
 }

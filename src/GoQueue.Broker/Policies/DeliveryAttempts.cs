@@ -38,6 +38,9 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <summary>The messages' own <see cref="AttemptLimit"/>, or 0. It is read from each message when the message is leased.</summary>
     public int Limit { get; init; }
 
+    /// <summary>Null outside SQS queues.</summary>
+    public ReceiveStamp? Stamp { get; init; }
+
     /// <summary>Whether the group's cursor has a failed range for the messages.</summary>
     public bool IsDeferred => Failures > 0 || WasSnoozed;
 

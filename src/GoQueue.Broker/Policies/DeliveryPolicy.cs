@@ -69,6 +69,9 @@ internal sealed class DeliveryPolicy
     /// <summary>Whether a batch takes as few keys as possible, and a returned key goes after the waiting ones.</summary>
     public bool BatchesByKey { get; }
 
+    /// <summary>Whether each lease records the time and the attempt id of its receive.</summary>
+    public bool StampsReceives => IsSqs;
+
     /// <summary>How long an ordered group holds each message back after its timestamp.</summary>
     public int DelayMillis => settings.Queue?.DelayMillis ?? 0;
 

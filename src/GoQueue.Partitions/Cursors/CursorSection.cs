@@ -12,7 +12,7 @@ namespace GoQueue.Partitions.Cursors;
 /// </summary>
 internal static class CursorSection
 {
-    public const short Version = 6;
+    public const short Version = 7;
 
     private const int StretchSize = 8 + 8 + 8;
     private const int CursorSize = 16 + 8 + 4 + 4 + 4;
@@ -58,6 +58,12 @@ internal static class CursorSection
                 if (version > 3)
                 {
                     FailedMessages.WriteDetails(to, run.Kind, run.Error);
+                }
+
+                if (version > 6)
+                {
+                    to.WriteBoolean(run.Stamp is not null);
+                    run.Stamp?.Write(to);
                 }
             }
 
@@ -148,7 +154,8 @@ internal static class CursorSection
     }
 
     private static short VersionOf(GroupCursor cursor) =>
-        !cursor.Generations.IsEmpty ? Version
+        cursor.Leases.Any(static lease => lease.Stamp is not null) || cursor.Failed.Any(static run => run.Stamp is not null) ? Version
+        : !cursor.Generations.IsEmpty ? (short)6
         : !cursor.Outcomes.IsEmpty ? (short)5
         : cursor.Purge is { Skipped.Count: > 0 } || cursor.Failed.Any(static run => run.HasDetails) ? (short)4
         : cursor.Rates.Count > 0 || cursor.Filter != default ? (short)3
@@ -201,6 +208,11 @@ internal static class CursorSection
             {
                 (FailureKind kind, string? error) = FailedMessages.ReadDetails(ref from);
                 failed[i] = failed[i] with { Kind = kind, Error = i > 0 && failed[i - 1].Error == error ? failed[i - 1].Error : error };
+            }
+
+            if (version > 6 && from.ReadBoolean())
+            {
+                failed[i] = failed[i] with { Stamp = ReceiveStamp.Read(ref from) };
             }
 
             if (failed[i].First < end || !failed[i].IsValid)

@@ -24,6 +24,11 @@ public readonly record struct DurableLease(
 )
 {
     private const int SmallestSize = 8 + 8 + 8 + 4 + 4 + 1 + 8 + 1;
+    private const int ConsumerBit = 1;
+    private const int StampBit = 2;
+
+    /// <summary>Null outside SQS queues.</summary>
+    public ReceiveStamp? Stamp { get; init; }
 
     /// <summary>Returns the entry that ends a lease without settling the message.</summary>
     public static DurableLease Release(Offset message, long delivery) => new(message, delivery, default, 0, 0, default, null, string.Empty);
@@ -42,7 +47,8 @@ public readonly record struct DurableLease(
             to.WriteInt32(lease.Attempt);
             to.WriteByte((byte)lease.Lane);
             to.WriteInt64(lease.KeyHash ?? -1L);
-            to.WriteBoolean(lease.Consumer != consumer);
+            to.WriteByte((byte)((lease.Consumer != consumer ? ConsumerBit : 0) | (lease.Stamp is null ? 0 : StampBit)));
+            lease.Stamp?.Write(to);
             if (lease.Consumer != consumer)
             {
                 consumer = lease.Consumer;
@@ -68,19 +74,22 @@ public readonly record struct DurableLease(
                 consumer
             );
             long key = from.ReadInt64();
-            consumer = from.ReadBoolean() ? ReadOtherConsumer(ref from, consumer) : consumer;
+            int flags = from.ReadByte();
+            ReceiveStamp? stamp = (flags & StampBit) != 0 ? ReceiveStamp.Read(ref from) : null;
+            consumer = (flags & ConsumerBit) != 0 ? ReadOtherConsumer(ref from, consumer) : consumer;
             if (
                 lease.DurationMillis < 0
                 || lease.Attempt < 0
                 || !Enum.IsDefined(lease.Lane)
                 || key < -1
+                || flags > (ConsumerBit | StampBit)
                 || (i > 0 && lease.Message <= leases[i - 1].Message)
             )
             {
                 from.Break();
             }
 
-            leases[i] = lease with { KeyHash = key < 0 ? null : key, Consumer = consumer };
+            leases[i] = lease with { KeyHash = key < 0 ? null : key, Consumer = consumer, Stamp = stamp };
         }
 
         return from.IsBroken ? [] : leases;

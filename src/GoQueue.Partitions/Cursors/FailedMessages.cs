@@ -34,6 +34,9 @@ public readonly record struct FailedMessages(Offset First, Offset End, int Failu
     /// <summary>The cause of the last failure, or null.</summary>
     public string? Error { get; init; }
 
+    /// <summary>The stamp of the lease that has failed. The cursor takes it from that lease, so no record has it.</summary>
+    public ReceiveStamp? Stamp { get; init; }
+
     /// <summary>Whether the range needs format level 3.</summary>
     public bool HasDetails => Kind != FailureKind.Failed || Error is not null;
 

@@ -37,7 +37,7 @@ public sealed record GroupCursor
     /// An estimate of the memory that settling frees. A failed range also costs a settled range, an entry in the leader's retry queue, and
     /// its part of a snapshot.
     /// </summary>
-    public long UnsettledBytes => (Failed.Count * 320L) + (FailureCounts.ErrorLength * 3) + (Leases.Count * 128L);
+    public long UnsettledBytes => (Failed.Count * 352L) + (FailureCounts.ErrorLength * 3) + (Leases.Count * 176L);
 
     /// <summary>An estimate of the memory of the settled ranges that <see cref="UnsettledBytes"/> does not include.</summary>
     public long SettledBytes => Math.Max(0, Ahead.Count - Failed.Count) * 60L;
@@ -223,7 +223,11 @@ public sealed record GroupCursor
             return this;
         }
 
-        FailedMessages stored = run with { First = Offset.Max(run.First, Start) };
+        Offset first = Offset.Max(run.First, Start);
+        ReceiveStamp? stamp = Leases.TryGetValue(DurableLease.Release(first, 0), out DurableLease lease)
+            ? lease.Stamp
+            : FailureOf(first)?.Stamp;
+        FailedMessages stored = run with { First = first, Stamp = stamp };
         FailureCounts counts = FailureCounts.Add(stored, 1);
         return this with { Failed = Without(Failed, run.First, run.End, ref counts).Add(stored), FailureCounts = counts };
     }

@@ -92,7 +92,7 @@ internal sealed class MessageWriter(SqsCall call, SqsQueue queue)
     private List<KeyValuePair<string, string>> SystemAttributesOf(ReceivedMessage message)
     {
         List<KeyValuePair<string, string>> values = [];
-        long firstReceive = call.Listener.FirstReceives.TimeOf(message, message.Handle.ReceivedAt);
+
         if (systemNames.Count == 0)
         {
             return values;
@@ -101,7 +101,7 @@ internal sealed class MessageWriter(SqsCall call, SqsQueue queue)
         Add("SenderId", SenderOf(message));
         Add("SentTimestamp", message.SentAt.ToString(CultureInfo.InvariantCulture));
         Add("ApproximateReceiveCount", message.ReceiveCount.ToString(CultureInfo.InvariantCulture));
-        Add("ApproximateFirstReceiveTimestamp", firstReceive.ToString(CultureInfo.InvariantCulture));
+        Add("ApproximateFirstReceiveTimestamp", message.FirstReceivedAt.ToString(CultureInfo.InvariantCulture));
         Add("MessageGroupId", message.GroupId);
         Add("AWSTraceHeader", message.Header(SqsHeaders.Trace));
         Add("DeadLetterQueueSourceArn", message.SourceQueue is { } source ? call.ArnOf(source) : null);

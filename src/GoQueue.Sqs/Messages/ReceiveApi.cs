@@ -1,3 +1,4 @@
+using System.Text;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
@@ -38,26 +39,24 @@ internal static class ReceiveApi
         }
 
         MessageWriter writer = new(call, queue);
-        List<ReceivedMessage>? messages = attempt is null ? null : await RepeatAsync(call, queue, attempt, visibility);
-        if (messages is null)
-        {
-            messages = await LeaseAsync(call, queue, count, wait, visibility);
-            if (attempt is not null && messages.Count > 0)
-            {
-                call.Listener.Attempts.Add(queue.Group.Id, attempt, messages);
-            }
-        }
-
-        writer.Write(messages);
+        writer.Write(await LeaseAsync(call, queue, count, wait, visibility, attempt));
     }
 
-    private static async Task<List<ReceivedMessage>> LeaseAsync(SqsCall call, SqsQueue queue, int count, int wait, int visibility)
+    private static async Task<List<ReceivedMessage>> LeaseAsync(
+        SqsCall call,
+        SqsQueue queue,
+        int count,
+        int wait,
+        int visibility,
+        string? attempt
+    )
     {
         TimeSpan lease = visibility > 0 ? queue.LeaseFor(visibility) : ShortLease;
         PollRequest poll = new(queue.Group.Name, [queue.Topic.Name], count, MaxBytes, TimeSpan.FromSeconds(wait), lease)
         {
             Consumer = call.Caller.Address,
             ExistingGroup = queue.Group.Id,
+            AttemptId = attempt is null ? 0 : (long)Murmur3.Hash128(Encoding.UTF8.GetBytes(attempt)).Low,
         };
         List<ReceivedMessage> messages;
         using (PollResult polled = SqsException.ValueOf(await call.Caller.PollAsync(poll)))
@@ -82,25 +81,6 @@ internal static class ReceiveApi
                     .SelectMany(static group => group),
             ]
             : messages;
-    }
-
-    /// <summary>Returns the messages of an earlier attempt that are still leased to it, with a new timeout; null if there are none.</summary>
-    private static async Task<List<ReceivedMessage>?> RepeatAsync(SqsCall call, SqsQueue queue, string attempt, int visibility)
-    {
-        if (call.Listener.Attempts.Find(queue.Group.Id, attempt) is not { } earlier)
-        {
-            return null;
-        }
-
-        SettleRequest renewal = SettleApi.ToSetVisibility(queue, ReceiptsOf(earlier), visibility);
-        IReadOnlyList<SettleOutcome> outcomes = SqsException.ValueOf(await call.Broker.Groups.SettleAsync(renewal, CancellationToken.None));
-        SqsException.ThrowIfFailed(
-            outcomes
-                .FirstOrDefault(static one => one.Error.Code is not (ErrorCode.None or ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired))
-                .Error
-        );
-        List<ReceivedMessage> leased = [.. earlier.Where((_, i) => outcomes[i].Error.Code == ErrorCode.None)];
-        return leased.Count > 0 ? leased : null;
     }
 
     private static List<Receipt?> ReceiptsOf(List<ReceivedMessage> messages) =>

@@ -18,7 +18,7 @@ internal sealed class ReceivedMessage
 
     private readonly Dictionary<string, string> reserved = new(StringComparer.Ordinal);
 
-    private ReceivedMessage(SqsQueue queue, in Record record, ReceiptHandle handle, int attempt)
+    private ReceivedMessage(SqsQueue queue, in Record record, ReceiptHandle handle, in LeasedRange lease)
     {
         Handle = handle;
         IsEncoded = !XmlText.IsValid(record.Value);
@@ -26,6 +26,7 @@ internal sealed class ReceivedMessage
         Dictionary<string, byte[]>? values = null;
         string? origin = null;
         long? published = null;
+        long? received = null;
         int earlierReceives = 0; // in the queues that have dead-lettered the message
         foreach (RecordHeaderView header in record.Headers)
         {
@@ -44,6 +45,7 @@ internal sealed class ReceivedMessage
             long? number = Utf8Parser.TryParse(header.Value, out long parsed, out _) ? parsed : null;
             origin ??= name == "goqueue-dlq-source" ? reserved[name] : null;
             published ??= name == "goqueue-dlq-published" ? number : null;
+            received ??= name == "goqueue-dlq-first-received" ? number : null;
             earlierReceives += name == "goqueue-dlq-attempts" ? (int)Math.Clamp(number ?? 0, 0, 1000) : 0;
         }
 
@@ -53,9 +55,15 @@ internal sealed class ReceivedMessage
             !wasMoved && long.TryParse(Header(SqsHeaders.Sent), CultureInfo.InvariantCulture, out long sent)
                 ? sent
                 : published ?? record.Timestamp.Value;
-        VisibleAt = record.Timestamp;
-        ReceiveCount = earlierReceives + attempt;
-        IsRedelivered = attempt > 1;
+
+        // Without a stamp, the earliest possible time stands in for that of an earlier receive.
+        UnixMillis first =
+            lease.Stamp is { First.IsNone: false } stamp ? stamp.First
+            : lease.Attempt > 1 ? record.Timestamp
+            : handle.ReceivedAt;
+        FirstReceivedAt = Math.Max(SentAt, received ?? (earlierReceives > 0 ? SentAt : first.Value));
+        ReceiveCount = earlierReceives + lease.Attempt;
+        IsRedelivered = lease.Attempt > 1;
         Id = (wasMoved || !Guid.TryParseExact(Header(SqsHeaders.Id), "D", out _) ? null : Header(SqsHeaders.Id))
             ?? DeriveId($"{origin ?? $"{queue.Name}/{handle.Receipt.Partition.Partition}/{record.Offset}"} {SentAt}");
         GroupId =
@@ -81,7 +89,7 @@ internal sealed class ReceivedMessage
 
     public long SentAt { get; }
 
-    public UnixMillis VisibleAt { get; }
+    public long FirstReceivedAt { get; }
 
     public int ReceiveCount { get; }
 
@@ -116,8 +124,11 @@ internal sealed class ReceivedMessage
                 {
                     if (leases.Covers(record.Offset))
                     {
-                        ReceiptHandle handle = new(new Receipt(partition, record.Offset, 1, leases.Current.Delivery), now);
-                        messages.Add(new ReceivedMessage(queue, record, handle, leases.Current.Attempt));
+                        ReceiptHandle handle = new(
+                            new Receipt(partition, record.Offset, 1, leases.Current.Delivery),
+                            leases.Current.Stamp?.Last ?? now
+                        );
+                        messages.Add(new ReceivedMessage(queue, record, handle, leases.Current));
                     }
                 }
             }

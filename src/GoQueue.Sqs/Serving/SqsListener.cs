@@ -18,10 +18,6 @@ public sealed class SqsListener(string region, string account, TimeProvider time
 
     internal TimeProvider Time => time;
 
-    internal FirstReceives FirstReceives { get; } = new();
-
-    internal ReceiveAttempts Attempts { get; } = new(time);
-
     /// <summary>Returns the media type of the responses to a request.</summary>
     public static string ContentTypeOf(bool isJson) => isJson ? "application/x-amz-json-1.0" : "text/xml";
 

@@ -109,6 +109,7 @@ internal sealed class DeadLetters(
         )
         {
             KeepsAttemptLimit = metadata.Image.Level >= FormatLevel.Three,
+            FirstReceive = messages.Run.History.Stamp?.First,
         };
         if (await DeadLetterOrigins.RecordAsync(metadata, topic, target) is { Code: not ErrorCode.None } unrecorded)
         {
@@ -312,6 +313,8 @@ internal sealed class DeadLetters(
     {
         public bool KeepsAttemptLimit { get; init; }
 
+        public UnixMillis? FirstReceive { get; init; }
+
         public RecordHeader[] HeadersOf(in Record record)
         {
             List<RecordHeader> headers = [];
@@ -331,6 +334,11 @@ internal sealed class DeadLetters(
             Add(headers, "goqueue-dlq-group", TenantName.Unqualified(Group)); // consumers see names without the tenant prefix
             Add(headers, "goqueue-dlq-source", $"{TenantName.Unqualified(Topic)}/{Partition}/{record.Offset}");
             Add(headers, "goqueue-dlq-published", record.Timestamp.ToString());
+            if (FirstReceive is { IsNone: false } received)
+            {
+                Add(headers, "goqueue-dlq-first-received", received.ToString());
+            }
+
             return [.. headers];
         }
 

@@ -66,6 +66,7 @@ internal static class DurableLeases
             {
                 Lane = first.Lane,
                 Limit = LimitOf(first),
+                Stamp = first.Stamp,
                 WasSnoozed = cursor.FailureOf(first.Message) is { Kind: FailureKind.Snoozed },
             };
             TimeSpan left = TimeSpan.FromMilliseconds(Math.Clamp(first.ExpiresAt.Value - wall.Value, 0, first.DurationMillis));
@@ -158,7 +159,10 @@ internal static class DurableLeases
                     lease.History.Lane,
                     leases.KeyOf(message) & keyMask,
                     lease.Consumer
-                );
+                )
+                {
+                    Stamp = services.Image.Level >= FormatLevel.Four ? lease.History.Stamp : null,
+                };
             }
         }
     }

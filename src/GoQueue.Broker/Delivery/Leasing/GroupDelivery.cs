@@ -11,6 +11,7 @@ using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Groups;
@@ -42,6 +43,7 @@ internal sealed class GroupDelivery : IHeldMessages
     private readonly LaneSelector byLane;
     private readonly MessageSelector selector;
     private readonly DurableState durable;
+    private readonly ReceiveAttempts attempts;
     private readonly OffsetCommitter committer;
     private readonly ReadinessWatch watch;
     private readonly DeliveryMemory memory;
@@ -74,6 +76,7 @@ internal sealed class GroupDelivery : IHeldMessages
         byLane = new LaneSelector(state, reader, granter);
         selector = new MessageSelector(state, reader, granter, byLane);
         durable = new DurableState(state, loaded);
+        attempts = new ReceiveAttempts(state, durable, loaded);
         Ender = new MessageEnder(state, durable);
         committer = new OffsetCommitter(state, Ender);
         Settler = new LeaseSettler(state, durable, Ender);
@@ -351,7 +354,10 @@ internal sealed class GroupDelivery : IHeldMessages
             {
                 ExpiredUpTo = partition.Policy.RetentionEndAt(expiry),
             }
-        );
+        )
+        {
+            Stamp = StampOf(request),
+        };
         if (!TryAdmit(poll))
         {
             return Empty(poll);
@@ -359,7 +365,8 @@ internal sealed class GroupDelivery : IHeldMessages
 
         try
         {
-            return await RunAsync(poll, settings);
+            OperationReply? repeated = request.AttemptId == 0 ? null : await attempts.RepeatAsync(poll, watch);
+            return repeated ?? await RunAsync(poll, settings);
         }
         finally
         {
@@ -369,6 +376,15 @@ internal sealed class GroupDelivery : IHeldMessages
             }
         }
     }
+
+    /// <summary>An older node cannot read a stamp.</summary>
+    private ReceiveStamp? StampOf(LeaseRequest request) =>
+        partition.Policy.StampsReceives
+        && request.Origin is { } origin
+        && (origin.Node == services.Notices.Self || services.Image.Level >= FormatLevel.Four)
+        && state.Wall is var now
+            ? new ReceiveStamp(now, now, request.AttemptId)
+            : null;
 
     private bool TryAdmit(Poll poll)
     {
@@ -519,6 +535,7 @@ internal sealed class GroupDelivery : IHeldMessages
             }
 
             newest = poll.Delivery;
+            attempts.Add(poll);
             if (poll.Visibility == LeaseRequest.Forever)
             {
                 return true;
@@ -555,7 +572,7 @@ internal sealed class GroupDelivery : IHeldMessages
             foreach (long delivery in deliveries)
             {
                 state.Transitions.Unconfirmed.Remove(delivery);
-                List<MessageRun> runs = leases.TakeAll(delivery);
+                List<MessageRun> runs = leases.IsRepeated(delivery) ? [] : leases.TakeAll(delivery);
                 foreach (MessageRun run in runs)
                 {
                     if (isSweep)

@@ -118,6 +118,9 @@ internal sealed partial class GroupLeases
     /// <summary>Returns the leases that remain of one delivery.</summary>
     public IReadOnlyList<Lease> Of(long delivery) => deliveries.GetValueOrDefault(delivery) ?? [];
 
+    /// <inheritdoc cref="Partitions.Cursors.ReceiveStamp.IsRepeated"/>
+    public bool IsRepeated(long delivery) => Of(delivery) is [{ History.Stamp.IsRepeated: true }, ..];
+
     /// <summary>The offset above which no message has been settled, leased or queued since this state was loaded.</summary>
     public Offset ScannedEnd => Offset.Max(Next, settledAhead.End);
 

@@ -14,7 +14,7 @@ internal sealed class Lease(long delivery, Offset first, int count, in DeliveryA
 
     public Offset End => First + Count;
 
-    public DeliveryAttempts History { get; } = attempts;
+    public DeliveryAttempts History { get; set; } = attempts;
 
     public string Consumer { get; } = consumer;
 

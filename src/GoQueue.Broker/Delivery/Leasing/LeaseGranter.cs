@@ -71,7 +71,7 @@ internal sealed class LeaseGranter(DeliveryState state)
             for (MessageRun rest = run, same; rest.Count > 0; rest = rest with { First = same.End, Count = rest.Count - same.Count })
             {
                 same = poll.Dropped.WithLimit(rest);
-                poll.Add(leases.Add(poll.Delivery, same, poll.Request.Consumer, TimeSpan.MaxValue));
+                poll.Add(leases.Add(poll.Delivery, poll.Stamped(same), poll.Request.Consumer, TimeSpan.MaxValue));
             }
 
             if (run.History is { Failures: > 0, IsSuspect: false } && !poll.Request.IsSweep && poll.Visibility != LeaseRequest.Forever)

@@ -447,14 +447,15 @@ internal sealed class MessageTransitions
 
         if (
             leases.IsOrdered
-            || cursor.FailureOf(message) is not { Kind: FailureKind.Failed, Failures: < DeliveryAttempts.Rejection and int failures }
+            || cursor.FailureOf(message)
+                is not { Kind: FailureKind.Failed, Failures: < DeliveryAttempts.Rejection and int failures } failure
         )
         {
             return EndedDeliveries.Expired(message);
         }
 
         // The same delivery continues, so its next expiry restores the same failure count.
-        MessageRun run = new(message, 1, new DeliveryAttempts(failures - 1, failures - 1) { Returns = 1 });
+        MessageRun run = new(message, 1, new DeliveryAttempts(failures - 1, failures - 1) { Returns = 1, Stamp = failure.Stamp });
         (holders[message] = leases.Add(receipt.Delivery, run, leases.ConsumerOf(receipt.Delivery), now + SettlingTime)).StartedAt = now;
         Marks!.Superseded.Add(message, host.LogStart);
         return receipt.Delivery;
@@ -542,6 +543,11 @@ internal sealed class MessageTransitions
         if (request.Settlement != Settlement.Withdraw && Unconfirmed.Count > 0)
         {
             Confirm(receipt.Delivery); // the receipt proves the delivery, so the lease has its real expiry again
+        }
+
+        if (request is { IsRenewal: true, Delay: not { Ticks: > 0 } } && leases.IsRepeated(receipt.Delivery))
+        {
+            return EndedDeliveries.Expired(receipt.First);
         }
 
         string consumer = leases.ConsumerOf(receipt.Delivery);

@@ -67,10 +67,33 @@ internal sealed class Poll(LeaseRequest request, long delivery, TimeSpan visibil
     /// <summary>Messages leased by this poll, by lane number.</summary>
     public int[] ByLane { get; } = new int[5];
 
+    /// <summary>The stamp of a first receive; null outside SQS queues.</summary>
+    public ReceiveStamp? Stamp { get; init; }
+
+    /// <summary>Adds this receive to the history of messages that are about to be leased.</summary>
+    public MessageRun Stamped(in MessageRun run)
+    {
+        if (Stamp is null && run.History.Stamp is null)
+        {
+            return run;
+        }
+
+        ReceiveStamp? stamp =
+            run.History.Deliveries == 0
+                ? Stamp
+                : new(run.History.Stamp?.First ?? UnixMillis.None, Stamp?.Last ?? default, request.AttemptId);
+        return run with { History = run.History with { Stamp = stamp } };
+    }
+
     public void Add(Lease lease)
     {
         ByLane[(int)lease.History.Lane] += lease.Count;
-        Leases.Add(new LeasedRange(lease.First, lease.Count, lease.Delivery, lease.History.Deliveries));
+        Leases.Add(
+            new LeasedRange(lease.First, lease.Count, lease.Delivery, lease.History.Deliveries)
+            {
+                Stamp = Stamp is null ? null : lease.History.Stamp,
+            }
+        );
         messages += lease.Count;
         isIsolated |= lease.History.IsSuspect && !request.IsSweep;
     }

@@ -3,6 +3,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Operations;
 
@@ -13,6 +14,7 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
     private const int LeaseSize = 8 + 4 + 8 + 4;
     private const byte IsolatedBit = 1;
     private const byte ReadinessBit = 2;
+    private const byte StampsBit = 4;
 
     /// <summary>Whether the lease is for a suspected poison message, which must be the only message of the poll.</summary>
     public bool IsIsolated { get; init; }
@@ -38,9 +40,14 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
 
         if (Readiness is { } readiness)
         {
-            to.WriteByte((byte)(ReadinessBit | (IsIsolated ? IsolatedBit : 0)));
+            bool hasStamps = Leases is [{ Stamp: not null }, ..];
+            to.WriteByte((byte)(ReadinessBit | (hasStamps ? StampsBit : 0) | (IsIsolated ? IsolatedBit : 0)));
             readiness.Write(to);
             to.WriteByte((byte)Obstacle);
+            for (int i = 0; hasStamps && i < Leases.Count; i++)
+            {
+                Leases[i].Stamp!.Write(to);
+            }
         }
         else if (IsIsolated)
         {
@@ -67,9 +74,20 @@ internal sealed record LeaseReply(UnixMillis ExpiresAt, IReadOnlyList<LeasedRang
         if ((flags & ReadinessBit) != 0)
         {
             reply = reply with { Readiness = Operations.Readiness.Read(ref from), Obstacle = (LeaseObstacle)from.ReadByte() };
+            for (int i = 0; (flags & StampsBit) != 0 && i < leases.Length; i++)
+            {
+                leases[i] = leases[i] with { Stamp = ReceiveStamp.Read(ref from) };
+            }
         }
 
-        return from.IsAtEnd && (!hasFlags || flags is > 0 and <= (IsolatedBit | ReadinessBit)) && Enum.IsDefined(reply.Obstacle)
+        return
+            from.IsAtEnd
+            && (
+                !hasFlags
+                || (flags is > 0 and <= (IsolatedBit | ReadinessBit))
+                || ((flags & ~IsolatedBit) == (ReadinessBit | StampsBit) && leases.Length > 0)
+            )
+            && Enum.IsDefined(reply.Obstacle)
             ? reply
             : null;
     }

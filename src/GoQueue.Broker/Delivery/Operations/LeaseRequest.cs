@@ -45,6 +45,9 @@ internal sealed record LeaseRequest(
     /// <summary>A lower bound of the time since the client's call arrived. A value other than zero requires format level 4.</summary>
     public TimeSpan CallAge { get; init; }
 
+    /// <summary>See <see cref="Groups.PollRequest.AttemptId"/>. Requires format level 4 at another node.</summary>
+    public long AttemptId { get; init; }
+
     /// <summary>Set by the leader itself: the request only passes the messages that no consumer will receive, and keeps no lease.</summary>
     public bool IsSweep { get; init; }
 
@@ -59,6 +62,7 @@ internal sealed record LeaseRequest(
     private const int HasMessagesBit = 0x80;
     private const int HasOriginBit = 0x40;
     private const int HasCallAgeBit = 0x20;
+    private const int HasAttemptIdBit = 0x10;
     private const long ForeverMillis = -2;
     private const int MaxConsumerBytes = 1024;
 
@@ -80,7 +84,11 @@ internal sealed record LeaseRequest(
         ArrayBufferWriter<byte> to = new(64);
         to.WriteGuid(Group.Value);
         to.WriteInt32(Epoch);
-        int flags = (HasMessages ? HasMessagesBit : 0) | (Origin is null ? 0 : HasOriginBit) | (CallAge.Ticks > 0 ? HasCallAgeBit : 0);
+        int flags =
+            (HasMessages ? HasMessagesBit : 0)
+            | (Origin is null ? 0 : HasOriginBit)
+            | (CallAge.Ticks > 0 ? HasCallAgeBit : 0)
+            | (AttemptId != 0 ? HasAttemptIdBit : 0);
         to.WriteByte((byte)((int)Start | ((int)Order << 1) | flags));
         to.WriteInt32(MaxMessages);
         to.WriteInt32(MaxBytes);
@@ -95,6 +103,11 @@ internal sealed record LeaseRequest(
         if (CallAge.Ticks > 0)
         {
             to.WriteInt64(CallAge.Ticks);
+        }
+
+        if (AttemptId != 0)
+        {
+            to.WriteInt64(AttemptId);
         }
 
         if (Received is { } received)
@@ -112,7 +125,7 @@ internal sealed record LeaseRequest(
         int epoch = from.ReadInt32();
         int begins = from.ReadByte();
         GroupStart start = (GroupStart)(begins & 1);
-        GroupOrder order = (GroupOrder)((begins & ~(HasMessagesBit | HasOriginBit | HasCallAgeBit)) >> 1);
+        GroupOrder order = (GroupOrder)((begins & ~(HasMessagesBit | HasOriginBit | HasCallAgeBit | HasAttemptIdBit)) >> 1);
         int maxMessages = from.ReadInt32();
         int maxBytes = from.ReadInt32();
         int maxInFlight = from.ReadInt32();
@@ -120,6 +133,7 @@ internal sealed record LeaseRequest(
         string consumer = Encoding.UTF8.GetString(from.ReadBlob(MaxConsumerBytes));
         LeaseOrigin? origin = (begins & HasOriginBit) == 0 ? null : LeaseOrigin.Read(ref from);
         long callAge = (begins & HasCallAgeBit) == 0 ? 0 : from.ReadInt64();
+        long attemptId = (begins & HasAttemptIdBit) == 0 ? 0 : from.ReadInt64();
         long? received = from.IsAtEnd ? null : from.ReadInt64();
         bool fits =
             from.IsAtEnd
@@ -152,6 +166,7 @@ internal sealed record LeaseRequest(
                 HasMessages = (begins & HasMessagesBit) != 0,
                 Received = received,
                 Origin = origin,
+                AttemptId = attemptId,
                 CallAge = new TimeSpan(callAge),
             };
     }

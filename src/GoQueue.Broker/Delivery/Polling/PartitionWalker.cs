@@ -140,6 +140,7 @@ internal sealed class PartitionWalker(
             HasMessages = walk.Messages > 0 && services.Image.Level >= FormatLevel.Two,
             MaxBytes = (int)(poll.Request.MaxBytes - walk.Bytes),
             Origin = isNew ? new LeaseOrigin(services.Notices.Self, services.Ids.Next(), visit.Lane, visit.MayFill) : null,
+            AttemptId = leader == services.Notices.Self || services.Image.Level >= FormatLevel.Four ? poll.Request.AttemptId : 0,
             CallAge = services.Image.Level >= FormatLevel.Four ? (Now - poll.ArrivedAt) * MinClockRatio : TimeSpan.Zero,
         };
         Result<LeaseReply>? outcome = null;
@@ -239,8 +240,10 @@ internal sealed class PartitionWalker(
     {
         Error error = await positions.AdoptAsync(request.Group, partition, timeout, CancellationToken.None);
 
-        // An older node cannot read the origin, so such a request must not follow a leader change.
-        IPartitionRequests target = request.Origin is not null && services.Image.Level < FormatLevel.Three ? routes.Local : routes;
+        // An older node cannot read the origin or the attempt id, so such a request must not follow a leader change.
+        bool isTooNew =
+            request.Origin is not null && services.Image.Level < (request.AttemptId == 0 ? FormatLevel.Three : FormatLevel.Four);
+        IPartitionRequests target = isTooNew ? routes.Local : routes;
         return error.Code == ErrorCode.None
             ? await target.OperateAsync(partition, request.ToOperation() with { Timeout = timeout }, CancellationToken.None)
             : OperationReply.Refused(error);

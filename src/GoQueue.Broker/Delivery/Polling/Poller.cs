@@ -154,8 +154,11 @@ internal sealed class Poller(
                 return new Walk();
             }
 
+            // A retry finds its leases at a leader that reports no messages.
+            bool mayBeRetry = poll.MustAsk && poll.Request.AttemptId != 0;
+            mayQueue &= !mayBeRetry;
             WalkMode mode =
-                !sources.IsExclusive ? WalkMode.ByPriority
+                !sources.IsExclusive && !mayBeRetry ? WalkMode.ByPriority
                 : poll.MustAsk ? WalkMode.All
                 : WalkMode.Ready;
             if (poll.MustAsk && !sources.IsExclusive)
@@ -181,7 +184,7 @@ internal sealed class Poller(
                 : new Walk();
 
             // No hint reports a settlement at another leader, or a partition that an exclusive member has yet to take over.
-            poll.MustAsk = walk.Obstacle == LeaseObstacle.ConsumerFull || (sources.IsExclusive && walk.IsIncomplete);
+            poll.MustAsk = walk.Obstacle == LeaseObstacle.ConsumerFull || ((sources.IsExclusive || mayBeRetry) && walk.IsIncomplete);
             return walk;
         }
         finally

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Groups;
 
@@ -6,4 +7,8 @@ namespace GoQueue.Broker.Groups;
 /// <param name="Count">The number of offsets, each of which holds a message.</param>
 /// <param name="Delivery">The unguessable delivery id.</param>
 /// <param name="Attempt">1 for the first delivery of these messages to the group.</param>
-public readonly record struct LeasedRange(Offset First, int Count, long Delivery, int Attempt);
+public readonly record struct LeasedRange(Offset First, int Count, long Delivery, int Attempt)
+{
+    /// <summary>Set by the leader of an SQS queue.</summary>
+    public ReceiveStamp? Stamp { get; init; }
+}

@@ -58,6 +58,9 @@ public sealed record PollRequest(
     /// <summary>The time that the same request has spent on its acknowledgements.</summary>
     public TimeSpan Age { get; init; }
 
+    /// <summary>In an SQS queue, a retry with the same id gets the same leases with a new timeout. 0 for none.</summary>
+    public long AttemptId { get; init; }
+
     /// <summary>The member's identity; null for a caller that has not joined.</summary>
     public MemberIdentity? Member { get; init; }
 }

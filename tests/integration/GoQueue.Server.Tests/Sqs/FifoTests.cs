@@ -6,6 +6,8 @@ namespace GoQueue.Server.Tests.Sqs;
 
 public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
 {
+    private const string FirstReceive = "ApproximateFirstReceiveTimestamp";
+
     private SqsClient Sqs => node.Client;
 
     [Fact]
@@ -77,6 +79,7 @@ public sealed class FifoTests(SqsNode node) : IClassFixture<SqsNode>
         SqsClient after = new(second);
 
         SqsMessage again = Assert.Single(await after.ReceiveAsync("q.fifo"));
+        Assert.Equal((string?)batch[0].Json["Attributes"]![FirstReceive], (string?)again.Json["Attributes"]![FirstReceive]);
         Assert.Null(await after.DeleteAsync("q.fifo", batch[1]));
         Assert.Equal(("a1", "2"), (again.Body, again.Receives));
     }

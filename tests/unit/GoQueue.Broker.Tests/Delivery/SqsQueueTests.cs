@@ -2,6 +2,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
+using GoQueue.Partitions.Cursors;
 using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Delivery;
@@ -48,6 +49,47 @@ public sealed class SqsQueueTests
         Assert.Empty(await worker.PollAsync());
         await worker.AckAsync(first);
         Assert.Equal("2", Assert.Single(await worker.PollAsync(1, Visibility, Wait)).Value);
+    }
+
+    [Fact]
+    public async Task A_retried_receive_gets_the_same_lease_through_any_node_and_after_a_failover()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
+        Worker worker = await DeclareAsync(cluster["n2"].Broker.Api);
+        await cluster["n1"].PublishAsync(Batches.Keyed("a=1"));
+        (Delivered message, ReceiveStamp stamp) = await ReceiveAsync(cluster["n2"], 7);
+
+        Assert.Equal((message, stamp with { IsRepeated = true }), await ReceiveAsync(cluster["n3"], 7));
+        await FailOverAsync(cluster);
+
+        // The node of the first attempt notices only now that its client has left.
+        Assert.Equal([ErrorCode.LeaseExpired], await worker.SettleAsync(Settlement.Withdraw, [message]));
+        Assert.Equal([ErrorCode.LeaseExpired], await worker.SettleAsync(Settlement.Extend, [message], TimeSpan.Zero));
+        Assert.Equal(message, (await ReceiveAsync(cluster["n3"], 7)).Message);
+        Assert.Equal([ErrorCode.None], await worker.AckAsync(message));
+    }
+
+    [Fact]
+    public async Task The_time_of_the_first_receive_survives_a_failover()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
+        Worker worker = await DeclareAsync(cluster["n2"].Broker.Api);
+        await cluster["n1"].PublishAsync(Batches.Keyed("a=1"));
+        (Delivered message, ReceiveStamp stamp) = await ReceiveAsync(cluster["n2"], 0);
+        await worker.SettleAsync(Settlement.Return, [message], TimeSpan.Zero);
+
+        await FailOverAsync(cluster);
+        (Delivered second, ReceiveStamp later) = await ReceiveAsync(cluster["n3"], 0);
+        Assert.Equal((2, stamp.Last), (second.Attempt, later.First));
+    }
+
+    private static async Task<(Delivered Message, ReceiveStamp Stamp)> ReceiveAsync(ClusterNode node, long attemptId)
+    {
+        PollRequest request = new(Group, ["orders"], 10, 1 << 20, Wait, Visibility) { AttemptId = attemptId };
+        using PollResult result = (await node.Broker.Api.Groups.PollAsync(request, default)).Value;
+        return (Assert.Single(Worker.Read(result)), result.Partitions[0].Leases[0].Stamp!);
     }
 
     private static async Task FailOverAsync(TestCluster cluster)
