@@ -104,6 +104,9 @@ internal sealed class DeliveryPolicy
 
     public bool IsCurrent(MetadataImage image, TopicSettings applied) => image.Version == version && ReferenceEquals(applied, topic);
 
+    /// <summary>Returns whether a waiting message gets no further attempt. In an SQS queue, a lowered limit applies immediately.</summary>
+    public bool IsExhausted(in DeliveryAttempts history) => IsSqs && history.Failures >= history.MaxFailures(MaxFailures);
+
     /// <summary>Chooses between a retry and a dead letter. Returns null for a retry, or else the default reason of the dead letter.</summary>
     /// <param name="history">Includes this failure.</param>
     /// <param name="isDeleted">Whether retention has deleted the message during its lease.</param>

@@ -71,6 +71,13 @@ internal sealed class LeaseGranter(DeliveryState state)
             for (MessageRun rest = run, same; rest.Count > 0; rest = rest with { First = same.End, Count = rest.Count - same.Count })
             {
                 same = poll.Dropped.WithLimit(rest);
+                if (same.History.Failures > 0 && state.Policy.IsExhausted(same.History))
+                {
+                    leases.Keys?.Ended(same.First, same.Count);
+                    poll.Dropped.Add(state.Transitions.DeadLetter(same, FailureCause.Rejection, "received too often"));
+                    continue;
+                }
+
                 poll.Add(leases.Add(poll.Delivery, poll.Stamped(same), poll.Request.Consumer, TimeSpan.MaxValue));
             }
 

@@ -90,6 +90,7 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         List<Task> ending = dropped.Retired.ConvertAll(run =>
             DeadLetterAsync(transitions.DeadLetter(run, FailureCause.Rejection, DeliveryPolicy.RetentionReason))
         );
+        ending.AddRange(dropped.Exhausted?.Select(DeadLetterAsync) ?? []);
         dropped.Expired.ForEach(run => state.Tracer.Failed(TraceStep.Expired, run));
         if (DeadLetters(FailureCause.Ttl))
         {

@@ -25,6 +25,9 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
     /// <summary>The messages that are lost to retention; null if there are none.</summary>
     public List<MessageRun>? Overdue { get; private set; }
 
+    /// <summary>The dead letters of the messages that have no attempt left; null if there are none.</summary>
+    public List<PendingChange>? Exhausted { get; private set; }
+
     public int Count { get; private set; }
 
     /// <summary>Messages with this timestamp or an earlier one count as expired; null for none.</summary>
@@ -159,6 +162,12 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
         }
 
         Count += run.Count;
+    }
+
+    public void Add(PendingChange exhausted)
+    {
+        (Exhausted ??= []).Add(exhausted);
+        Count += exhausted.Messages;
     }
 
     private Offset DroppedBelow(in DeliveryAttempts attempts) => attempts.IsDeferred ? retriesBelow : overdueBelow;

@@ -46,6 +46,29 @@ public sealed class DeadLetterQueueTests(SqsNode node) : IClassFixture<SqsNode>
         await Sqs.WaitForCountsAsync(dead, "1/0/0");
     }
 
+    [Theory]
+    [InlineData("", null)]
+    [InlineData(".fifo", "g")]
+    public async Task A_lowered_limit_allows_no_further_receive(string suffix, string? group)
+    {
+        string dead = await Sqs.CreateAsync("lowered-dead" + suffix);
+        string queue = await Sqs.CreateAsync("lowered" + suffix, ("RedrivePolicy", SqsClient.RedrivePolicy(dead, 5)));
+        await Sqs.SendAsync(queue, "failed", group);
+        SqsMessage first = Assert.Single(await Sqs.ReceiveAsync(queue, visibility: 0));
+        await Sqs.SendAsync(queue, "new", group);
+
+        await Sqs.CallAsync(
+            "SetQueueAttributes",
+            new { QueueUrl = queue, Attributes = new { RedrivePolicy = SqsClient.RedrivePolicy(dead, 1) } }
+        );
+
+        Assert.Equal("new", Assert.Single(await Sqs.ReceiveAsync(queue)).Body);
+        SqsMessage moved = Assert.Single(await Sqs.ReceiveAsync(dead));
+        Assert.Equal(("failed", "2", FirstReceiveOf(first)), (moved.Body, moved.Receives, FirstReceiveOf(moved)));
+
+        static string? FirstReceiveOf(SqsMessage message) => (string?)message.Json["Attributes"]!["ApproximateFirstReceiveTimestamp"];
+    }
+
     [Fact]
     public async Task Messages_stay_in_a_queue_whose_dead_letter_queue_is_deleted()
     {
