@@ -24,12 +24,12 @@ internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliverySer
         ? GroupFilter.Parse(text).Value
         : null;
 
-    private readonly int maxFailures = new GroupView(log, group, services).Policy.MaxFailures;
-
     private readonly UnixMillis now = UnixMillis.From(services.Time);
 
     /// <summary>Returns false to end the scan before this record.</summary>
     public delegate bool Visitor(in Record record, in RecordBatchHeader batch);
+
+    public DeliveryPolicy Policy => partition.Policy;
 
     public bool HasFilter => filter is not null;
 
@@ -79,7 +79,9 @@ internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliverySer
         job with
         {
             MaxAttempts =
-                maxFailures == int.MaxValue ? 0 : new DeliveryAttempts { Limit = AttemptLimit.Of(record) }.MaxFailures(maxFailures),
+                Policy.MaxFailures == int.MaxValue
+                    ? 0
+                    : new DeliveryAttempts { Limit = AttemptLimit.Of(record) }.MaxFailures(Policy.MaxFailures),
             Message = hasMessage ? ToMessage(record, lane) : null,
         };
 
@@ -167,6 +169,7 @@ internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliverySer
     private Offset Visit(ReadOnlySpan<byte> batches, OffsetRange range, UnstableLog? unstable, Func<Offset, Offset> skip, Visitor visit)
     {
         Offset wanted = range.First;
+        UnixMillis? outlived = Policy.RetentionEndAt(now);
         foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches))
         {
             RecordBatchHeader header = new(batch);
@@ -196,7 +199,10 @@ internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliverySer
             {
                 wanted = wanted < record.Offset ? skip(record.Offset) : wanted;
                 bool isLive =
-                    wanted == record.Offset && !RecordTtl.IsExpired(record, now) && applied?.Matches(record, header.Lane) is not false;
+                    wanted == record.Offset
+                    && !RecordTtl.IsExpired(record, now)
+                    && !(record.Timestamp <= outlived)
+                    && applied?.Matches(record, header.Lane) is not false;
                 if (!isLive && wanted == record.Offset && RecordTtl.IsExpired(record, now) && RecordTtl.TryGet(record, out long ttl))
                 {
                     Expired[wanted] = new UnixMillis(record.Timestamp.Value + ttl);

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Actions;
+using GoQueue.Broker.Delivery.Backlogs;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Visibility;
@@ -103,9 +104,13 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
             return OperationReply.Refused(error);
         }
 
-        JobSnapshot jobs = found.Jobs;
+        // Messages beyond the retention period count as waiting, and the caller subtracts them with the other expired messages.
+        Offset live = await RetentionPeriod.FindEndAsync(partition, reader.Policy, found.Jobs.Cursor.Start, UnixMillis.From(services.Time));
+        JobSnapshot jobs = found.Jobs with { Start = Offset.Max(found.Jobs.Start, live) };
         FailureCounts failures = jobs.CountFailures();
-        long running = jobs.Running.Sum(one => jobs.Cursor.CountUnsettledOffsets(one.Range));
+        long running = jobs.Running.Sum(one =>
+            jobs.Cursor.CountUnsettledOffsets(one.Range with { First = Offset.Max(one.Range.First, live) })
+        );
         long parked = jobs.CountParked();
         long waiting = Math.Max(0, found.Backlog - running - failures.Failed - failures.Snoozed - failures.Cancelled - parked);
         JobCounts counts = new(waiting, running, failures.Failed, failures.Snoozed + scheduled.Count, parked, 0)

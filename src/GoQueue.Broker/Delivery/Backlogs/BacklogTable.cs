@@ -5,6 +5,7 @@ using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
@@ -98,16 +99,28 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
         // Expired messages that the dead-letter topic rejects stay unsettled and hold retention back, so they are lag.
         Offset rejected = partition.Topic.DeadLetterExpired ? deliveries.RejectedDeadLetterOf(partition.Partition, group) : Offset.None;
         bool keepsExpired = rejected >= first && !position.IsSettled(rejected);
+        DeliveryPolicy policy = new(metadata.Image, group, partition.Partition.Topic, partition.Topic);
+        OffsetRange old = new(
+            first,
+            Offset.Max(first, await RetentionPeriod.FindEndAsync(partition, policy, first, UnixMillis.From(time)))
+        );
+        Result<long> outlived =
+            old.Count > 0 ? await partition.InspectAsync(state => new GroupBacklog(state, position).Count(first, old.End)) : 0L;
         OffsetRange[] expired =
             first >= end || receivesExpired || keepsExpired
                 ? []
                 : await partition
                     .Memory.Queries.Get(group, partition.LeadingEpoch, static share => new ExpiryIndex(share))
-                    .FindExpiredAsync(partition, first, UnixMillis.From(time));
-        Backlog backlog = new(expired.Sum(position.CountUnsettledOffsets), position.Lost, UnixMillis.None)
+                    .FindExpiredAsync(partition, old.End, UnixMillis.From(time));
+        Backlog backlog = new(
+            expired.Sum(position.CountUnsettledOffsets) + (outlived.IsOk ? outlived.Value : 0),
+            position.Lost,
+            UnixMillis.None
+        )
         {
             Limit = first < end ? await deliveries.LimitOfAsync(partition.Partition, group) : DeliveryLimit.None,
         };
+        expired = old.Count > 0 ? [old, .. expired] : expired;
         return scan is not null ? await DescribeMatchesAsync(partition, scan, position, new OffsetRange(first, end), expired, backlog)
             : expired.Length == 0 ? backlog.ToReply()
             : (backlog with { OldestAt = await OldestLiveAsync(partition, position, new OffsetRange(first, end), expired) }).ToReply();
