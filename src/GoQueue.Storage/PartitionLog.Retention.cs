@@ -94,12 +94,20 @@ public sealed partial class PartitionLog
     public void SealAged(UnixMillis now)
     {
         CheckUsable();
+        if (Active.Size > 0 && IsAged(Active, now))
+        {
+            SealActive();
+        }
+    }
+
+    /// <summary>Seals the active segment, which must not be empty, unless the disk is full. Writer only.</summary>
+    /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
+    public void SealActive()
+    {
+        CheckUsable();
         try
         {
-            if (Active.Size > 0 && IsAged(Active, now))
-            {
-                SealUnlessDiskFull();
-            }
+            SealUnlessDiskFull();
         }
         catch (IOException cause) when (cause is not DiskFullException)
         {

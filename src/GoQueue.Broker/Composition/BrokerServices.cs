@@ -189,7 +189,16 @@ internal sealed class BrokerServices
     }
 
     private ClusterQuotas CreateQuotas() =>
-        new(options.Node, metadata, environment.Peers, SessionTime, partitions, Leader.OverQuota, environment.Metrics.Quotas);
+        new(
+            options.Node,
+            metadata,
+            environment.Peers,
+            SessionTime,
+            partitions,
+            Leader.OverQuota,
+            environment.Metrics.Quotas,
+            environment.Tasks
+        );
 
     private AdminPlanner? CreatePlanner(DeadLetterTopicQuotas topicQuotas) =>
         environment.Quorum is { } quorum

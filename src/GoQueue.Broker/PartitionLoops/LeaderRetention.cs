@@ -141,6 +141,10 @@ internal sealed class LeaderRetention(
         return start;
     }
 
+    /// <summary>Returns the offset below which every group has settled all messages. The settlements may not be committed yet.</summary>
+    public Offset FindSettledEnd(PartitionLoopOptions options, ReplicaStatus status) =>
+        Measure(options, status) ? firstUnsettled : Offset.Zero;
+
     /// <inheritdoc cref="TopicReaders.Find"/>
     public List<TopicReader> FindReaders() => readers.Find(fold.State, log.EndOffset);
 

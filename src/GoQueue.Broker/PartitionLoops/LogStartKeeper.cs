@@ -26,6 +26,9 @@ internal sealed class LogStartKeeper(
     BrokerEnvironment environment
 )
 {
+    /// <summary>How long a deletion of settled messages waits for the followers. It continues afterwards.</summary>
+    private static readonly TimeSpan SettledWait = TimeSpan.FromSeconds(1);
+
     private readonly DeletedGap gap = new(partitionLog);
     private bool promiseBlockedByDisk; // disk was full; retried by the next maintenance pass; loop only
 
@@ -132,9 +135,40 @@ internal sealed class LogStartKeeper(
             return OperationReply.Refused(LeadershipProofs.NotProved(loop.Partition, epoch));
         }
 
+        return await AdvanceAsync(() => PromiseBefore(before, epoch), epoch, atMost, cancellationToken);
+    }
+
+    /// <summary>Deletes the messages that every group has settled. After a failure, they stay until the next call.</summary>
+    public async Task DeleteSettledAsync()
+    {
+        LeaderEpoch epoch = loop.Status.LeadingEpoch;
+        Result<Offset> settled = await loop.InspectAsync(_ =>
+            retention.FindSettledEnd(loop.Options, loop.Status) is var end
+            && (end > Offset.Min(loop.Status.PromisedStart, partitionLog.ActiveSegmentStart) || partitionLog.HasSegmentsBelow(end))
+                ? end
+                : Offset.None
+        );
+        if (settled is { IsOk: true, Value.IsNone: false } && await loop.ConfirmStateAsync(epoch) is { Code: ErrorCode.None })
+        {
+            using OperationReply reply = await AdvanceAsync(
+                () => PromiseSettled(settled.Value, epoch),
+                epoch,
+                SettledWait,
+                CancellationToken.None
+            );
+        }
+    }
+
+    private async ValueTask<OperationReply> AdvanceAsync(
+        Func<Result<Offset>> promise,
+        LeaderEpoch epoch,
+        TimeSpan atMost,
+        CancellationToken cancellationToken
+    )
+    {
         using StartWatch watch = new(loop.Listeners);
         Result<Offset> promised = new Error(ErrorCode.StorageFailure, $"partition {loop.Partition} has stopped");
-        await inbox.PostAsync(() => promised = PromiseBefore(before, epoch));
+        await inbox.PostAsync(() => promised = promise());
         if (!promised.TryGet(out Offset start, out Error error))
         {
             return OperationReply.Refused(error);
@@ -193,6 +227,21 @@ internal sealed class LogStartKeeper(
         {
             DeletedStateRecords.MoveOffsets(replication.Metadata, environment.Tasks, loop.Partition, start, HasNoMessages);
         }
+    }
+
+    /// <summary>Checks again, because a group may have been reset or added. Seals the segment, which new messages would keep on disk.</summary>
+    private Result<Offset> PromiseSettled(Offset committed, LeaderEpoch epoch)
+    {
+        Result<Offset> start = loop.HasEnded
+            ? loop.CloseError
+            : PromiseBefore(Offset.Min(committed, retention.FindSettledEnd(loop.Options, loop.Status)), epoch);
+        if (start.IsOk && start.Value > partitionLog.ActiveSegmentStart)
+        {
+            fold.Save(loop.Status.HighWatermark);
+            partitionLog.SealActive();
+        }
+
+        return start;
     }
 
     /// <summary>Validates and promises the new log start. Runs on the partition loop.</summary>

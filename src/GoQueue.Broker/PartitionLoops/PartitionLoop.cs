@@ -677,9 +677,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     /// <inheritdoc cref="DeletedGap.Covers"/>
     public Task<Result<bool>> HasNoMessagesAsync(OffsetRange range) => InspectAsync(_ => logStart.HasNoMessages(range));
 
-    /// <inheritdoc cref="LogStartKeeper.DeleteMessagesAsync"/>
-    public ValueTask<OperationReply> DeleteMessagesAsync(ReadOnlyMemory<byte> body, TimeSpan atMost, CancellationToken cancellationToken) =>
-        logStart.DeleteMessagesAsync(body, atMost, cancellationToken);
+    public LogStartKeeper Deletions => logStart;
 
     /// <inheritdoc cref="MessageDeduplicator.FindIds"/>
     public List<DeduplicatedMessage> FindIds(ReadOnlySpan<IdHash> hashes, Dictionary<IdHash, DeduplicatedMessage>? moved) =>

@@ -137,7 +137,7 @@ internal sealed class PartitionRequests(
     {
         table.Add(OperationKind.MeasureLog, static call => new(PartitionSize.Reply(call.Partition.SizeBytes)));
         table.Add(OperationKind.DeleteMessages, static call =>
-            call.Partition.DeleteMessagesAsync(call.Operation.Body, call.Operation.MaxWait, call.Cancellation)
+            call.Partition.Deletions.DeleteMessagesAsync(call.Operation.Body, call.Operation.MaxWait, call.Cancellation)
         );
     }
 }

@@ -83,6 +83,18 @@ internal sealed class DeliveryPolicy
     /// <summary>Returns whether receipts can stay usable after their leases have ended.</summary>
     public static bool AcceptsLateReceipts(GroupImage group) => group.Settings?.Queue is not null;
 
+    /// <summary>
+    /// Returns the SQS queue whose settled messages a purge or a storage quota may delete, or null. An adopted topic keeps them, because it
+    /// can have readers without a group.
+    /// </summary>
+    public static GroupImage? QueueOwning(MetadataImage image, TopicId topic) =>
+        image.TryGetTopic(topic, out TopicImage? found)
+        && found.Settings.CleanupPolicy.Deletes()
+        && QueueSettings.FindGroup(image, found.Name) is { } group
+        && group.Settings!.Queue!.OwnsTopic()
+            ? group
+            : null;
+
     /// <summary>Returns whether retention waits for a group's failed messages in a topic, so that they can be dead-lettered.</summary>
     public static bool ProtectsRetries(GroupImage group, TopicImage topic) =>
         group is { Protocol: null, Settings: null or { Queue: null } }

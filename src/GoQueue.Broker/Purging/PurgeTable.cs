@@ -3,6 +3,7 @@ using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
+using GoQueue.Broker.Policies;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Core;
@@ -47,6 +48,10 @@ internal sealed class PurgeTable(DeliveryTable deliveries, DelayedPurges delayed
         if (!purge.IsDryRun)
         {
             error = purge.Group == default ? await DeleteAsync(call, before) : await SkipAsync(partition, purge.Group, before);
+            if (error.Code == ErrorCode.None && DeliveryPolicy.QueueOwning(metadata.Image, partition.Partition.Topic)?.Id == purge.Group)
+            {
+                await partition.Deletions.DeleteSettledAsync();
+            }
         }
 
         return error.Code == ErrorCode.None ? PurgeOperation.Reply(before, messages, pending) : OperationReply.Refused(error);
@@ -132,7 +137,7 @@ internal sealed class PurgeTable(DeliveryTable deliveries, DelayedPurges delayed
 
         ArrayBufferWriter<byte> offset = new(sizeof(long));
         offset.WriteInt64(before.Value);
-        using OperationReply reply = await call.Partition.DeleteMessagesAsync(
+        using OperationReply reply = await call.Partition.Deletions.DeleteMessagesAsync(
             offset.WrittenMemory,
             call.Operation.MaxWait,
             call.Cancellation

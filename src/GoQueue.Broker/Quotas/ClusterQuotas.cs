@@ -6,6 +6,7 @@ using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Quotas;
 
@@ -27,6 +28,7 @@ public sealed class ClusterQuotas : IQuotas
     private readonly OverQuotaTopics full;
     private readonly QuotaMetrics metrics;
     private readonly RateBuckets buckets;
+    private readonly QueueSpace queues;
     private readonly ReportedUsage reportedUsage;
     private readonly ReportedUsage reportedDeadLetters;
     private volatile FrozenDictionary<(QuotaSubject, QuotaResource), long> used = FrozenDictionary<
@@ -42,7 +44,8 @@ public sealed class ClusterQuotas : IQuotas
         TimeProvider time,
         PartitionTable partitions,
         OverQuotaTopics full,
-        QuotaMetrics metrics
+        QuotaMetrics metrics,
+        TaskObserver tasks
     )
     {
         this.self = self;
@@ -53,6 +56,7 @@ public sealed class ClusterQuotas : IQuotas
         this.full = full;
         this.metrics = metrics;
         buckets = new RateBuckets(time);
+        queues = new QueueSpace(partitions, time, tasks);
         reportedUsage = new ReportedUsage(time);
         reportedDeadLetters = new ReportedUsage(time);
         full.ChargeAsync = ChargeTenantAsync;
@@ -181,6 +185,10 @@ public sealed class ClusterQuotas : IQuotas
     {
         Dictionary<(QuotaSubject, QuotaResource), long> heard = [];
         Dictionary<QuotaSubject, long> deadLetterBytes = [];
+        await queues.FreeAsync(
+            image,
+            ListUses(image, []).Select(use => use with { Amount = Math.Max(use.Amount, UsedBy(use.Subject, use.Resource)) })
+        );
         foreach (IGrouping<NodeId, QuotaUse> counted in ListUses(image, deadLetterBytes).GroupBy(use => HomeOf(image, use.Subject)))
         {
             QuotaUse[] uses = [.. counted];

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using GoQueue.Core;
 
 namespace GoQueue.Metadata.Groups;
@@ -7,7 +8,7 @@ namespace GoQueue.Metadata.Groups;
 /// topic, which can be any existing topic. Every expired lease counts as exactly one attempt. Needs format level 3.
 /// </summary>
 /// <param name="DelayMillis">How long an ordered group holds each message back after its timestamp.</param>
-/// <param name="Document">The attributes and tags of the queue. The broker does not interpret them.</param>
+/// <param name="Document">The attributes and tags of the queue. The broker reads only <see cref="OwnsTopic"/>.</param>
 public sealed record QueueSettings(int DelayMillis, string Document)
 {
     public const int MaxDocumentBytes = 128 << 10;
@@ -24,6 +25,13 @@ public sealed record QueueSettings(int DelayMillis, string Document)
 
     internal bool IsValid =>
         DelayMillis is >= 0 and <= LongestDelayMillis && System.Text.Encoding.UTF8.GetByteCount(Document) <= MaxDocumentBytes;
+
+    /// <summary>Returns whether CreateQueue has created the topic.</summary>
+    public bool OwnsTopic()
+    {
+        using JsonDocument document = JsonDocument.Parse(Document);
+        return document.RootElement.TryGetProperty(nameof(OwnsTopic), out JsonElement owns) && owns.ValueKind == JsonValueKind.True;
+    }
 
     /// <summary>Returns the name of the group that makes a topic a queue.</summary>
     public static string GroupOf(string topic) => topic + Suffix;

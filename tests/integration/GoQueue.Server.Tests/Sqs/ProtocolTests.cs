@@ -143,6 +143,7 @@ public sealed class ProtocolTests(SqsNode node) : IClassFixture<SqsNode>
     public async Task The_other_interfaces_share_the_messages_of_a_queue()
     {
         string queue = await Sqs.CreateAsync("shared");
+        await Sqs.Node.SendAsync("PUT", "/v1/groups/audit", """{"settings":{"topics":["shared"]}}""");
         await Sqs.SendAsync(queue, "from SQS");
         RestAnswer published = await Sqs.Node.SendAsync(
             "POST",

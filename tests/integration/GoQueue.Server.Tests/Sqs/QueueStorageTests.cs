@@ -8,18 +8,83 @@ public sealed class QueueStorageTests(SqsNode node) : IClassFixture<SqsNode>
     private SqsClient Sqs => node.Client;
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Expired_messages_leave_the_counts_before_their_segment_is_deleted()
     {
-        string queue = await Sqs.CreateAsync("expired");
+        await using TestNode own = await TestNode.StartAsync(["sqs-port=0", "maintenance.interval=1d"]);
+        SqsClient sqs = new(own);
+        string queue = await sqs.CreateAsync("expired");
         foreach (string body in (string[])["in flight", "returned", "waiting"])
         {
-            await Sqs.SendAsync(queue, body);
+            await sqs.SendAsync(queue, body);
         }
 
-        await Sqs.SetVisibilityAsync(queue, (await Sqs.ReceiveAsync(queue, count: 2))[1], 0);
-        Assert.Equal("2/1/0", await Sqs.CountsAsync(queue));
+        await sqs.SetVisibilityAsync(queue, (await sqs.ReceiveAsync(queue, count: 2))[1], 0);
+        Assert.Equal("2/1/0", await sqs.CountsAsync(queue));
 
-        await Sqs.Node.SendAsync("PATCH", "/v1/topics/expired", """{"retentionMs":0}""");
-        Assert.Equal("0/0/0", await Sqs.CountsAsync(queue));
+        await own.SendAsync("PATCH", "/v1/topics/expired", """{"retentionMs":1000}""");
+        await sqs.WaitForCountsAsync(queue, "0/0/0");
+    }
+
+    [Theory]
+    [InlineData("owned", false)]
+    [InlineData("adopted", true)]
+    [InlineData("shared", true)]
+    public async Task A_purge_deletes_only_the_messages_that_no_other_reader_needs(string queue, bool isKept)
+    {
+        if (queue == "adopted")
+        {
+            await Sqs.Node.SendAsync("POST", "/v1/topics", """{"name":"adopted","partitions":1}""");
+        }
+
+        await Sqs.CreateAsync(queue);
+        if (queue == "shared")
+        {
+            await Sqs.Node.SendAsync("PUT", "/v1/groups/audit", """{"settings":{"topics":["shared"]}}""");
+        }
+
+        await Sqs.SendAsync(queue, "payload");
+        await Sqs.DeleteAsync(queue, Assert.Single(await Sqs.ReceiveAsync(queue)));
+        Assert.True(await IsReadableAsync());
+
+        await Sqs.CallAsync("PurgeQueue", new { QueueUrl = queue });
+        Assert.Equal(isKept, await IsReadableAsync());
+
+        async Task<bool> IsReadableAsync() =>
+            (await Sqs.Node.SendAsync("GET", $"/v1/topics/{queue}/partitions/0/messages?offset=earliest"))
+                .Json.ToString()
+                .Contains("payload", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_storage_quota_limits_the_backlog_and_not_the_deleted_messages()
+    {
+        await using TestNode own = await TestNode.StartAsync(["sqs-port=0"]);
+        SqsClient sqs = new(own);
+        string queue = await sqs.CreateAsync("quota.fifo");
+        await own.SendAsync("PATCH", "/v1/quotas", """{"tenant":"default","maxStoredBytes":100000}""");
+        string large = new('x', 200_000);
+        await sqs.SendAsync(queue, large, "g");
+
+        // Each probe is a duplicate, also after the deletion of its original.
+        await Eventually.TrueAsync(async () => !await AcceptsAsync(), "the backlog fills the quota");
+        await sqs.DeleteAsync(queue, Assert.Single(await sqs.ReceiveAsync(queue)));
+        await Eventually.TrueAsync(AcceptsAsync, "the empty queue accepts sends");
+        Assert.Equal("0/0/0", await sqs.CountsAsync(queue));
+
+        async Task<bool> AcceptsAsync() =>
+            (
+                await sqs.TryAsync(
+                    "SendMessage",
+                    new
+                    {
+                        QueueUrl = queue,
+                        MessageBody = large,
+                        MessageGroupId = "g",
+                    }
+                )
+            ).Error
+                is null;
     }
 }
