@@ -10,3 +10,8 @@ sqs() {
   dotnet "$scratch/sqs/sqs.dll" "$address" "$GOQUEUE_HTTP" "$data/broker/admin.key" "$broker" "$seconds" "$repeats" 2>>"$scratch/errors" |
     tee -a "$report" >&2
 }
+
+sqs_scale() {
+  stop_broker
+  rm -rf "$data" && python3 -B "$here/sqs-scale.py" "$bin" "$data" 2>>"$scratch/errors" | tee -a "$report" >&2
+}
