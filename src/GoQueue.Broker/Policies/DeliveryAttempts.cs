@@ -13,6 +13,9 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// </summary>
     public const int Rejection = FailedMessages.RejectionFlag;
 
+    /// <summary>The default attempt limit, so that the retries of a default topic never wait for other messages.</summary>
+    public const byte ManyReturns = 3;
+
     public bool IsRejected => Failures >= Rejection;
 
     /// <summary>The failure count without the rejection flag.</summary>
@@ -27,13 +30,13 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <summary>Whether a consumer has snoozed the messages. Retention then treats them like failed ones.</summary>
     public bool WasSnoozed { get; init; }
 
-    /// <summary>How often consumers have returned the messages to this leader in any way, up to 2.</summary>
+    /// <summary>How often consumers have returned the messages to this leader in any way, up to <see cref="ManyReturns"/>.</summary>
     public byte Returns { get; init; }
 
     /// <summary>The number of other messages that go before the next delivery of each message.</summary>
     public byte Yields { get; init; }
 
-    public bool KeepsReturning => Returns > 1;
+    public bool KeepsReturning => Returns == ManyReturns;
 
     /// <summary>The messages' own <see cref="AttemptLimit"/>, or 0. It is read from each message when the message is leased.</summary>
     public int Limit { get; init; }
@@ -53,7 +56,7 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <summary>Undoes <see cref="Delivered"/>.</summary>
     public DeliveryAttempts Withdrawn() => this with { Deliveries = Deliveries - 1 };
 
-    public DeliveryAttempts Returned() => this with { Returns = (byte)Math.Min(2, Returns + 1) };
+    public DeliveryAttempts Returned() => this with { Returns = (byte)Math.Min(ManyReturns, Returns + 1) };
 
     public DeliveryAttempts Failed() => this with { Failures = Failures + 1, IsSuspect = false };
 }

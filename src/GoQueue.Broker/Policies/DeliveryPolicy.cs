@@ -137,7 +137,7 @@ internal sealed class DeliveryPolicy
     }
 
     /// <summary>
-    /// Records that a consumer has returned a message. The first redelivery goes before new messages, and later ones take turns with them.
+    /// Records that a consumer has returned a message. The first redeliveries go before new messages, and later ones take turns with them.
     /// Exclusive groups commit by offset and redrives republish in order, so their messages never yield.
     /// </summary>
     public DeliveryAttempts Returned(in DeliveryAttempts history, bool isUnstarted = false)
@@ -148,8 +148,17 @@ internal sealed class DeliveryPolicy
         }
 
         bool isUnwanted = isUnstarted && (settings.HasGroupLimits() || settings.HasKeyLimits());
-        byte yields = isUnwanted ? YieldsOfUnwanted : (byte)1;
-        return history.Returned() with { Yields = history.Returns > 0 || (BatchesByKey && !isUnstarted) ? yields : default };
+        int yieldsFrom =
+            BatchesByKey && !isUnstarted ? 1
+            : IsSqs || isUnwanted ? 2
+            : DeliveryAttempts.ManyReturns;
+        return history.Returns + 1 < yieldsFrom
+            ? history.Returned()
+            : history with
+            {
+                Returns = DeliveryAttempts.ManyReturns,
+                Yields = isUnwanted ? YieldsOfUnwanted : (byte)1,
+            };
     }
 
     /// <summary>Returns the redelivery delay from the group's retry schedule, or else from the topic's backoff.</summary>

@@ -25,7 +25,7 @@ public sealed class StarvationTests : IAsyncLifetime
     public async Task A_message_that_keeps_returning_takes_turns_with_the_others(Settlement how, GroupOrder? order)
     {
         await broker.PublishAsync(await broker.CreateAsync("orders", ManyAttempts), Batches.Keyed("1=x", "2=a", "2=b", "3=c"));
-        Assert.Equal("x x a x b x c x x", await WorkAsync(9, how, order));
+        Assert.Equal("x x x a x b x c x", await WorkAsync(9, how, order));
     }
 
     [Theory]
@@ -36,14 +36,14 @@ public sealed class StarvationTests : IAsyncLifetime
         TopicPartition partition = await broker.CreateAsync("orders", ManyAttempts);
         await broker.PublishAsync(partition, Batches.Of(failing, "x"));
         await broker.PublishAsync(partition, Batches.Of(healthy, "a", "b", "c"));
-        Assert.Equal("x x a x b x c x x", await WorkAsync(9));
+        Assert.Equal("x x x a x b x c x", await WorkAsync(9));
     }
 
     [Fact]
     public async Task Redeliveries_take_turns_among_themselves()
     {
         await broker.PublishAsync(await broker.CreateAsync("orders", ManyAttempts), Batches.Of("x1", "x2", "x3"));
-        await WorkAsync(12);
+        await WorkAsync(18);
         Assert.Equal([3, 3, 3], (await WorkAsync(9)).Split(' ').CountBy(static value => value).Select(static one => one.Value));
     }
 
@@ -52,7 +52,7 @@ public sealed class StarvationTests : IAsyncLifetime
     {
         TopicPartition partition = await broker.CreateAsync("orders", ManyAttempts);
         await broker.PublishAsync(partition, Batches.Keyed("1=x1", "1=x2", "2=x3", "2=x4", "3=a"));
-        Assert.Contains("a", await WorkAsync(12, order: GroupOrder.Key, max: 2), StringComparison.Ordinal);
+        Assert.Contains("a", await WorkAsync(16, order: GroupOrder.Key, max: 2), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class StarvationTests : IAsyncLifetime
             broker.Time.Advance(TimeSpan.FromSeconds(10));
         }
 
-        Assert.Equal(["x", "x", "a", "x", "b", "x"], received);
+        Assert.Equal(["x", "x", "x", "a", "x", "b"], received);
     }
 
     [Fact]
