@@ -20,6 +20,11 @@ internal sealed class ReplicaInventory
     /// <summary>Bounds the write rate, because the file has a row for every replica.</summary>
     private const int RowsPerInterval = 1000;
 
+    /// <summary>The default comparer of a pair uses reflection.</summary>
+    private static readonly EqualityComparer<KeyValuePair<TopicPartition, InventoryEntry>> SameRow = EqualityComparer<
+        KeyValuePair<TopicPartition, InventoryEntry>
+    >.Create(static (one, other) => one.Key == other.Key && one.Value == other.Value);
+
     private readonly ILogDirectory data;
     private readonly BrokerEnvironment environment;
     private readonly IMetadataLog metadata;
@@ -28,6 +33,7 @@ internal sealed class ReplicaInventory
     private readonly bool isLost;
     private readonly Lock gate = new();
     private SortedDictionary<TopicPartition, InventoryEntry> stored;
+    private long comparedAt = -1; // the metadata version at which the file was last found up to date
     private Task storing = Task.CompletedTask;
 
     /// <summary>Reads the inventory. Call it before any partition directory is created.</summary>
@@ -123,6 +129,15 @@ internal sealed class ReplicaInventory
             return;
         }
 
+        if (
+            image.Version == comparedAt
+            && unopened.IsEmpty
+            && table.InOrder().Select(static loop => KeyValuePair.Create(loop.Partition, EntryOf(loop))).SequenceEqual(stored, SameRow)
+        )
+        {
+            return;
+        }
+
         // Until the metadata is current, a replica that it does not list may still be assigned here.
         bool isCurrent = table.IsRegisteredIn(image);
         SortedDictionary<TopicPartition, InventoryEntry> current = [];
@@ -144,8 +159,9 @@ internal sealed class ReplicaInventory
             current[loop.Partition] = EntryOf(loop);
         }
 
-        if (current.SequenceEqual(stored))
+        if (current.SequenceEqual(stored, SameRow))
         {
+            comparedAt = image.Version;
             return;
         }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Forwarding;
@@ -28,6 +29,7 @@ internal sealed class GroupLag(
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     private readonly UnreadLag unread = new(routes, positions);
+    private readonly ConditionalWeakTable<PartitionLoop, Counted> cache = [];
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -64,26 +66,7 @@ internal sealed class GroupLag(
                 .Where(loop => loop.LeadingEpoch != LeaderEpoch.None && (loop.HasGroups || offsets.In(loop.Partition).Any())),
         ];
         Result<(GroupId Group, long Messages, long Failed)[]>[] counts = new Result<(GroupId, long, long)[]>[led.Length];
-        await TaskWaiting.AllAsync(
-            led.Select(
-                async (loop, i) =>
-                    counts[i] = await loop.InspectAsync(state =>
-                        offsets
-                            .CursorsIn(loop.Partition, state, loop.StableEnd)
-                            .Select(cursor =>
-                                (
-                                    cursor.Key,
-                                    new GroupBacklog(state, cursor.Value).Count(
-                                        loop.LogStart,
-                                        loop.KnowsEnd ? loop.StableEnd : loop.LogEnd
-                                    ),
-                                    cursor.Value.FailureCounts.Failed
-                                )
-                            )
-                            .ToArray()
-                    )
-            )
-        );
+        await TaskWaiting.AllAsync(led.Select(async (loop, i) => counts[i] = await CountAsync(loop, offsets)));
 
         MetadataImage image = metadata.Image;
         SortedDictionary<(string Group, string Topic), long> lags = [];
@@ -120,5 +103,40 @@ internal sealed class GroupLag(
 
         environment.Metrics.Groups.Lag = ToMeasurements(lags);
         environment.Metrics.Groups.Retrying = ToMeasurements(retrying);
+    }
+
+    /// <summary>Does not wake the loop of an unchanged partition.</summary>
+    private async ValueTask<Result<(GroupId, long, long)[]>> CountAsync(PartitionLoop loop, OffsetRegistry offsets)
+    {
+        if (cache.TryGetValue(loop, out Counted? known) && known == Counted.At(loop, offsets, known.Groups))
+        {
+            return known.Groups;
+        }
+
+        return await loop.InspectAsync(state =>
+        {
+            Counted at = Counted.At(loop, offsets, []);
+            (GroupId, long, long)[] groups =
+            [
+                .. offsets
+                    .CursorsIn(loop.Partition, state, loop.StableEnd)
+                    .Select(one => (one.Key, new GroupBacklog(state, one.Value).Count(at.Start, at.End), one.Value.FailureCounts.Failed)),
+            ];
+            cache.AddOrUpdate(loop, at with { Groups = groups });
+            return groups;
+        });
+    }
+
+    private sealed record Counted(
+        LeaderEpoch Epoch,
+        Offset Start,
+        Offset End,
+        Offset LogEnd,
+        OffsetRegistry Offsets,
+        (GroupId, long, long)[] Groups
+    )
+    {
+        public static Counted At(PartitionLoop loop, OffsetRegistry offsets, (GroupId, long, long)[] groups) =>
+            new(loop.LeadingEpoch, loop.LogStart, loop.KnowsEnd ? loop.StableEnd : loop.LogEnd, loop.LogEnd, offsets, groups);
     }
 }

@@ -23,7 +23,12 @@ namespace GoQueue.Broker.Delivery.Leasing;
 /// </summary>
 internal sealed class DeliveryTable(DeliveryServices services, CursorLimit cursors) : ITransactionalDeliveries
 {
+    /// <summary>One in this many sweeps visits the dormant deliveries.</summary>
+    private const int DormantSweeps = 50;
+
     private readonly ConcurrentDictionary<(TopicPartition Partition, GroupId Group), GroupDelivery> deliveries = new();
+    private long sweeps;
+    private volatile bool isAnyAwake;
 
     /// <summary>The number of deliveries in memory.</summary>
     public int Count => deliveries.Count;
@@ -88,11 +93,18 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
     public void Sweep(Func<TopicPartition, LeaderEpoch> leadershipOf)
     {
         bool evicts = Count > DeliveryUsage.MaxRetained;
+        bool visitsAll = evicts || ++sweeps % DormantSweeps == 0;
 
+        if (!visitsAll && !isAnyAwake)
+        {
+            return;
+        }
+
+        isAnyAwake = false;
         // sorted for deterministic simulation
         foreach (
             ((TopicPartition partition, GroupId group) key, GroupDelivery delivery) in deliveries
-                .ToArray()
+                .Where(one => visitsAll || !one.Value.Usage.IsDormant)
                 .OrderBy(static delivery => delivery.Key)
         )
         {
@@ -107,6 +119,10 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             else
             {
                 delivery.Tick();
+                if (!delivery.Usage.IsDormant)
+                {
+                    isAnyAwake = true;
+                }
             }
         }
     }
@@ -240,6 +256,8 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
         bool isOrdered = order == GroupOrder.Key;
         if (deliveries.TryGetValue(key, out GroupDelivery? known) && Fits(known))
         {
+            known.Usage.Wake();
+            isAnyAwake = true;
             return known;
         }
 
@@ -273,6 +291,7 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             (replaced = Fits(other) || other.Leadership > leadership ? null : other) is null ? other : fresh
         );
         (used == fresh ? replaced : fresh)?.Abandon();
+        isAnyAwake = true;
 
         // The epoch can end while the state is loaded. Replacing the delivery of a newer epoch would discard its leases.
         return used.Leadership == leadership

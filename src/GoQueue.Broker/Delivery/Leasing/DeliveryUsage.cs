@@ -17,8 +17,15 @@ internal sealed class DeliveryUsage
 
     private const int Evicted = -1;
 
+    /// <summary>Longer than the interval of any work that a tick starts.</summary>
+    private const int TicksUntilDormant = 10;
+
     private int remaining = IdleSweeps;
     private int pins;
+    private int emptyTicks;
+
+    /// <summary>Whether most sweeps skip the delivery, because it has neither requests nor messages with a timer.</summary>
+    public bool IsDormant => Volatile.Read(ref emptyTicks) >= TicksUntilDormant;
 
     /// <summary>Whether the next sweep would evict the delivery.</summary>
     public bool IsDue => Volatile.Read(ref remaining) == 0;
@@ -35,6 +42,20 @@ internal sealed class DeliveryUsage
         }
 
         return false;
+    }
+
+    public void Wake() => Volatile.Write(ref emptyTicks, 0);
+
+    public void CountTick(bool hasWork)
+    {
+        if (hasWork)
+        {
+            Wake();
+        }
+        else if (!IsDormant)
+        {
+            Interlocked.Increment(ref emptyTicks);
+        }
     }
 
     /// <summary>Prevents eviction until the result is disposed, for work that can outlast the idle time.</summary>

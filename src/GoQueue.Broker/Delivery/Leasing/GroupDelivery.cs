@@ -305,6 +305,15 @@ internal sealed class GroupDelivery : IHeldMessages
                     state.Transitions.Unconfirmed.Remove(delivery); // a commit or a purge has ended it
                 }
             }
+
+            Usage.CountTick(
+                running.Count + leases.InFlight + leases.Backoffs.Count > 0
+                    || state.Limiter is not null
+                    || leases.LacksMemory
+                    || state.Marks is { HasCancelling: true }
+                    || leases.Rejected().Any()
+                    || state.Transitions.Pending.Of(ChangeKinds.All).Any()
+            );
         }
     }
 
