@@ -1,9 +1,12 @@
 import { GoQueueError } from './errors';
 
-export interface CallHooks {
+export interface CallHooks<Response = Buffer> {
   signal?: AbortSignal | undefined;
   /** Invoked with the response headers, which can arrive long before the response. */
   onHeaders?: (headers: Record<string, unknown>) => void;
+  /** Invoked with a response message that precedes the end of its call. Only `Http2Channel` supports this and the next hook. */
+  onEarlyResponse?: (response: Response) => void;
+  onTrailers?: (trailers: Record<string, unknown>) => void;
 }
 
 /** Unary gRPC calls to one address. */

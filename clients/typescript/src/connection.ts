@@ -22,7 +22,7 @@ const firstPause = 50;
 const longestPause = 2000;
 const avoidFor = 30_000;
 
-export interface CallOptions extends CallHooks {
+export interface CallOptions<Response = unknown> extends CallHooks<Response> {
   /** Whether doing it twice is the same as doing it once. Then it is tried again until the time is over, whatever happened to the answer. */
   isRepeatable: boolean;
   /** For all tries together, in ms. */
@@ -55,7 +55,7 @@ export class Connection {
   }
 
   /** The answer of a method of the protocol; fails with a {@link GoQueueError}, or with the reason of the signal. */
-  async call<T>(service: Service, method: string, request: object, options: CallOptions): Promise<T> {
+  async call<T>(service: Service, method: string, request: object, options: CallOptions<T>): Promise<T> {
     const end = Date.now() + (options.timeout ?? this.#requestTimeout + (options.wait ?? 0));
     for (let wait = firstPause, failures = 1; ; wait = Math.min(wait * 2, longestPause), failures++) {
       options.signal?.throwIfAborted();
@@ -78,6 +78,10 @@ export class Connection {
         if (failures >= this.#nodes.length) await pause(wait * (0.5 + Math.random() / 2), undefined, options.signal ? { signal: options.signal } : {}).catch(() => options.signal?.throwIfAborted());
       }
     }
+  }
+
+  get readsEarlyResponses(): boolean {
+    return this.#nodes[0] instanceof Http2Channel;
   }
 
   warn(text: string): void {
@@ -107,12 +111,22 @@ export class Connection {
     await waiting;
   }
 
-  async #once<T>(node: Channel, service: Service, method: string, request: object, timeout: number, hooks: CallHooks): Promise<T> {
+  async #once<T>(node: Channel, service: Service, method: string, request: object, timeout: number, { onEarlyResponse, ...hooks }: CallHooks<T>): Promise<T> {
     const { path, requestSerialize, responseDeserialize } = (definition[`goqueue.v1.${service}`] as loader.ServiceDefinition)[method]!;
     const { apiKey } = this.#options;
     const authorization = apiKey ? `Bearer ${typeof apiKey === 'function' ? checked(apiKey()) : apiKey}` : undefined;
-    const response = await node.call(path, coded(requestSerialize, request), authorization, timeout, hooks);
-    return coded(responseDeserialize, response) as T;
+    let early: T | undefined;
+    const decodeEarly = (response: Buffer) => {
+      try {
+        early = responseDeserialize(response) as T;
+      } catch {
+        return; // The end of the call reports the error.
+      }
+
+      onEarlyResponse?.(early);
+    };
+    const response = await node.call(path, coded(requestSerialize, request), authorization, timeout, { ...hooks, onEarlyResponse: decodeEarly });
+    return early ?? (coded(responseDeserialize, response) as T);
   }
 }
 

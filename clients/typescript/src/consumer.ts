@@ -6,7 +6,8 @@ import type { Connection } from './connection';
 import { GoQueueError } from './errors';
 import { findGroup } from './groups';
 import { InvalidPayloadError } from './json';
-import { keyOf, LeasedMessage, Leases, maxReasonLength, type CarriedAcks, type SettleResult, type WireLeased } from './leases';
+import { keyOf, LeasedMessage, Leases, maxReasonLength } from './leases';
+import { pollWithAcks, type PollResponse } from './poll-acks';
 import { MissingTopics, topicCheckInterval } from './missing-topics';
 import { checkNumbers, withDefaults } from './options';
 import { PrefetchQueue } from './prefetch';
@@ -25,15 +26,11 @@ const handlerCheckInterval = 50;
 const maxCauses = 4;
 /** How long a stopping consumer keeps its last poll open for the confirmation of the acknowledgements that the poll carries, in ms. */
 const lastAcksTimeout = 2000;
+/** How long the broker lets an acknowledgement wait for the next commit. Its message counts toward `maxInFlight` meanwhile. */
+const sharingTime = 50;
+const minRoomToOverlap = 64;
 /** The size limit of a poll response is the broker's default for each 1,000 messages, up to four times. */
 const maxBytesOf = (messages: number) => Math.min(Math.ceil(messages / 1000), 4) << 20;
-
-interface PollResponse {
-  messages: WireLeased[];
-  groupVisibilityMs: string;
-  ackResults: SettleResult[];
-  acceptsAcks: boolean;
-}
 
 export interface ConsumerOptions {
   /** The group name. Consumers with the same group name share the messages. */
@@ -94,7 +91,10 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
   readonly #hasVisibility: boolean;
   #awaitsTopic = false;
   #acceptsAcks = false;
-  #carried: CarriedAcks | undefined;
+  readonly #carried = new Set<Promise<void>>();
+  /** Whether messages arrive often, and the consumer keeps up with them. */
+  #isStreaming = false;
+  #respondedAt = -Infinity;
 
   /** @internal */
   constructor(connection: Connection, options: ConsumerOptions) {
@@ -170,7 +170,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     if (this.#stopping.signal.aborted) return;
     this.#stoppedAt = performance.now();
     this.#stopping.abort();
-    if (this.#carried) void within(lastAcksTimeout, this.#carried.ended).then(() => this.#lastPoll.abort());
+    if (this.#carried.size > 0) void within(lastAcksTimeout, Promise.all(this.#carried)).then(() => this.#lastPoll.abort());
     else this.#lastPoll.abort();
     this.#ready.releaseAll();
     this.#wake?.();
@@ -298,10 +298,13 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
       if (!this.#hasPolled) await this.#learnGroup();
       await this.#leases.awaitReleases();
 
-      const response = await this.#sendPoll({ ...request, visibilityMs: this.#leases.visibility });
+      const overlapAcks = this.#isStreaming && room > minRoomToOverlap && this.#connection.readsEarlyResponses;
+      const response = await this.#sendPoll({ ...request, overlapAcks, visibilityMs: this.#leases.visibility });
       if (!response) return;
       const { messages, groupVisibilityMs } = response;
       this.#hasPolled = true;
+      this.#isStreaming = !this.#isOrdered && messages.length <= concurrency && performance.now() - this.#respondedAt < sharingTime;
+      this.#respondedAt = performance.now();
       this.#ready.fill(chainsOf(this.#leases.add(messages, this.#isOrdered), running !== undefined && this.#isOrdered), maxMessages, concurrency);
       if (signal.aborted) this.#ready.releaseAll();
       if (!this.#hasVisibility) this.#leases.setVisibility(Number(groupVisibilityMs) || visibility);
@@ -322,28 +325,17 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
    * Returns undefined after an error that may concern only the acknowledgements; otherwise the next poll, which has none, reports it.
    */
   async #sendPoll(fields: object): Promise<PollResponse | undefined> {
-    const carried = (this.#carried = this.#acceptsAcks ? this.#leases.carryAcks() : undefined);
-    const request = { ...fields, ackReceipts: carried?.receipts ?? [] };
-    const hooks = carried && {
-      onHeaders: (headers: Record<string, unknown>) => headers['goqueue-acked'] !== undefined && carried.confirm(),
-      onFailure: (error: unknown) => {
-        request.ackReceipts = [];
-        carried.resend(!(error instanceof GoQueueError) || error.isOutcomeUnknown);
-      },
-    };
+    const carried = this.#acceptsAcks ? this.#leases.carryAcks() : undefined;
+    const options = { isRepeatable: true, timeout: 30_000, signal: this.#lastPoll.signal };
     this.#acceptsAcks = false;
-    try {
-      const response = await this.#connection.call<PollResponse>('Groups', 'Poll', request, { isRepeatable: true, timeout: 30_000, signal: this.#lastPoll.signal, ...hooks });
-      carried?.complete(response.ackResults);
-      this.#acceptsAcks = response.acceptsAcks;
-      return response;
-    } catch (error) {
-      if (!carried) throw error;
-      carried.resend(false); // The poll was cancelled before its first attempt.
-      return undefined;
-    } finally {
-      this.#carried = undefined;
+    if (carried) {
+      this.#carried.add(carried.ended);
+      void carried.ended.then(() => this.#carried.delete(carried.ended));
     }
+
+    const response = await (carried ? pollWithAcks(this.#connection, fields, carried, options) : this.#connection.call<PollResponse>('Groups', 'Poll', { ...fields, ackReceipts: [] }, options));
+    this.#acceptsAcks = response?.acceptsAcks ?? false;
+    return response;
   }
 }
 

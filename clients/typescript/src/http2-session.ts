@@ -45,11 +45,12 @@ export class Http2Session implements StreamOwner {
     this.#session.close();
   }
 
-  call(path: string, request: Buffer, authorization: string | undefined, timeout: number, { signal, onHeaders }: CallHooks): Promise<Buffer> {
+  call(path: string, request: Buffer, authorization: string | undefined, timeout: number, hooks: CallHooks): Promise<Buffer> {
+    const { signal } = hooks;
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       const open = path === publishPath ? this.#publishes.take(request.length, authorization) : undefined;
-      const stream = open ?? new Http2Stream(this.#session.request(headersOf(path, authorization, timeout)), this, false, onHeaders);
+      const stream = open ?? new Http2Stream(this.#session.request(headersOf(path, authorization, timeout)), this, false, hooks);
       let hasEnded = false;
       const end = (settle: () => void) => {
         if (hasEnded) return;

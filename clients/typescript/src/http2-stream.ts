@@ -1,5 +1,5 @@
 import { constants, type ClientHttp2Stream, type IncomingHttpHeaders } from 'node:http2';
-import { errorOfStatus, unavailable } from './channel';
+import { errorOfStatus, unavailable, type CallHooks } from './channel';
 import { GoQueueError } from './errors';
 
 /** A compression flag and a length precede each gRPC message. */
@@ -22,11 +22,12 @@ export class Http2Stream {
   #isAccepted = false;
   #isClosing = false;
 
-  constructor(stream: ClientHttp2Stream, owner: StreamOwner, isSequence: boolean, onHeaders?: (headers: IncomingHttpHeaders) => void) {
+  constructor(stream: ClientHttp2Stream, owner: StreamOwner, isSequence: boolean, { onHeaders, onEarlyResponse, onTrailers }: CallHooks = {}) {
     this.#stream = stream;
     this.#isSequence = isSequence;
     let status: IncomingHttpHeaders = {};
     let cause = '';
+    let early: Buffer | undefined;
     stream.on('response', (headers) => {
       owner.recordActivity();
       status = headers;
@@ -39,10 +40,14 @@ export class Http2Stream {
       this.#chunks.push(chunk);
       const message = isSequence && this.#takeMessage();
       if (message) this.#respond(message);
+      if (status['goqueue-acks-pending'] && (early = this.#takeMessage())) onEarlyResponse?.(early);
     });
-    stream.on('trailers', (trailers: IncomingHttpHeaders) => (status = trailers));
+    stream.on('trailers', (trailers: IncomingHttpHeaders) => {
+      status = trailers;
+      onTrailers?.(trailers);
+    });
     stream.on('end', () => {
-      if (status['grpc-status'] !== undefined) this.#respond(errorOf(status) ?? this.#takeMessage() ?? new GoQueueError('INTERNAL', 'the response is not one uncompressed gRPC message'));
+      if (status['grpc-status'] !== undefined) this.#respond(errorOf(status) ?? early ?? this.#takeMessage() ?? new GoQueueError('INTERNAL', 'the response is not one uncompressed gRPC message'));
       else if (isSequence) this.cancel();
     });
     stream.on('error', (error: Error) => (cause = error.message));

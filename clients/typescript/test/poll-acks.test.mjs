@@ -5,6 +5,7 @@ import { address, until, useClient } from '../build/fixture.js';
 import { Connection } from '../dist/connection.js';
 import { Consumer } from '../dist/consumer.js';
 import { GoQueueError } from '../dist/index.js';
+import { pollWithAcks } from '../dist/poll-acks.js';
 
 const broker = useClient();
 
@@ -75,4 +76,38 @@ test('a forbidden acknowledgement is reported and does not stop the worker', asy
 test('an unknown receipt is an error unless the poll may have settled it', async () => {
   assert.deepEqual(await script(failWith('OVERLOADED'), 'ERROR_CODE_UNKNOWN_RECEIPT'), ['Poll r', 'Ack r', 'UNKNOWN_RECEIPT']);
   assert.deepEqual(await script(failWith('TIMEOUT'), 'ERROR_CODE_UNKNOWN_RECEIPT'), ['Poll r', 'Ack r']);
+});
+
+/** The response precedes the end of the call. */
+const overlapped = (end) => async (options) => {
+  const response = { messages: [], ackResults: [] };
+  options.onHeaders({ 'goqueue-acks-pending': '1' });
+  options.onEarlyResponse(response);
+  for (let turn = 0; turn < 10; turn++) await nextTurn();
+  end(options);
+  return response;
+};
+
+test('only the trailer confirms a pending acknowledgement, and a stopping worker waits for it', async () => {
+  const trailer = (code) => overlapped((options) => options.onTrailers({ 'goqueue-ack-results': code }));
+  assert.deepEqual(await script(trailer('OK')), ['Poll r']);
+  assert.deepEqual(await script(trailer('LEASE_EXPIRED')), ['Poll r', 'LEASE_EXPIRED']);
+  assert.deepEqual(await script(trailer('NOT_LEADER')), ['Poll r', 'Ack r']);
+  assert.deepEqual(await script(overlapped(() => undefined)), ['Poll r', 'Ack r']);
+  assert.deepEqual(await script(overlapped(failWith('UNREACHABLE'))), ['Poll r', 'Ack r']);
+});
+
+test('a poll that overlaps its acknowledgements gets the result of each', async (context) => {
+  const topic = await broker.topic();
+  const connection = new Connection({ address });
+  context.after(() => connection.close());
+  for (const value of ['first', 'second']) await broker.client.producer().send(topic, { value });
+  const poll = { group: topic, topics: [topic], maxMessages: 1, waitMs: 20_000, overlapAcks: true };
+  const { messages: [first] } = await connection.call('Groups', 'Poll', poll, { isRepeatable: true });
+
+  const results = await new Promise((complete, resend) => void pollWithAcks(connection, poll, { receipts: [first.receipt, 'wrong'], complete, resend }, { isRepeatable: true }));
+
+  assert.deepEqual(results.map((result) => result.error), ['ERROR_CODE_UNSPECIFIED', 'ERROR_CODE_UNKNOWN_RECEIPT']);
+  const { partitions } = await connection.call('Groups', 'Describe', { group: topic }, { isRepeatable: true });
+  assert.equal(Number(partitions[0].lag), 1);
 });

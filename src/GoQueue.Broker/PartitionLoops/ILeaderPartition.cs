@@ -61,7 +61,8 @@ internal interface ILeaderPartition
     string? CheckEnoughReplicas();
 
     /// <summary>Appends state records decided in the given leader epoch and completes on commit. Takes ownership of the batch.</summary>
-    ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn);
+    /// <param name="sharesCommit">See <see cref="PublishOperation.SharesCommit"/>.</param>
+    ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn, bool sharesCommit = false);
 
     /// <summary>
     /// Confirms that this node led the partition in the epoch at some time after the call. Call before returning leader-only state: a stale

@@ -14,6 +14,9 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
     /// <summary>Lingering ends at this size, which justifies its own write, fsync and replication round trip.</summary>
     private const int MaxLingeringBytes = 64 << 10;
 
+    /// <summary>The longest wait of an operation with <see cref="PublishOperation.SharesCommit"/>.</summary>
+    private static readonly TimeSpan SharingTime = TimeSpan.FromMilliseconds(50);
+
     private readonly Lock gate = new();
     private volatile ITurnScheduler scheduler = scheduler;
     private readonly SeqLock<Error> closeError = new(default);
@@ -23,6 +26,7 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
     private bool isTurnScheduled;
     private bool isDue; // at least one queued publish must not linger
     private bool isLingering;
+    private ITimer? sharing; // set while an acknowledgement waits for another write
 
     /// <summary>The error with which the partition rejects all requests, or None.</summary>
     public Error CloseError => closeError.Read();
@@ -59,6 +63,17 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
 
             publishes.Add(operation);
             pendingBytes += size;
+            if (operation.SharesCommit && pendingBytes <= MaxLingeringBytes)
+            {
+                sharing ??= time.CreateTimer(
+                    static inbox => ((PartitionInbox)inbox!).Post(static () => { }),
+                    this,
+                    SharingTime,
+                    Timeout.InfiniteTimeSpan
+                );
+                return default;
+            }
+
             isDue |= !mayLinger || pendingBytes > MaxLingeringBytes;
             if (!isDue && !isLingering)
             {
@@ -149,6 +164,8 @@ internal sealed class PartitionInbox(TopicPartition partition, ITurn turn, ITurn
             (takenPublishes, publishes) = (publishes, takenPublishes);
             (takenCommands, commands) = (commands, takenCommands);
             (pendingBytes, isDue) = (0, false);
+            sharing?.Dispose();
+            sharing = null;
         }
     }
 

@@ -485,8 +485,12 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     /// Appends state records and completes on commit. Takes ownership of one batch reference. Fails if the leader epoch has changed, even
     /// if this node leads again, because the records may be based on stale state.
     /// </summary>
-    public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn) =>
-        SubmitAsync(PublishOperation.Rent(batch, Acks.All, decidedIn));
+    public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn, bool sharesCommit = false)
+    {
+        PublishOperation operation = PublishOperation.Rent(batch, Acks.All, decidedIn);
+        operation.SharesCommit = sharesCommit;
+        return SubmitAsync(operation);
+    }
 
     /// <summary>Appends state records that contain messages, and completes on commit.</summary>
     /// <param name="ids">The message ids; ownership is transferred. Duplicates are omitted and listed in the receipt.</param>
@@ -506,7 +510,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         return SubmitAsync(operation);
     }
 
-    /// <summary>Like <see cref="AppendStateAsync(SharedBuffer, LeaderEpoch)"/>, for several batches processed in one turn.</summary>
+    /// <summary>Like <see cref="AppendStateAsync(SharedBuffer, LeaderEpoch, bool)"/>, for several batches processed in one turn.</summary>
     public ValueTask<PublishReceipt>[] AppendStates(IReadOnlyList<SharedBuffer> batches, LeaderEpoch decidedIn)
     {
         PublishOperation[] operations = [.. batches.Select(batch => PublishOperation.Rent(batch, Acks.All, decidedIn))];

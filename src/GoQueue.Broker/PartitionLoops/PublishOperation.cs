@@ -62,6 +62,9 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
     /// <summary>Whether the batch adds messages, and therefore may not use the disk reserve.</summary>
     public bool HasMessages { get; set; }
 
+    /// <summary>Whether no consumer waits for this record, so that it can wait briefly for the commit of the next write.</summary>
+    public bool SharesCommit { get; set; }
+
     public static PublishOperation Rent(SharedBuffer batch, Acks acks, LeaderEpoch? decidedIn = null, BatchIds? ids = null)
     {
         if (!Pool.TryDequeue(out PublishOperation? operation))
@@ -145,6 +148,7 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
         WaitsFor = Offset.None;
         IsNew = false;
         HasMessages = false;
+        SharesCommit = false;
         ReceivedAt = UnixMillis.None;
         Places = default;
         Since = -1;

@@ -26,8 +26,12 @@ internal sealed record SettleOperation(
     private const int MaxNameBytes = 1024;
     private const int MaxReasonBytes = 4096;
 
-    /// <summary>A flag in the settlement byte.</summary>
+    /// <summary>Flags in the settlement byte.</summary>
     private const int LateFlag = 0x80;
+    private const int SharingFlag = 0x40;
+
+    /// <summary>Requires format level 4.</summary>
+    public bool MayShareCommit { get; init; }
 
     /// <summary>Requires format level 3.</summary>
     public bool AcceptsLateReceipts { get; init; }
@@ -46,7 +50,7 @@ internal sealed record SettleOperation(
         ArrayBufferWriter<byte> to = new(64 + (Receipts.Count * ReceiptSize));
         to.WriteGuid(Group.Value);
         to.WriteName(GroupName);
-        to.WriteByte((byte)((int)Settlement | (AcceptsLateReceipts ? LateFlag : 0)));
+        to.WriteByte((byte)((int)Settlement | (AcceptsLateReceipts ? LateFlag : 0) | (MayShareCommit ? SharingFlag : 0)));
         to.WriteInt64(Delay is { } delay ? (long)delay.TotalMilliseconds : -1);
         to.WriteBlob(EncodeReason(Reason));
         to.WriteInt32(Receipts.Count);
@@ -75,7 +79,7 @@ internal sealed record SettleOperation(
         GroupId group = new(from.ReadGuid());
         string name = from.ReadName(MaxNameBytes);
         int kind = from.ReadByte();
-        Settlement settlement = (Settlement)(kind & ~LateFlag);
+        Settlement settlement = (Settlement)(kind & ~(LateFlag | SharingFlag));
         long delay = from.ReadInt64();
         string reason = Encoding.UTF8.GetString(from.ReadBlob(MaxReasonBytes));
         Receipt[] receipts = new Receipt[from.ReadCount(ReceiptSize, int.MaxValue)];
@@ -102,6 +106,7 @@ internal sealed record SettleOperation(
             {
                 Progress = settlement == Settlement.Acknowledge ? null : text,
                 Result = settlement == Settlement.Acknowledge ? text : null,
+                MayShareCommit = (kind & SharingFlag) != 0,
                 AcceptsLateReceipts = (kind & LateFlag) != 0,
             }
             : null;

@@ -60,7 +60,7 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
                 ? state.AppendAsync(
                     CursorRecords.Ended(state.Group, change.Ranges(), (OutcomeKind)kind, state.Wall, EndsOf(change, kind, cause))
                 )
-                : state.Settlements.AppendAsync(change.Runs, EndsOf(change, kind, cause))
+                : state.Settlements.AppendAsync(change.Runs, EndsOf(change, kind, cause), SharesCommit(change))
         );
         if (change.Error.Code == ErrorCode.None)
         {
@@ -262,6 +262,10 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
             await state.AppendAsync(CursorRecords.Lost(state.Group, lost, state.Wall));
         }
     }
+
+    /// <summary>The next message of a key, a limit or a caller that awaits the job would wait for the commit too.</summary>
+    private bool SharesCommit(PendingChange change) =>
+        change.Request is { MayShareCommit: true } && !state.Leases.IsOrdered && state.Limiter is null && !HasHistory;
 
     private bool DeadLetters(FailureCause cause) =>
         state.Policy.DeadLetters && (cause != FailureCause.Ttl || partition.Topic.DeadLetterExpired);

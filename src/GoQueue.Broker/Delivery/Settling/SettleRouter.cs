@@ -81,6 +81,7 @@ internal sealed class SettleRouter(GroupMembership membership, IPartitionRoutes 
         {
             Progress = request.Progress,
             Result = request.Result,
+            MayShareCommit = request.MayShareCommit,
             AcceptsLateReceipts = request.AcceptsLateReceipts && DeliveryPolicy.AcceptsLateReceipts(group),
         };
 

@@ -82,7 +82,7 @@ internal sealed class SettlementWriter(
     }
 
     /// <summary>Appends the settlement and waits for the commit.</summary>
-    public async ValueTask<Error> AppendAsync(List<MessageRun> runs, List<JobEnd>? ends)
+    public async ValueTask<Error> AppendAsync(List<MessageRun> runs, List<JobEnd>? ends, bool sharesCommit = false)
     {
         List<OffsetRange> ranges = runs.ConvertAll(static run => new OffsetRange(run.First, run.End));
         List<OffsetRange>? taken = TakeSkipped();
@@ -100,7 +100,8 @@ internal sealed class SettlementWriter(
                     ? default
                     : await partition.AppendStateAsync(
                         CursorRecords.Settled(group, ranges, UnixMillis.From(services.Time), ends: ends),
-                        leadership
+                        leadership,
+                        sharesCommit
                     );
             isSettled = settled.IsOk;
             return settled.Error;

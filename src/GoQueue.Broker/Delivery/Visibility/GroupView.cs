@@ -100,8 +100,8 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
 
     public Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look) => partition.InspectAsync(look);
 
-    public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn) =>
-        partition.AppendStateAsync(batch, decidedIn);
+    public ValueTask<PublishReceipt> AppendStateAsync(SharedBuffer batch, LeaderEpoch decidedIn, bool sharesCommit = false) =>
+        partition.AppendStateAsync(batch, decidedIn, sharesCommit);
 
     public bool WasFollowedAfter(LeaderEpoch epoch, TimeSpan moment) => partition.WasFollowedAfter(epoch, moment);
 

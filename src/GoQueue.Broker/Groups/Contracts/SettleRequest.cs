@@ -39,6 +39,9 @@ public sealed record SettleRequest(
     /// </summary>
     public bool PrecedesPoll { get; init; }
 
+    /// <summary>Whether an acknowledgement may wait briefly for the commit of the next write. Requires format level 4.</summary>
+    public bool MayShareCommit { get; init; }
+
     /// <summary>
     /// Whether receipts of single messages stay usable after their leases have ended, as in SQS. Applies only to the group of an SQS queue.
     /// </summary>

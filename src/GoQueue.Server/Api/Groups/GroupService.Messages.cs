@@ -29,8 +29,7 @@ internal sealed partial class GroupService
         }
 
         List<Receipt?> acks = Receipts(request.AckReceipts, request.AckLeases);
-        long arrived = time.GetTimestamp();
-        IReadOnlyList<SettleOutcome> acked = (await pollAcks.SettleAsync(http, request.Group, acks, cancellationToken)).OrThrowRpc();
+
         PollRequest poll = new(
             request.Group,
             request.HasMember ? null : request.Topics,
@@ -46,20 +45,25 @@ internal sealed partial class GroupService
             MayRedrive = true, // the server cannot distinguish the redrive of an older .NET client from other polls
             Received = received,
             Acknowledged = PollAcknowledgements.CountMessages(acks),
-            Age = time.GetElapsedTime(arrived),
+
             Consumer = request.Consumer.Length > 0 ? request.Consumer : GroupMapping.HostOf(http),
             Member = request.HasMember ? new MemberIdentity(request.Member, request.Epoch) : null,
         };
-        PollResult polled = PollAcknowledgements.AllSucceeded(acked)
-            ? (await leasing.PollAsync(http, poll, sendsHeaders: acks.Count > 0, cancellationToken)).OrThrowRpc()
-            : new PollResult([]) { Received = received ?? ReceivedDeliveries.Nothing };
+        bool overlaps =
+            request is { OverlapAcks: true, HasMember: false }
+            && acks.Count is > 0 and <= PollAcknowledgements.MaxWhileWaiting
+            && broker.Image.Level >= FormatLevel.Four;
+        (Result<IReadOnlyList<SettleOutcome>> acked, Result<PollResult> found) = overlaps
+            ? await pollAcks.OverlapAsync(http, poll, acks, cancellationToken)
+            : await AckThenPollAsync(http, poll, acks, cancellationToken);
+        PollResult polled = found.OrThrowRpc();
         http.Response.RegisterForDispose(polled); // The response references these buffers and is sent after this method returns.
         V1.GroupsPollResponse response =
             request.Format == V1.SubscribeFormat.Batches ? PollResponseBuilder.AsBatches(polled) : PollResponseBuilder.AsMessages(polled);
         response.GroupVisibilityMs = broker.Image.TryGetGroup(request.Group, out GroupImage? group)
             ? group.Settings?.VisibilityMillis ?? 0
             : 0;
-        response.AckResults.Add(ToResults(acked));
+        response.AckResults.Add(ToResults(acked.Value));
         response.AcceptsAcks = broker.Image.Level >= FormatLevel.Three; // below that level, the next poll may reach an older node
         return response;
     }
@@ -160,6 +164,21 @@ internal sealed partial class GroupService
         }
 
         return ToResults(outcomes);
+    }
+
+    private async ValueTask<(Result<IReadOnlyList<SettleOutcome>> Acked, Result<PollResult> Polled)> AckThenPollAsync(
+        HttpContext http,
+        PollRequest poll,
+        List<Receipt?> acks,
+        CancellationToken cancellationToken
+    )
+    {
+        long arrived = time.GetTimestamp();
+        Result<IReadOnlyList<SettleOutcome>> acked = await pollAcks.SettleAsync(http, poll.Group, acks, cancellationToken);
+        poll = poll with { Age = time.GetElapsedTime(arrived) };
+        return PollAcknowledgements.AllSucceeded(acked.OrThrowRpc())
+            ? (acked, await leasing.PollAsync(http, poll, sendsHeaders: acks.Count > 0, cancellationToken))
+            : (acked, new PollResult([]) { Received = poll.Received ?? ReceivedDeliveries.Nothing });
     }
 
     private static IEnumerable<V1.SettleResult> ToResults(IReadOnlyList<SettleOutcome> outcomes) =>

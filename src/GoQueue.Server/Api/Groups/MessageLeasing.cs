@@ -138,7 +138,8 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
     public ValueTask ReleaseAsync(string group, PollResult polled) =>
         ReleaseAsync(new SettleRequest(group, Settlement.Extend, polled.ToReceipts(), TimeSpan.Zero));
 
-    private async ValueTask<Result<PollResult>> SendHeadersDuringAsync(HttpContext http, Task<Result<PollResult>> polling)
+    /// <summary>Sends the response headers if the poll waits.</summary>
+    public async ValueTask<Result<PollResult>> SendHeadersDuringAsync(HttpContext http, Task<Result<PollResult>> polling)
     {
         await ((Task)polling.WaitAsync(HeaderDelay)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try

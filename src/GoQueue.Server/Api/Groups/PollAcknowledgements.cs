@@ -2,6 +2,7 @@ using System.Globalization;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Metadata.Tenants;
+using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Api.Groups;
@@ -14,6 +15,9 @@ internal sealed class PollAcknowledgements(MessageLeasing leasing, QuotaGate quo
 
     /// <summary>A waiting poll keeps its acknowledgements in memory. With this many, they take less than the poll itself.</summary>
     public const int MaxWhileWaiting = 64;
+
+    private const string PendingHeader = "goqueue-acks-pending";
+    private const string ErrorsTrailer = "goqueue-ack-results";
 
     /// <summary>Returns the time that a poll with these acknowledgements may wait. An invalid time stays, so that it is rejected.</summary>
     public static TimeSpan LimitWait(TimeSpan wait, IReadOnlyList<Receipt?> receipts) =>
@@ -44,7 +48,60 @@ internal sealed class PollAcknowledgements(MessageLeasing leasing, QuotaGate quo
         }
 
         SettleRequest request = new(group, Settlement.Acknowledge, receipts) { PrecedesPoll = true };
-        Result<IReadOnlyList<SettleOutcome>> settled = await leasing.SettleAsync(http, request, cancellationToken);
+        return Confirm(http, await leasing.SettleAsync(http, request, cancellationToken));
+    }
+
+    /// <summary>
+    /// Acknowledges and polls concurrently. If the poll ends first, there are no outcomes, and a trailer has the error codes instead.
+    /// </summary>
+    public async Task<(Result<IReadOnlyList<SettleOutcome>> Acked, Result<PollResult> Polled)> OverlapAsync(
+        HttpContext http,
+        PollRequest poll,
+        IReadOnlyList<Receipt?> receipts,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await quotas.EnterAsync(http, QuotaResource.RequestRate, 1) is { } exceeded)
+        {
+            return (exceeded, exceeded);
+        }
+
+        SettleRequest request = new(poll.Group, Settlement.Acknowledge, receipts) { PrecedesPoll = true, MayShareCommit = true };
+        Task<Result<IReadOnlyList<SettleOutcome>>> settling = leasing.SettleAsync(http, request, CancellationToken.None).AsTask();
+        using CancellationTokenSource failed = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task<Result<PollResult>> polling = leasing.PollAsync(http, poll, sendsHeaders: false, failed.Token).AsTask();
+        if (await Task.WhenAny(settling, polling) == polling && await polling is { IsOk: true } early)
+        {
+            http.Response.Headers[PendingHeader] = "1";
+            http.Features.Set(new LateTrailer(ErrorsTrailer, async () => CodesOf(EachOf(await settling, receipts.Count))));
+            return (Array.Empty<SettleOutcome>(), early);
+        }
+
+        Result<IReadOnlyList<SettleOutcome>> acked = Confirm(http, EachOf(await settling, receipts.Count));
+        if (!AllSucceeded(acked.Value))
+        {
+            await failed.CancelAsync();
+        }
+
+        try
+        {
+            return (acked, await leasing.SendHeadersDuringAsync(http, polling));
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            return (acked, new PollResult([]));
+        }
+    }
+
+    /// <summary>The poll may already have leases, so the call cannot fail as a whole.</summary>
+    private static SettleOutcome[] EachOf(Result<IReadOnlyList<SettleOutcome>> settled, int count) =>
+        [.. settled.IsOk ? settled.Value : Enumerable.Repeat(new SettleOutcome(settled.Error, UnixMillis.None), count)];
+
+    private static string CodesOf(SettleOutcome[] outcomes) =>
+        string.Join(',', outcomes.Select(static one => one.Error.Code == ErrorCode.None ? "OK" : ErrorCodes.Name(one.Error.Code)));
+
+    private static Result<IReadOnlyList<SettleOutcome>> Confirm(HttpContext http, Result<IReadOnlyList<SettleOutcome>> settled)
+    {
         if (!settled.TryGet(out IReadOnlyList<SettleOutcome>? outcomes, out _))
         {
             return settled;
@@ -57,7 +114,7 @@ internal sealed class PollAcknowledgements(MessageLeasing leasing, QuotaGate quo
                 .ToArray();
         }
 
-        http.Response.Headers[Header] = receipts.Count.ToString(CultureInfo.InvariantCulture);
+        http.Response.Headers[Header] = outcomes.Count.ToString(CultureInfo.InvariantCulture);
         return settled;
     }
 }

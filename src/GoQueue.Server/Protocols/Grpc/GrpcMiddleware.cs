@@ -135,7 +135,14 @@ internal sealed class GrpcMiddleware(
                 Write(http, reason);
             }
 
-            await new WriteTimeout(http, limits, watchdog, responses).CompleteAsync();
+            WriteTimeout response = new(http, limits, watchdog, responses);
+            if (http.Features.Get<LateTrailer>() is { } late && !IsPastDeadline(http))
+            {
+                await response.FlushAsync();
+                Trailers(http)[late.Name] = await late.ValueAsync();
+            }
+
+            await response.CompleteAsync();
         }
         catch (RpcException)
         {

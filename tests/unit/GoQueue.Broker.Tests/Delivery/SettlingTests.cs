@@ -9,6 +9,25 @@ namespace GoQueue.Broker.Tests.Delivery;
 /// <summary>Who may settle what and when, and what becomes of messages that nobody can settle any more.</summary>
 public sealed class SettlingTests
 {
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_acknowledgement_that_shares_a_commit_ends_with_the_next_write_or_after_its_wait(bool publishes)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition orders = await broker.CreateAsync("orders");
+        await broker.PublishAsync(orders, Batches.Of("a"));
+        Delivered job = Assert.Single(await new Worker(broker.Groups, "billing", "orders").PollAsync());
+        SettleRequest request = new("billing", Settlement.Acknowledge, [job.Receipt]) { MayShareCommit = true };
+
+        Task<Result<IReadOnlyList<SettleOutcome>>> acknowledging = broker.Groups.SettleAsync(request, default).AsTask();
+        Assert.False(acknowledging.IsCompleted);
+        await (publishes ? broker.PublishAsync(orders, Batches.Of("b")) : broker.WhileTimePassesAsync(() => acknowledging));
+
+        Assert.Equal(default, Assert.Single((await acknowledging).Value).Error);
+        Assert.Equal(publishes ? 1 : 0, (await broker.Groups.PositionOfAsync()).Lag);
+    }
+
     [Fact]
     public async Task Receipts_that_are_forged_or_foreign_settle_nothing()
     {

@@ -147,6 +147,7 @@ internal sealed class SettlingClient(ClientWorld world, int number, bool isSqs) 
         SettleRequest request = new(Group, settlement, [new Receipt(partition, message.Offset, 1, message.Delivery)], delay)
         {
             AcceptsLateReceipts = isSqs,
+            MayShareCommit = !isSqs && message.Value % 2 == 0,
         };
         Task racing = !World.IsStopping && Random.Below(4) == 0 ? ActAsync(message.Offset, message.Value) : Task.CompletedTask;
         if (
