@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { restOf, startCluster, startGuarded, startProxy } from './cluster.mjs';
+import { summarize } from './summary.mjs';
 
 const shots = process.argv[2] === '--shots' ? process.argv[3] : undefined;
 const tmp = process.env.JUDGE_TMP ?? mkdtempSync(join(tmpdir(), 'console-'));
@@ -27,6 +28,7 @@ page.on('console', (said) => said.type() === 'error' && !said.text().startsWith(
 page.on('request', (asked) => !asked.url().startsWith(proxy.address.replace('console/', '')) && !asked.url().startsWith('blob:') && complaints.push(`foreign request: ${asked.url()}`));
 
 let checks = 0;
+const failures = [];
 const check = async (name, work) => {
   const started = Date.now();
   try {
@@ -34,6 +36,7 @@ const check = async (name, work) => {
     checks++;
     console.log(`ok ${name} ${Date.now() - started} ms`);
   } catch (mistake) {
+    failures.push({ name, error: mistake });
     console.log(`FAILED ${name}: ${mistake.stack}\n${(await page.locator('main').innerText().catch(() => '')).slice(0, 1500)}`);
     if (shots) await page.screenshot({ path: join(shots, 'failed.png') }).catch(() => {});
     process.exitCode = 1;
@@ -64,10 +67,15 @@ const topic = (name, settings = {}, partitions = 1) => rest('POST', '/v1/topics'
 try {
   await import('./scenarios.mjs').then(({ scenarios }) => scenarios({ check, open, see, shoot, publish, poll, until, topic, rest, page, proxy, cluster, startGuarded: () => startGuarded(process.env.GOQUEUE_BIN, tmp), context, axe, assert, request, hash: (content) => createHash('sha256').update(content).digest('hex') }));
   await check('no page broke the content policy, asked anybody else, or failed', async () => assert.deepEqual(complaints, []));
+} catch (error) {
+  failures.push({ name: 'the setup between two checks', error });
+  console.log(error);
+  process.exitCode = 1;
 } finally {
   await browser.close();
   proxy.stop();
   const code = await cluster.stop();
   if (!process.env.JUDGE_TMP) rmSync(tmp, { recursive: true, force: true });
   console.log(`${checks} checks in Chromium, the cluster ended with ${code}`);
+  for (const line of summarize(failures)) console.log(line);
 }
