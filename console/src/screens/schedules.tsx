@@ -141,21 +141,27 @@ function Control({ schedule, action, close }: { schedule: Schedule; action: keyo
   );
 }
 
+const positionOf = (message: Delayed) => `${message.partition}.${message.offset}`;
+
 function Waiting({ topic, session }: { topic: string; session: Session }) {
   const path = `v1/topics/${part(topic)}/delayed`;
   const live = useLive(path, (signal) => call<{ messages: Delayed[]; count: number }>(address(path, { limit: 100 }), { signal }));
   const [chosen, choose] = useState<Delayed>();
+  // A cancelled message leaves the list immediately, so that it cannot be edited while the next response is in flight.
+  const [cancelled, setCancelled] = useState<string[]>([]);
+  const messages = live.data?.messages.filter((message) => !cancelled.includes(positionOf(message))) ?? [];
+  const data = live.data && { messages, count: live.data.count - (live.data.messages.length - messages.length) };
   return (
     <>
       <p class="up"><a href={link(['schedules'])} data-back>Schedules</a></p>
       <h1 tabIndex={-1}>Delayed messages in {topic}</h1>
-      <Loaded live={live}>
+      <Loaded live={{ ...live, data }}>
         {(waiting) => waiting.messages.length === 0 ? <Empty title="This topic has no pending delayed messages." /> : (
           <div class="below">
             <Table
               label="Delayed messages"
               rows={waiting.messages}
-              rowKey={(message) => `${message.partition}.${message.offset}`}
+              rowKey={positionOf}
               columns={[
                 { name: 'Due', cell: (message) => <a href={link(['find'], { what: `${topic}/${message.partition}/${message.offset}` })}><Time at={message.deliverAt} /></a> },
                 { name: 'Key', cell: (message) => <Said text={message.key} />, class: 'key' },
@@ -175,20 +181,31 @@ function Waiting({ topic, session }: { topic: string; session: Session }) {
           </div>
         )}
       </Loaded>
-      {chosen && <Change path={`${path}/${chosen.partition}/${chosen.offset}`} message={chosen} close={() => { choose(undefined); live.retry(); }} />}
+      {chosen && (
+        <Change
+          path={`${path}/${chosen.partition}/${chosen.offset}`}
+          message={chosen}
+          onCancelled={() => setCancelled([...cancelled, positionOf(chosen)])}
+          close={() => { choose(undefined); live.retry(); }}
+        />
+      )}
     </>
   );
 }
 
 /** Deliver now, at another time, or never. */
-function Change({ path, message, close }: { path: string; message: Delayed; close: () => void }) {
+function Change({ path, message, onCancelled, close }: { path: string; message: Delayed; onCancelled: () => void; close: () => void }) {
   const [at, setAt] = useState('');
   const [asked, ask] = useState<{ name: string; act: Plannable; isDangerous?: boolean }>();
   const move = (name: string, deliverAt: number) => ask({ name, act: { path, method: 'PATCH', body: { deliverAt } } });
+  const done = () => {
+    if (asked?.act.method === 'DELETE') onCancelled();
+    close();
+  };
   return (
     <Dialog title="Delayed message" close={close}>
       <p>Due <Time at={message.deliverAt} />, key <Said text={message.key} /></p>
-      {asked ? <Planned {...asked} close={close} /> : (
+      {asked ? <Planned {...asked} close={close} done={done} /> : (
         <>
           <Field label="New delivery time (local)">
             <input type="datetime-local" step="1" value={at} onInput={(event) => setAt(event.currentTarget.value)} />
