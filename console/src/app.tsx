@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { call, credential, onUnknownCaller } from './api';
 import { visible, zone } from './format';
 import { help, listen, places } from './keys';
@@ -32,7 +32,7 @@ import { Dialog } from './ui/dialog';
 export function App() {
   const [asks, setAsks] = useState(false);
   const [round, setRound] = useState(0);
-  useEffect(() => onUnknownCaller(() => setAsks(true)), []);
+  useLayoutEffect(() => onUnknownCaller(() => setAsks(true)), []);
   const session = useLive(`session ${round}`, (signal) => call<Session>('v1/session', { signal }), 0);
   const signedIn = () => {
     setAsks(false);
@@ -51,8 +51,9 @@ function Shell({ session, leave }: { session: Session; leave: () => void }) {
   const shown = Object.values(places).filter(([path]) => maySee(path, session));
   const place = route.path[0] ?? shown[0]?.[0] ?? 'topics';
   const where = route.path.slice(0, 2).join('/');
-  useEffect(() => listen(() => setHelping(true)), []);
-  useEffect(() => {
+  // useEffect runs after the page is painted. It would miss the first keys, and take the focus from a field that is already in use.
+  useLayoutEffect(() => listen(() => setHelping(true)), []);
+  useLayoutEffect(() => {
     setOpen(false);
     const title = main.current?.querySelector('h1');
     document.title = `${title?.textContent ?? 'GoQueue'} · GoQueue`;

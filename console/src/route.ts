@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 
 /** Where one is: everything behind the # of the address, so that any path may stand before it. It holds every filter and selection: an address can be sent to somebody. */
 export interface Route {
@@ -29,7 +29,7 @@ export function go(target: string, replaces = false): void {
 
 export function useRoute(): Route {
   const [route, setRoute] = useState(() => read(location.hash));
-  useEffect(() => {
+  useLayoutEffect(() => {
     const follow = () => setRoute(read(location.hash));
     addEventListener('hashchange', follow);
     return () => removeEventListener('hashchange', follow);

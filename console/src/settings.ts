@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 
 /** What one chose for all screens, kept in this browser. */
 export interface Settings {
@@ -26,7 +26,7 @@ export function change(changes: Partial<Settings>): void {
 
 export function useSettings(): Settings {
   const [, render] = useState(0);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const listener = () => render((count) => count + 1);
     listeners.add(listener);
     return () => void listeners.delete(listener);

@@ -237,6 +237,21 @@ export async function scenarios(kit) {
     assert.deepEqual((await call('poll', { ...(await join()), waitMs: 5000 })).messages.map((message) => message.value), ['b', 'c', 'd', 'e']);
   });
 
+  await check('a keyboard shortcut works as soon as the first page appears', async () => {
+    const tab = await kit.context.newPage();
+    try {
+      await tab.addInitScript(() => new MutationObserver((_, observer) => {
+        if (!document.querySelector('h1')) return;
+        observer.disconnect();
+        for (const key of 'gq') document.body.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));
+      }).observe(document, { childList: true, subtree: true }));
+      await tab.goto(`${kit.proxy.address}#/health`, { timeout: 60_000 });
+      await tab.getByRole('heading', { name: 'Consumer groups', level: 1 }).waitFor({ timeout: 60_000 });
+    } finally {
+      await tab.close();
+    }
+  });
+
   await check('a plan that is old is refused, a new one is done as it was shown', async () => {
     await topic('moves');
     for (let i = 0; i < 6; i++) await publish('moves', { value: `${i}` });
