@@ -194,8 +194,8 @@ export async function scenarios(kit) {
     await topic('stream');
     for (const value of ['a', 'b']) await publish('stream', { value });
     const { timestamp } = await publish('stream', { value: 'c' });
-    await until('a second has passed, which is what the field has', () => Date.now() > Math.ceil(timestamp / 1000) * 1000);
-    const after = new Date(Math.ceil(timestamp / 1000) * 1000);
+    const after = new Date(Math.ceil((timestamp + 1) / 1000) * 1000);
+    await until('a second has passed, which is what the field has', () => Date.now() > after.getTime());
     for (const value of ['d', 'e']) await publish('stream', { value });
     const read = await poll('streamers', 'stream', { max: 4 });
     await rest('POST', '/v1/groups/streamers/ack', { receipts: read.map((message) => message.receipt) });
