@@ -1,5 +1,7 @@
 // The Jobs pages, the Jobs tab of a group, and the controls of a schedule.
-export async function jobs({ check, open, see, shoot, publish, poll, until, topic, rest, page, axe, assert }) {
+import { restOf } from './cluster.mjs';
+
+export async function jobs({ check, open, see, shoot, publish, poll, until, topic, rest, page, cluster, axe, assert }) {
   const button = (name) => page.getByRole('button', { name, exact: true });
   const confirm = async (name) => {
     await page.locator('dialog').getByRole('button', { name, exact: true }).click();
@@ -116,6 +118,10 @@ export async function jobs({ check, open, see, shoot, publish, poll, until, topi
     await button('Preview changes').click();
     await confirm('Change 1 setting');
     assert.equal((await rest('GET', '/v1/topics/albums')).settings.jobHistoryMs, 604_800_000);
+    // The history starts when the partition's leader applies the setting, which can be after the response.
+    for (const { node, http } of cluster.nodes) {
+      await until(`${node} has the setting`, async () => (await restOf(http)('GET', '/v1/topics/albums')).settings.jobHistoryMs > 0);
+    }
   });
 
   await check('a job is found by its id from the menu, and its page follows it to its result', async () => {

@@ -381,7 +381,9 @@ export async function scenarios(kit) {
       const [host, port] = node.console.split(':');
       request({ host, port, method, path, headers }, (answer) => resolve((answer.resume(), answer.statusCode))).on('error', reject).end();
     });
-    await until('the setting is known there', async () => (await ask('DELETE', '/v1/topics/plain', { 'content-type': 'application/json' })) === 403);
+    const remove = (name) => ask('DELETE', `/v1/topics/${name}`, { 'content-type': 'application/json' });
+    await until('the setting is known there', async () => (await remove('absent')) === 403); // Until then, the node would delete the topic.
+    assert.equal(await remove('plain'), 403);
     assert.equal(await ask('GET', '/v1/topics/plain'), 200);
     assert.equal(await ask('GET', '/v1/topics/plain', { host: 'elsewhere.example' }), 421);
     assert.equal(await ask('GET', '/'), 302);
