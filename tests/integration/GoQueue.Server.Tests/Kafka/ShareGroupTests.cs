@@ -14,6 +14,8 @@ public sealed class ShareGroupTests
     private const short InvalidRecordState = 121;
     private const short SessionNotFound = 122;
     private const short InvalidSessionEpoch = 123;
+    private const byte Accept = 1;
+    private const byte Release = 2;
 
     [Theory]
     [InlineData(false)]
@@ -69,30 +71,73 @@ public sealed class ShareGroupTests
 
         Task<byte[]?> AcknowledgeAsync(int epoch, long offset) => AskAsync(ShareAcknowledge, epoch, static _ => { }, offset);
 
-        Task<byte[]?> AskAsync(short key, int epoch, Action<ArrayBufferWriter<byte>> limits, long? offset) =>
-            client.AskAsync(key, 1, body =>
-            {
-                body.Write<byte>([0, 8, .. "workers"u8, 3, .. "m1"u8]);
-                KafkaWire.Int32(body, epoch);
-                limits(body);
-                body.Write<byte>([2, .. topic.Id.Value.ToByteArray(bigEndian: true), 2]);
-                KafkaWire.Int32(body, 0); // the partition
-                body.Write<byte>([offset is null ? (byte)1 : (byte)2]);
-                if (offset is { } acknowledged)
-                {
-                    for (int i = 0; i < 2; i++) // from and to
-                    {
-                        KafkaWire.Int32(body, 0);
-                        KafkaWire.Int32(body, (int)acknowledged);
-                    }
+        async Task<byte[]?> AskAsync(short key, int epoch, Action<ArrayBufferWriter<byte>> limits, long? offset) =>
+            await SendAsync(client, topic.Id.Value, key, epoch, limits, offset, Accept);
+    }
 
-                    body.Write<byte>([2, 1, 0]); // done
+    [Fact]
+    public async Task A_record_that_is_always_released_does_not_starve_the_others()
+    {
+        await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
+        await node.CreateTopicAsync("orders", partitions: 1, settings: """{"maxAttempts":1000,"retryBackoffMs":0}""");
+        await node.SendAsync("POST", "/v1/topics/orders/batch", """{"messages":[{"value":"x"},{"value":"a"},{"value":"b"}]}""");
+        Assert.True(
+            node.Host.Services.GetRequiredService<BrokerPorts>().Image.TryGetTopic("orders", out Metadata.Topics.TopicImage? topic)
+        );
+        using KafkaWire client = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
+
+        List<long> offsets = [];
+        for (int epoch = 0; offsets.Count < 6; epoch += 2)
+        {
+            byte[] fetched = (await SendAsync(client, topic.Id.Value, ShareFetch, epoch, OneRecord, null, Accept))!;
+            offsets.Add(BinaryPrimitives.ReadInt64BigEndian(fetched.AsSpan(^23)));
+            await SendAsync(
+                client,
+                topic.Id.Value,
+                ShareAcknowledge,
+                epoch + 1,
+                static _ => { },
+                offsets[^1],
+                offsets[^1] == 0 ? Release : Accept
+            );
+        }
+
+        Assert.Equal([0, 0, 0, 1, 0, 2], offsets);
+
+        static void OneRecord(ArrayBufferWriter<byte> body) =>
+            Array.ForEach([10_000, 1, 1 << 20, 1, 1], limit => KafkaWire.Int32(body, limit));
+    }
+
+    private static Task<byte[]?> SendAsync(
+        KafkaWire client,
+        Guid topic,
+        short key,
+        int epoch,
+        Action<ArrayBufferWriter<byte>> limits,
+        long? offset,
+        byte type
+    ) => client.AskAsync(key, 1, body =>
+        {
+            body.Write<byte>([0, 8, .. "workers"u8, 3, .. "m1"u8]);
+            KafkaWire.Int32(body, epoch);
+            limits(body);
+            body.Write<byte>([2, .. topic.ToByteArray(bigEndian: true), 2]);
+            KafkaWire.Int32(body, 0); // the partition
+            body.Write<byte>([offset is null ? (byte)1 : (byte)2]);
+            if (offset is { } acknowledged)
+            {
+                for (int i = 0; i < 2; i++) // from and to
+                {
+                    KafkaWire.Int32(body, 0);
+                    KafkaWire.Int32(body, (int)acknowledged);
                 }
 
-                body.Write<byte>([0, 0]);
-                body.Write<byte>(key == ShareFetch ? [1, 0] : [0]);
-            });
-    }
+                body.Write<byte>([2, type, 0]);
+            }
+
+            body.Write<byte>([0, 0]);
+            body.Write<byte>(key == ShareFetch ? [1, 0] : [0]);
+        });
 
     /// <summary>Behind the end of the header and the pause.</summary>
     private static short ErrorOf(byte[]? answer) => BinaryPrimitives.ReadInt16BigEndian(answer.AsSpan(5));
