@@ -13,6 +13,7 @@ namespace GoQueue.Sqs.Messages;
 internal sealed class OutgoingMessage
 {
     private const int MaxIdLength = 128;
+    private const int MaxTraceBytes = 4096;
     private const string TraceAttribute = "AWSTraceHeader";
     private const string WrongQueueType = "The request include parameter that is not valid for this queue type.";
 
@@ -113,9 +114,11 @@ internal sealed class OutgoingMessage
         MessageAttribute.Validate(attributes);
         foreach (MessageAttribute attribute in systemAttributes)
         {
-            if (attribute is not { Name: TraceAttribute, Type: MessageAttribute.StringType, Value.Length: <= 4096 })
+            if (attribute is not { Name: TraceAttribute, Type: MessageAttribute.StringType, Value.Length: <= MaxTraceBytes })
             {
-                throw SqsException.Invalid($"The only message system attribute is {TraceAttribute}, a String of at most 4096 bytes.");
+                throw SqsException.Invalid(
+                    $"The only message system attribute is {TraceAttribute}, a String of at most {MaxTraceBytes} bytes."
+                );
             }
 
             attribute.ValidateValue();
@@ -141,7 +144,7 @@ internal sealed class OutgoingMessage
         );
         Add(SqsHeaders.DeduplicationId, messageId == deduplicationId ? null : deduplicationId);
         Add(FairnessKey.HeaderName, queue.IsFifo ? null : group);
-        headers.AddRange(systemAttributes.Select(static one => new RecordHeader(SqsHeaders.Trace, one.Value)));
+        Add(SqsHeaders.Trace, systemAttributes is [var trace] ? Encoding.UTF8.GetString(trace.Value) : TraceOf(sender));
         return batch.TryAppend(
             now,
             queue.IsFifo ? Encoding.UTF8.GetBytes(group!) : default,
@@ -170,6 +173,10 @@ internal sealed class OutgoingMessage
         to.Write("MD5OfMessageSystemAttributes", MessageAttribute.DigestOf(systemAttributes));
         to.Write("SequenceNumber", queue.IsFifo ? ReceivedMessage.SequenceNumberOf(Offset) : null);
     }
+
+    /// <summary>An invalid header does not fail the send, because a proxy may have added it.</summary>
+    private static string? TraceOf(ISqsCaller sender) =>
+        sender.TraceHeader is { Length: <= MaxTraceBytes } text && !text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? text : null;
 
     private static void ValidateId(string parameter, string? id)
     {

@@ -17,6 +17,9 @@ public interface ISqsCaller
     /// <summary>The scheme and authority of the queue URLs for this client.</summary>
     string Endpoint { get; }
 
+    /// <summary>The X-Amzn-Trace-Id header of the request, or null.</summary>
+    string? TraceHeader { get; }
+
     /// <summary>The principal whose quotas are charged for the queues that the client creates.</summary>
     Creator Creator { get; }
 

@@ -26,6 +26,8 @@ internal sealed class SqsCaller(HttpContext http, RestContext rest, PollEndpoint
             ? $"{Scheme}://{new HostString(advertised.Host, advertised.Port > 0 ? advertised.Port : http.Connection.LocalPort)}"
             : $"{Scheme}://{(http.Request.Host.HasValue ? http.Request.Host : new HostString($"{http.Connection.LocalIpAddress}", http.Connection.LocalPort))}";
 
+    public string? TraceHeader => http.Request.Headers["X-Amzn-Trace-Id"];
+
     public Creator Creator => rest.Access.CreatorOf(http);
 
     public CancellationToken Gone => http.RequestAborted;

@@ -194,6 +194,25 @@ public sealed class ProtocolTests(SqsNode node) : IClassFixture<SqsNode>
         Assert.Equal(HttpStatusCode.NotFound, (await Sqs.Node.SendAsync("GET", "/v1/topics/concurrent")).Status);
     }
 
+    [Fact]
+    public async Task The_trace_header_applies_to_each_message_that_has_no_trace_attribute()
+    {
+        const string Batch = """
+            {"QueueUrl":"traced","Entries":[{"Id":"a","MessageBody":"a"},
+            {"Id":"b","MessageBody":"b","MessageSystemAttributes":{"AWSTraceHeader":{"DataType":"String","StringValue":"Root=2"}}}]}
+            """;
+        string queue = await Sqs.CreateAsync("traced");
+        SqsClient traced = Sqs with { Header = ("X-Amzn-Trace-Id", "Root=1") };
+
+        await traced.QueryAsync("Action=SendMessage&MessageBody=a", queue);
+        JsonNode sent = await traced.CallAsync("SendMessageBatch", Batch);
+        await (Sqs with { Header = ("X-Amzn-Trace-Id", new string('x', 4097)) }).SendAsync(queue, "c");
+
+        Assert.Null(sent["Successful"]![0]!["MD5OfMessageSystemAttributes"]);
+        SqsMessage[] received = await Sqs.ReceiveAsync(queue);
+        Assert.Equal("Root=1,Root=1,Root=2,", string.Join(',', received.Select(static one => one.Json["Attributes"]!["AWSTraceHeader"])));
+    }
+
     private static string ValueOf(XDocument document, string name) =>
         document.Descendants().Single(element => element.Name.LocalName == name).Value;
 

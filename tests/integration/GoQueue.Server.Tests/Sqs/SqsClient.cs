@@ -24,6 +24,9 @@ internal sealed record SqsClient(TestNode Node, string? KeyId = null, string Sec
     /// <summary>Replaces the body after the signing.</summary>
     public string? ForgedBody { get; init; }
 
+    /// <summary>An additional header, which is not signed.</summary>
+    public (string Name, string Value)? Header { get; init; }
+
     public Uri Endpoint => new($"http://{Node.Host.Addresses.Sqs}/");
 
     /// <summary>Returns a client with the AWS form of an API key.</summary>
@@ -48,17 +51,21 @@ internal sealed record SqsClient(TestNode Node, string? KeyId = null, string Sec
         using HttpRequestMessage request = new(HttpMethod.Post, Endpoint);
         request.Content = new StringContent(ForgedBody ?? body, Encoding.UTF8, "application/x-amz-json-1.0");
         request.Headers.Add("x-amz-target", $"AmazonSQS.{operation}");
-        if (KeyId is not null)
-        {
-            Sign(request, operation, body);
-        }
-
-        using HttpResponseMessage response = await Node.Http.SendAsync(request);
+        using HttpResponseMessage response = await SendAsync(request, body);
         string? error = response.Headers.TryGetValues("x-amzn-query-error", out IEnumerable<string>? values)
             ? values.Single().Split(';')[0]
             : null;
         Assert.Equal(response.IsSuccessStatusCode, error is null);
         return new SqsAnswer(response.StatusCode, error, await response.Content.ReadAsStringAsync());
+    }
+
+    /// <summary>Sends a request of the Query protocol.</summary>
+    public async Task<(HttpStatusCode Status, string Text)> QueryAsync(string form, string path = "")
+    {
+        using HttpRequestMessage request = new(HttpMethod.Post, $"{Endpoint}{path}");
+        request.Content = new StringContent(form, Encoding.UTF8, "application/x-www-form-urlencoded");
+        using HttpResponseMessage response = await SendAsync(request, form);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     public async Task<JsonNode> CallAsync(string operation, object parameters)
@@ -145,13 +152,29 @@ internal sealed record SqsClient(TestNode Node, string? KeyId = null, string Sec
 
     private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
-    private void Sign(HttpRequestMessage request, string operation, string body)
+    private Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, string body)
+    {
+        if (KeyId is not null)
+        {
+            Sign(request, body);
+        }
+
+        if (Header is var (name, value))
+        {
+            request.Headers.Add(name, value);
+        }
+
+        return Node.Http.SendAsync(request);
+    }
+
+    private void Sign(HttpRequestMessage request, string body)
     {
         const string Names = "host;x-amz-date;x-amz-target";
+        string? target = request.Headers.TryGetValues("x-amz-target", out IEnumerable<string>? values) ? values.Single() : null;
         string time = (DateTime.UtcNow + ClockOffset).ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
         string scope = $"{time[..8]}/eu-west-1/sqs/aws4_request";
         string canonical =
-            $"POST\n/\n\nhost:{Endpoint.Authority}\nx-amz-date:{time}\nx-amz-target:AmazonSQS.{operation}\n\n{Names}\n{Hash(body)}";
+            $"POST\n/\n\nhost:{Endpoint.Authority}\nx-amz-date:{time}\nx-amz-target:{target}\n\n{Names}\n{Hash(body)}";
         byte[] signature = scope
             .Split('/')
             .Append($"AWS4-HMAC-SHA256\n{time}\n{scope}\n{Hash(canonical)}")
