@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
 using GoQueue.Broker.Redriving;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
 using GoQueue.Sqs.Queues;
 using GoQueue.Sqs.Serving;
@@ -63,7 +64,7 @@ internal static class MoveTaskApi
         }
 
         SqsQueue source = await FindAsync(call, "SourceArn", arn, AccessActions.Consume);
-        Redrive task = TasksOf(call, source).FirstOrDefault(one => one.Id.ToString(CultureInfo.InvariantCulture) == id)
+        Redrive task = TasksOf(call, source).FirstOrDefault(one => id == UuidOf(one) || id == NumberOf(one))
             ?? throw new SqsException(SqsErrorCode.ResourceNotFound, "Task does not exist.");
         if (!IsActive(task))
         {
@@ -160,8 +161,16 @@ internal static class MoveTaskApi
             _ => null,
         };
 
-    private static string HandleOf(SqsCall call, SqsQueue source, Redrive task) =>
-        Convert.ToBase64String(Encoding.UTF8.GetBytes($$"""{"taskId":"{{task.Id}}","sourceArn":"{{call.ArnOf(source.Name)}}"}"""));
+    private static string UuidOf(Redrive task) => $"00000000-0000-8000-8000-{task.Id:x12}";
+
+    private static string NumberOf(Redrive task) => task.Id.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>AWS identifies a task by a UUID. Nodes below format level 4 accept only the number.</summary>
+    private static string HandleOf(SqsCall call, SqsQueue source, Redrive task)
+    {
+        string id = call.Image.Level >= FormatLevel.Four ? UuidOf(task) : NumberOf(task);
+        return Convert.ToBase64String(Encoding.UTF8.GetBytes($$"""{"taskId":"{{id}}","sourceArn":"{{call.ArnOf(source.Name)}}"}"""));
+    }
 
     private static string DecodeHandle(SqsCall call)
     {

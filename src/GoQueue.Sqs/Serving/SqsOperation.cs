@@ -49,7 +49,7 @@ public sealed class SqsOperation
     /// <summary>Whether the operation is administrative.</summary>
     public bool IsAudited { get; private init; }
 
-    internal bool HasResult { get; private init; } = true;
+    public bool HasResult { get; private init; } = true;
 
     internal Func<SqsCall, Task> Handle { get; }
 

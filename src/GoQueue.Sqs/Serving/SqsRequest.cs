@@ -30,6 +30,7 @@ public sealed class SqsRequest : IDisposable
 
     public SqsOperation Operation { get; }
 
+    /// <summary>Whether the handler writes JSON.</summary>
     internal bool IsJson { get; }
 
     /// <summary>Names the queue if the request has no QueueUrl.</summary>
@@ -39,8 +40,9 @@ public sealed class SqsRequest : IDisposable
 
     /// <param name="target">The value of <see cref="TargetHeader"/>, or null.</param>
     /// <param name="query">As sent, without the question mark.</param>
+    /// <param name="acceptsJson">Whether the caller converts the response with <see cref="QueryJson"/>.</param>
     /// <exception cref="SqsException">The request is malformed or names no operation.</exception>
-    public static SqsRequest Parse(string? target, string path, string query, ReadOnlyMemory<byte> body)
+    public static SqsRequest Parse(string? target, string path, string query, ReadOnlyMemory<byte> body, bool acceptsJson = false)
     {
         if (target is not null)
         {
@@ -58,10 +60,10 @@ public sealed class SqsRequest : IDisposable
         {
             string action = new Parameters(converted.RootElement).Text("Action")
                 ?? throw new SqsException(
-                    SqsErrorCode.MissingAction,
+                    path.Length > 1 ? SqsErrorCode.UnknownOperation : SqsErrorCode.MissingAction,
                     "This port serves the Amazon SQS API. The request must have an Action parameter or an X-Amz-Target header."
                 );
-            return new SqsRequest(converted, SqsOperation.Find(action), isJson: false, path);
+            return new SqsRequest(converted, SqsOperation.Find(action), acceptsJson, path);
         }
         catch (SqsException)
         {

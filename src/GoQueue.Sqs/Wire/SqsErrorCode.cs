@@ -43,6 +43,7 @@ public sealed record SqsErrorCode(string Type, string Code, int Status = 400)
     public static readonly SqsErrorCode ServiceUnavailable = Of("ServiceUnavailable", 503);
     public static readonly SqsErrorCode SignatureDoesNotMatch = new("InvalidSignatureException", "SignatureDoesNotMatch", 403);
     public static readonly SqsErrorCode TooManyEntriesInBatchRequest = OfService("TooManyEntriesInBatchRequest");
+    public static readonly SqsErrorCode UnknownOperation = Of("UnknownOperationException", 404);
     public static readonly SqsErrorCode UnsupportedOperation = OfService("UnsupportedOperation");
 
     public bool IsSenderFault => Status < 500;

@@ -16,6 +16,9 @@ internal sealed class XmlResponseWriter : ResponseWriter
     private readonly string? result;
     private readonly Stack<string> itemNames = [];
 
+    /// <summary>The start tag of the result is deferred, because AWS writes an empty result as one tag.</summary>
+    private bool isResultPending;
+
     /// <param name="operation">The name of the operation.</param>
     /// <param name="hasResult">Whether the operation returns anything.</param>
     public XmlResponseWriter(IBufferWriter<byte> to, string operation, bool hasResult)
@@ -23,16 +26,23 @@ internal sealed class XmlResponseWriter : ResponseWriter
         this.to = to;
         root = $"{operation}Response";
         result = hasResult ? $"{operation}Result" : null;
-        Markup($"<?xml version=\"1.0\"?><{root} xmlns=\"{Namespace}\">{(hasResult ? $"<{result}>" : string.Empty)}");
+        Markup($"<?xml version=\"1.0\"?><{root} xmlns=\"{Namespace}\">");
+        isResultPending = hasResult;
     }
 
     public static void WriteError(IBufferWriter<byte> to, SqsErrorCode code, string message, string requestId)
     {
+        if (code == SqsErrorCode.UnknownOperation)
+        {
+            to.Write("<UnknownOperationException/>"u8);
+            return;
+        }
+
         using XmlResponseWriter error = new(to, "Error", hasResult: false);
         error.Markup("<Error>");
         error.Write("Type", code.Fault);
         error.Write("Code", code.Code);
-        error.Write("Message", message);
+        error.Write("Message", code == SqsErrorCode.QueueDoesNotExist ? $"{message.TrimEnd('.')} for this wsdl version." : message);
         error.Markup("<Detail/></Error>");
         error.Write("RequestId", requestId);
         error.Markup("</ErrorResponse>");
@@ -94,7 +104,9 @@ internal sealed class XmlResponseWriter : ResponseWriter
 
     public override void Complete(string requestId)
     {
-        Markup(result is null ? "<ResponseMetadata>" : $"</{result}><ResponseMetadata>");
+        string end = isResultPending ? $"<{result}/>" : $"</{result}>";
+        isResultPending = false;
+        Markup(result is null ? "<ResponseMetadata>" : $"{end}<ResponseMetadata>");
         Write("RequestId", requestId);
         Markup($"</ResponseMetadata></{root}>");
     }
@@ -113,5 +125,9 @@ internal sealed class XmlResponseWriter : ResponseWriter
             .. Encoding.UTF8.GetString(utf8).Select(static c => c is (< ' ' and not ('\t' or '\n' or '\r')) or > '\uFFFD' ? '\uFFFD' : c),
         ]);
 
-    private void Markup(string text) => Encoding.UTF8.GetBytes(text, to);
+    private void Markup(string text)
+    {
+        Encoding.UTF8.GetBytes(isResultPending ? $"<{result}>{text}" : text, to);
+        isResultPending = false;
+    }
 }

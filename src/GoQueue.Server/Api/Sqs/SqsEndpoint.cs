@@ -50,7 +50,7 @@ internal sealed class SqsEndpoint(
         {
             using RequestBody body = await admission.AuthenticateAsync(http);
             (string path, string query) = SqsAdmission.TargetOf(http);
-            using SqsRequest request = SqsRequest.Parse(http.Request.Headers[SqsRequest.TargetHeader], path, query, body.Memory);
+            using SqsRequest request = SqsRequest.Parse(http.Request.Headers[SqsRequest.TargetHeader], path, query, body.Memory, SqsReply.IsQueryJson(http));
             operation = request.Operation.Name;
             await admission.AdmitAsync(http, request);
             await RunAsync(http, request, requestId);
@@ -83,7 +83,13 @@ internal sealed class SqsEndpoint(
         using PooledBytes response = new(1024);
         try
         {
-            await listener.HandleAsync(broker.Api, request, caller, response, requestId);
+            using PooledBytes? unconverted = SqsReply.IsQueryJson(http) ? new(1024) : null;
+            await listener.HandleAsync(broker.Api, request, caller, unconverted ?? response, requestId);
+            if (unconverted is not null)
+            {
+                QueryJson.Write(response, request.Operation.Name, request.Operation.HasResult, unconverted.Memory, requestId);
+            }
+
             await AuditAsync(http, request.Operation.Name, Ok);
             http.Response.ContentLength = response.Length;
             using IDisposable? hold = responses.Hold(http, 2L * response.Length, static client => client.Abort());

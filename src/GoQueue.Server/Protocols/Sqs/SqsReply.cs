@@ -19,7 +19,7 @@ internal static class SqsReply
         if (!headers.TryGetValue(RequestIdHeader, out StringValues id))
         {
             headers[RequestIdHeader] = id = Guid.NewGuid().ToString();
-            headers.ContentType = SqsListener.ContentTypeOf(IsJson(http));
+            headers.ContentType = IsQueryJson(http) ? QueryJson.MediaType : SqsListener.ContentTypeOf(IsJson(http));
             headers.XContentTypeOptions = "nosniff";
         }
 
@@ -35,13 +35,17 @@ internal static class SqsReply
         }
 
         using PooledBytes body = new(512);
-        SqsListener.WriteError(
-            body,
-            IsJson(http),
-            code,
-            Secrets.Redact(http.Features.Get<Caller>()?.Names.ToExternalText(message) ?? message),
-            Begin(http)
-        );
+        string text = Secrets.Redact(http.Features.Get<Caller>()?.Names.ToExternalText(message) ?? message);
+        if (IsQueryJson(http) && code != SqsErrorCode.UnknownOperation)
+        {
+            QueryJson.WriteError(body, code, text, Begin(http));
+        }
+        else
+        {
+            SqsListener.WriteError(body, IsJson(http), code, text, Begin(http));
+            http.Response.ContentType = SqsListener.ContentTypeOf(IsJson(http));
+        }
+
         http.Response.StatusCode = code.Status;
         http.Response.ContentLength = body.Length;
         if (IsJson(http))
@@ -51,6 +55,9 @@ internal static class SqsReply
 
         await http.Response.BodyWriter.WriteAsync(body.Memory, CancellationToken.None);
     }
+
+    /// <summary>A list of media types gets XML, because some HTTP libraries send a list with JSON by default.</summary>
+    public static bool IsQueryJson(HttpContext http) => !IsJson(http) && http.Request.Headers.Accept == QueryJson.MediaType;
 
     private static bool IsJson(HttpContext http) => http.Request.Headers.ContainsKey(SqsRequest.TargetHeader);
 }

@@ -213,6 +213,36 @@ public sealed class ProtocolTests(SqsNode node) : IClassFixture<SqsNode>
         Assert.Equal("Root=1,Root=1,Root=2,", string.Join(',', received.Select(static one => one.Json["Attributes"]!["AWSTraceHeader"])));
     }
 
+    [Theory]
+    [InlineData("*/*", "Action=ReceiveMessage", 200, "<ReceiveMessageResult/>")]
+    [InlineData("*/*", "Action=ReceiveMessage&QueueUrl=missing", 400, "The specified queue does not exist for this wsdl version.")]
+    [InlineData("application/json, */*", "Action=ListQueues", 200, "<ListQueuesResult><QueueUrl>")]
+    [InlineData("application/json", "", 404, "<UnknownOperationException/>")]
+    [InlineData("application/json", "Action=Other", 400, """{"Error":{"Code":"InvalidAction",""")]
+    [InlineData("application/json", "Action=ReceiveMessage", 200, """{"ReceiveMessageResult":{"messages":null},"ResponseMetadata":{""")]
+    [InlineData("application/json", "Action=ReceiveMessage&QueueUrl=filled&WaitTimeSeconds=20", 200, """{"messages":[{""")]
+    [InlineData("application/json", "Action=GetQueueAttributes&AttributeName=All", 200, """{"Name":"DelaySeconds","Value":"0"}""")]
+    public async Task Query_responses_have_the_form_of_AWS(string accept, string form, int status, string expected)
+    {
+        SqsClient client = Sqs with { Header = ("Accept", accept) };
+        await Sqs.SendAsync(await Sqs.CreateAsync("filled"), "a");
+
+        (HttpStatusCode actual, string text) = await client.QueryAsync(form, await Sqs.CreateAsync("empty"));
+
+        Assert.Contains(expected, text, StringComparison.Ordinal);
+        Assert.Equal(status, (int)actual);
+    }
+
+    [Fact]
+    public async Task A_task_handle_contains_a_UUID()
+    {
+        await Sqs.CreateAsync("task-source", ("RedrivePolicy", SqsClient.RedrivePolicy(await Sqs.CreateAsync("task"), 1)));
+
+        JsonNode started = await Sqs.CallAsync("StartMessageMoveTask", new { SourceArn = SqsClient.ArnOf("task") });
+
+        Assert.True(Guid.TryParse((string?)JsonNode.Parse(Convert.FromBase64String((string)started["TaskHandle"]!))!["taskId"], out _));
+    }
+
     private static string ValueOf(XDocument document, string name) =>
         document.Descendants().Single(element => element.Name.LocalName == name).Value;
 
