@@ -34,6 +34,7 @@ public sealed class SqsOperation
         new("RemovePermission", PermissionApi.RemoveAsync) { IsAudited = true, HasResult = false },
         new("StartMessageMoveTask", MoveTaskApi.StartAsync) { IsAudited = true },
         new("CancelMessageMoveTask", MoveTaskApi.CancelAsync) { IsAudited = true },
+        new(AwsServices.GetCallerIdentity, IdentityApi.GetAsync),
     }.ToFrozenDictionary(static operation => operation.Name, StringComparer.Ordinal);
 
     private SqsOperation(string name, Func<SqsCall, Task> handle)

@@ -30,6 +30,11 @@ public sealed class Signature
             throw Incomplete("The credential must have the form ACCESS_KEY_ID/DATE/REGION/sqs/aws4_request.");
         }
 
+        if (service is not (AwsServices.Sqs or AwsServices.Sts))
+        {
+            throw AwsServices.NotSupported(service);
+        }
+
         if (
             signature is null
             || Convert.FromHexString(signature, claimed, out _, out int length) != System.Buffers.OperationStatus.Done
@@ -51,20 +56,23 @@ public sealed class Signature
             throw Incomplete("The signed headers must include host, and x-amz-target if it is present.");
         }
 
-        if (service != "sqs" || day != time.ToString("yyyyMMdd", CultureInfo.InvariantCulture))
+        if (day != time.ToString("yyyyMMdd", CultureInfo.InvariantCulture))
         {
             throw new SqsException(
                 SqsErrorCode.SignatureDoesNotMatch,
-                "The credential must be scoped to the date of the request and to the service 'sqs'."
+                "The credential must be scoped to the date of the request."
             );
         }
 
         (this.request, signedHeaders, this.lifetime) = (request, headers!, lifetime);
         AccessKeyId = id;
+        Service = service;
         Scope = credential[(id.Length + 1)..];
     }
 
     public string AccessKeyId { get; }
+
+    public string Service { get; }
 
     /// <summary>The date, region and service. Requests with the same secret and scope have the same signing key.</summary>
     public string Scope { get; }

@@ -8,6 +8,7 @@ namespace GoQueue.Sqs.Wire;
 internal sealed class XmlResponseWriter : ResponseWriter
 {
     private const string Namespace = "http://queue.amazonaws.com/doc/2012-11-05/";
+    private const string StsNamespace = "https://sts.amazonaws.com/doc/2011-06-15/";
 
     private static readonly SearchValues<byte> Escaped = SearchValues.Create("<>&\"\r"u8);
 
@@ -26,7 +27,7 @@ internal sealed class XmlResponseWriter : ResponseWriter
         this.to = to;
         root = $"{operation}Response";
         result = hasResult ? $"{operation}Result" : null;
-        Markup($"<?xml version=\"1.0\"?><{root} xmlns=\"{Namespace}\">");
+        Markup($"<?xml version=\"1.0\"?><{root} xmlns=\"{(operation == AwsServices.GetCallerIdentity ? StsNamespace : Namespace)}\">");
         isResultPending = hasResult;
     }
 

@@ -74,6 +74,7 @@ internal sealed class SqsAdmission(
             Caller caller = Caller.Of(key, http);
             SqsException.ThrowIfFailed(credentials.Check(caller));
             http.Features.Set(caller);
+            http.Features.Set(signature);
             return body;
         }
         catch (SqsException rejected)
@@ -91,6 +92,11 @@ internal sealed class SqsAdmission(
     /// <summary>Applies the quotas. An administrative request gets an audit trail, and its credential is confirmed by the quorum.</summary>
     public async ValueTask AdmitAsync(HttpContext http, SqsRequest request)
     {
+        if (http.Features.Get<Signature>() is { Service: AwsServices.Sts } && request.Operation.Name != AwsServices.GetCallerIdentity)
+        {
+            throw AwsServices.NotSupported(AwsServices.Sts);
+        }
+
         SqsException.ThrowIfFailed(access.CheckConnectionShare(http) ?? await rest.Quotas.AdmitAsync(http, isRead: false));
         if (!request.Operation.IsAudited)
         {

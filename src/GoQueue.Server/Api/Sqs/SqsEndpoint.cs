@@ -125,7 +125,7 @@ internal sealed class SqsEndpoint(
         switch (failure)
         {
             case SqsException rejected:
-                return rejected;
+                return AwsServices.Explain(rejected, (string?)http.Request.Headers.Authorization ?? http.Request.Query["X-Amz-Credential"]);
             case BadHttpRequestException:
                 return new SqsException(SqsErrorCode.MalformedInput, failure.Message);
             case OperationCanceledException or IOException:

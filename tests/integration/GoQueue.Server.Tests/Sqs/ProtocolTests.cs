@@ -243,6 +243,17 @@ public sealed class ProtocolTests(SqsNode node) : IClassFixture<SqsNode>
         Assert.True(Guid.TryParse((string?)JsonNode.Parse(Convert.FromBase64String((string)started["TaskHandle"]!))!["taskId"], out _));
     }
 
+    [Theory]
+    [InlineData("sts", "Action=GetCallerIdentity", ":root</Arn><UserId>000000000000</UserId><Account>000000000000</Account>")]
+    [InlineData("sns", "Action=ListTopics", "'sns' is not supported")]
+    [InlineData("s3", "", "'s3' is not supported")]
+    public async Task GetCallerIdentity_is_the_only_operation_of_other_services(string service, string form, string expected)
+    {
+        SqsClient client = Sqs with { KeyId = "unused", Service = service };
+
+        Assert.Contains(expected, (await client.QueryAsync(form)).Text, StringComparison.Ordinal);
+    }
+
     private static string ValueOf(XDocument document, string name) =>
         document.Descendants().Single(element => element.Name.LocalName == name).Value;
 

@@ -40,6 +40,14 @@ public sealed class SignatureTests(TenantCluster cluster) : IClassFixture<Tenant
         );
     }
 
+    [Theory]
+    [InlineData("sts", "GetCallerIdentity", "<Arn>arn:aws:iam::000000000000:user/default-admin</Arn>")]
+    [InlineData("sts", "AssumeRole", "'sts' is not supported")]
+    [InlineData("sts", "ListQueues", "'sts' is not supported")]
+    [InlineData("sns", "ListTopics", "'sns' is not supported")]
+    public async Task A_signature_for_another_service_allows_only_GetCallerIdentity(string service, string action, string expected) =>
+        Assert.Contains(expected, (await (Admin with { Service = service }).QueryAsync($"Action={action}")).Text, StringComparison.Ordinal);
+
     [Fact]
     public async Task A_publisher_cannot_name_another_sender()
     {

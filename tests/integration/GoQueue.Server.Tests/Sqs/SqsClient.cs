@@ -19,6 +19,8 @@ internal sealed record SqsClient(TestNode Node, string? KeyId = null, string Sec
 {
     private static readonly string[] All = ["All"];
 
+    public string Service { get; init; } = "sqs";
+
     public TimeSpan ClockOffset { get; init; }
 
     /// <summary>Replaces the body after the signing.</summary>
@@ -172,9 +174,8 @@ internal sealed record SqsClient(TestNode Node, string? KeyId = null, string Sec
         const string Names = "host;x-amz-date;x-amz-target";
         string? target = request.Headers.TryGetValues("x-amz-target", out IEnumerable<string>? values) ? values.Single() : null;
         string time = (DateTime.UtcNow + ClockOffset).ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
-        string scope = $"{time[..8]}/eu-west-1/sqs/aws4_request";
-        string canonical =
-            $"POST\n/\n\nhost:{Endpoint.Authority}\nx-amz-date:{time}\nx-amz-target:{target}\n\n{Names}\n{Hash(body)}";
+        string scope = $"{time[..8]}/eu-west-1/{Service}/aws4_request";
+        string canonical = $"POST\n/\n\nhost:{Endpoint.Authority}\nx-amz-date:{time}\nx-amz-target:{target}\n\n{Names}\n{Hash(body)}";
         byte[] signature = scope
             .Split('/')
             .Append($"AWS4-HMAC-SHA256\n{time}\n{scope}\n{Hash(canonical)}")

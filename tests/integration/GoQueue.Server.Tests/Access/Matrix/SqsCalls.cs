@@ -21,6 +21,7 @@ internal static class SqsCalls
             Consumers,
             """{"QueueUrl":"$queue","Entries":[{"Id":"a","ReceiptHandle":"$handle","VisibilityTimeout":60}]}"""
         ),
+        Operation("GetCallerIdentity", Authenticated, "{}").Read(),
         Operation("GetQueueUrl", AnyRole, """{"QueueName":"$queue"}""").Read(),
         Operation("ListQueues", Authenticated, "{}").With("queue").Read(),
         Operation("ListDeadLetterSourceQueues", AnyRole, """{"QueueUrl":"$deadQueue"}""").Read(),
