@@ -11,6 +11,7 @@ public sealed class Signature
 {
     private const string Algorithm = "AWS4-HMAC-SHA256";
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
+    private const string BotocoreDateFormat = "ddd, dd MMM yyyy HH':'mm':'ss '-0000'";
     private const string SignatureParameter = "X-Amz-Signature";
     private const int MaxExpirySeconds = 7 * 24 * 3600;
     private const DateTimeStyles Utc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
@@ -44,7 +45,7 @@ public sealed class Signature
             throw Incomplete("The signature must have 64 hexadecimal digits.");
         }
 
-        if (!DateTime.TryParseExact(date, [TimeFormat, "r"], CultureInfo.InvariantCulture, Utc, out time))
+        if (!DateTime.TryParseExact(date, [TimeFormat, "r", BotocoreDateFormat], CultureInfo.InvariantCulture, Utc, out time))
         {
             throw Incomplete("The request must have an X-Amz-Date such as 20150830T123600Z.");
         }
@@ -58,10 +59,7 @@ public sealed class Signature
 
         if (day != time.ToString("yyyyMMdd", CultureInfo.InvariantCulture))
         {
-            throw new SqsException(
-                SqsErrorCode.SignatureDoesNotMatch,
-                "The credential must be scoped to the date of the request."
-            );
+            throw new SqsException(SqsErrorCode.SignatureDoesNotMatch, "The credential must be scoped to the date of the request.");
         }
 
         (this.request, signedHeaders, this.lifetime) = (request, headers!, lifetime);
@@ -73,6 +71,11 @@ public sealed class Signature
     public string AccessKeyId { get; }
 
     public string Service { get; }
+
+    public string Host => SqsException.Quote(request.Header("host") ?? string.Empty);
+
+    /// <summary>Some SDKs merge repeated slashes before they sign a path, and others do not.</summary>
+    public bool HasRepeatedSlashes => request.Path.Contains("//", StringComparison.Ordinal);
 
     /// <summary>The date, region and service. Requests with the same secret and scope have the same signing key.</summary>
     public string Scope { get; }
@@ -146,11 +149,12 @@ public sealed class Signature
         );
 
     /// <summary>Returns the text that the client has signed. It covers the body, whatever <c>x-amz-content-sha256</c> says.</summary>
-    public byte[] BuildStringToSign(ReadOnlySpan<byte> body)
+    public byte[] BuildStringToSign(ReadOnlySpan<byte> body, bool mergesSlashes = false)
     {
+        string path = mergesSlashes ? MergeSlashes(request.Path) : request.Path;
         StringBuilder canonical = new(512);
         canonical.Append(request.Method).Append('\n');
-        canonical.AppendJoin('/', request.Path.Split('/').Select(Uri.EscapeDataString)).Append('\n');
+        canonical.AppendJoin('/', path.Split('/').Select(Uri.EscapeDataString)).Append('\n');
         if (request.Query.Length > 0)
         {
             canonical.AppendJoin(
@@ -180,6 +184,8 @@ public sealed class Signature
     /// <summary>Compares in constant time.</summary>
     public bool Matches(HmacKey signingKey, byte[] stringToSign) =>
         CryptographicOperations.FixedTimeEquals(signingKey.Compute(stringToSign), claimed);
+
+    private static string MergeSlashes(string path) => string.Concat(path.Where((c, i) => c != '/' || i == 0 || path[i - 1] != '/'));
 
     private static string Format(DateTime time) => time.ToString(TimeFormat, CultureInfo.InvariantCulture);
 

@@ -34,11 +34,33 @@ internal sealed class SignatureAuthentication(ServerOptions options, IMetadataVi
     /// <exception cref="SqsException">The signature is wrong.</exception>
     public void Verify(Signature signature, AccessKey key, ReadOnlySpan<byte> body)
     {
-        byte[] signed = signature.BuildStringToSign(body);
+        if (
+            Matches(signature, key, signature.BuildStringToSign(body))
+            || (signature.HasRepeatedSlashes && Matches(signature, key, signature.BuildStringToSign(body, mergesSlashes: true)))
+        )
+        {
+            return;
+        }
+
+        throw new SqsException(
+            SqsErrorCode.SignatureDoesNotMatch,
+            "The request signature we calculated does not match the signature you provided. "
+                + "Check your AWS Secret Access Key, and that all nodes have the same sqs.secret-file. "
+                + $"The request arrived with the Host header '{signature.Host}'; a proxy must not change the host, the port or the path."
+        );
+    }
+
+    private static bool HasSecret(AccessKey key) => key is { Password: null, Certificate.Length: 0 };
+
+    private static string Derive(ClusterSecret secret, AccessKey key) =>
+        Convert.ToHexStringLower(secret.Mac([.. "goqueue sqs secret "u8, .. Encoding.ASCII.GetBytes(key.Id), .. key.Salt]))[..SecretLength];
+
+    private bool Matches(Signature signature, AccessKey key, byte[] signed)
+    {
         ref SigningKey? slot = ref cache[(uint)HashCode.Combine(key.Id, signature.Scope) % cache.Length];
         if (slot is { } known && known.Salt == key.Salt && known.Scope == signature.Scope && signature.Matches(known.Key, signed))
         {
-            return;
+            return true;
         }
 
         foreach (ClusterSecret secret in options.SqsSecrets?.Current ?? [])
@@ -47,21 +69,12 @@ internal sealed class SignatureAuthentication(ServerOptions options, IMetadataVi
             if (signature.Matches(derived, signed))
             {
                 slot = new SigningKey(key.Salt, signature.Scope, derived);
-                return;
+                return true;
             }
         }
 
-        throw new SqsException(
-            SqsErrorCode.SignatureDoesNotMatch,
-            "The request signature we calculated does not match the signature you provided. "
-                + "Check your AWS Secret Access Key, and that all nodes have the same sqs.secret-file."
-        );
+        return false;
     }
-
-    private static bool HasSecret(AccessKey key) => key is { Password: null, Certificate.Length: 0 };
-
-    private static string Derive(ClusterSecret secret, AccessKey key) =>
-        Convert.ToHexStringLower(secret.Mac([.. "goqueue sqs secret "u8, .. Encoding.ASCII.GetBytes(key.Id), .. key.Salt]))[..SecretLength];
 
     /// <param name="Salt">Identifies the API key by reference.</param>
     private sealed record SigningKey(byte[] Salt, string Scope, HmacKey Key);

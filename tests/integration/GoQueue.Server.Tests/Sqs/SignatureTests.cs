@@ -1,5 +1,7 @@
+using System.Net;
 using System.Text.Json;
 using GoQueue.Server.Tests.Access.Matrix;
+using GoQueue.Sqs.Wire;
 using GoQueue.Testing;
 
 namespace GoQueue.Server.Tests.Sqs;
@@ -47,6 +49,36 @@ public sealed class SignatureTests(TenantCluster cluster) : IClassFixture<Tenant
     [InlineData("sns", "ListTopics", "'sns' is not supported")]
     public async Task A_signature_for_another_service_allows_only_GetCallerIdentity(string service, string action, string expected) =>
         Assert.Contains(expected, (await (Admin with { Service = service }).QueryAsync($"Action={action}")).Text, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task A_signature_error_names_the_host_that_a_proxy_has_set()
+    {
+        SqsAnswer answer = await (Admin with { Header = ("Host", "localhost") }).TryAsync("ListQueues", "{}");
+
+        Assert.Equal("SignatureDoesNotMatch", answer.Error);
+        Assert.Contains("Host header 'localhost'", answer.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_signature_can_cover_the_path_without_its_repeated_slashes()
+    {
+        Assert.Equal(HttpStatusCode.OK, (await Admin.QueryAsync("Action=ListQueues", "/")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await Admin.QueryAsync("Action=ListQueues", "/other")).Status);
+    }
+
+    [Fact]
+    public void The_Date_header_can_have_the_format_of_botocore()
+    {
+        Dictionary<string, string> headers = new(StringComparer.Ordinal)
+        {
+            ["authorization"] = $"AWS4-HMAC-SHA256 Credential=a/20150830/r/sqs/aws4_request, SignedHeaders=host, Signature={0:x64}",
+            ["date"] = "Sun, 30 Aug 2015 12:36:00 -0000",
+        };
+
+        Signature signature = Signature.Parse(new SignedRequest("GET", "/", string.Empty, headers.GetValueOrDefault));
+
+        Assert.Null(Record.Exception(() => signature.CheckTime(new DateTimeOffset(2015, 8, 30, 12, 36, 0, TimeSpan.Zero))));
+    }
 
     [Fact]
     public async Task A_publisher_cannot_name_another_sender()
