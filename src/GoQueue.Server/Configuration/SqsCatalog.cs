@@ -33,6 +33,12 @@ internal static class SqsCatalog
             + "New keys use the first line. It must be the same on all nodes, and is required with sqs-port and auth.enabled."
     );
 
+    public static readonly Option<bool> EncryptedDisks = OptionKinds.Switch(
+        "sqs.encrypted-disks",
+        "Declares that the disks of all nodes and the object stores are encrypted, so that queues accept and report "
+            + "SqsManagedSseEnabled=true. The broker itself encrypts nothing. Use the same value on all nodes."
+    );
+
     public static readonly Option<string> Advertise = OptionKinds.Text(
         "advertise.sqs",
         ClusterTexts.None,
@@ -41,7 +47,7 @@ internal static class SqsCatalog
         "Address in the URLs of SQS queues. Defaults to the address that the client has used."
     );
 
-    public static IReadOnlyList<Option> All { get; } = [Port, Region, Account, SecretFile, Advertise];
+    public static IReadOnlyList<Option> All { get; } = [Port, Region, Account, SecretFile, EncryptedDisks, Advertise];
 
     /// <summary>Loads the secret file, and adds any error to the problems.</summary>
     public static ClusterSecretFile? LoadSecrets(EffectiveConfiguration values, List<string> problems)
@@ -58,8 +64,13 @@ internal static class SqsCatalog
     }
 
     public static SqsOptions Bind(EffectiveConfiguration values) =>
-        new(values.Get(Region), values.Get(Account), ClusterTexts.EndpointOrNone(values.Get(Advertise), needsPort: false));
+        new(
+            values.Get(Region),
+            values.Get(Account),
+            ClusterTexts.EndpointOrNone(values.Get(Advertise), needsPort: false),
+            values.Get(EncryptedDisks)
+        );
 }
 
 /// <param name="Advertised">Null uses the Host header. A port of 0 means that of the listener.</param>
-internal sealed record SqsOptions(string Region, string Account, Endpoint? Advertised);
+internal sealed record SqsOptions(string Region, string Account, Endpoint? Advertised, bool HasEncryptedDisks);

@@ -65,6 +65,7 @@ internal static class AttributeApi
             throw AttributeRules.Invalid(AttributeRules.FifoQueue, "Modifying queue type is not supported.");
         }
 
+        Encryption.Check(call, changes);
         RedrivePolicy.Parse(changes.GetValueOrDefault(AttributeRules.RedrivePolicy, string.Empty))?.Check(call, queue.Name);
         await queue.ChangeAsync(call, stored => Apply(call, stored, changes));
         if (RetentionOf(changes) is { } retention && retention != queue.Topic.Settings.RetentionMillis)
@@ -89,6 +90,7 @@ internal static class AttributeApi
             && call.Caller.IsAllowed(AccessActions.Describe, ResourceKind.Topic, queue.Settings.DeadLetterTopic!)
                 ? policy.ToText(call)
                 : string.Empty;
+        values[Encryption.SqsManagedSseEnabled] = Encryption.IsEnabled(call, queue) ? "true" : "false";
         values["QueueArn"] = call.ArnOf(queue.Name);
         values["CreatedTimestamp"] = Text(queue.Group.Created.Value / 1000);
         values["LastModifiedTimestamp"] = Text(Math.Max(queue.Document.ModifiedMs, queue.Group.Created.Value) / 1000);
@@ -119,6 +121,9 @@ internal static class AttributeApi
                         DeadLetterTopic = policy is null ? null : call.Caller.ToInternal(policy.Target),
                         MaxAttempts = policy?.MaxReceiveCount,
                     };
+                    break;
+                case Encryption.SqsManagedSseEnabled when value == "true":
+                    document = document with { Attributes = document.Attributes.Remove(name) };
                     break;
                 default:
                     document = document with

@@ -25,8 +25,6 @@ internal static class AttributeRules
     public const int MaxWaitSeconds = 20;
     public const int MaxVisibilitySeconds = 43_200;
 
-    private const string NoEncryption = "This server does not encrypt messages at rest. Encrypt its disks instead.";
-
     private static readonly FrozenDictionary<string, Rule> Rules = new Rule[]
     {
         Range(DelaySeconds, "0", 0, MaxDelaySeconds),
@@ -35,10 +33,8 @@ internal static class AttributeRules
         Range(ReceiveMessageWaitTimeSeconds, "0", 0, MaxWaitSeconds),
         Range(VisibilityTimeout, "30", 0, MaxVisibilitySeconds),
         Range("KmsDataKeyReusePeriodSeconds", string.Empty, 60, 86_400),
-        new("KmsMasterKeyId", string.Empty, static text => text.Length == 0 ? text : throw Invalid("KmsMasterKeyId", NoEncryption)),
-        new("SqsManagedSseEnabled", "false", static text =>
-            Choose("SqsManagedSseEnabled", text, "false", "true") == "false" ? "false" : throw Invalid("SqsManagedSseEnabled", NoEncryption)
-        ),
+        new(Encryption.KmsMasterKeyId, string.Empty, static text => text),
+        new(Encryption.SqsManagedSseEnabled, string.Empty, static text => Choose(Encryption.SqsManagedSseEnabled, text, "false", "true")),
         new(Policy, string.Empty, QueuePolicy.Normalize),
         new(RedrivePolicy, string.Empty, static text => Queues.RedrivePolicy.Parse(text) is null ? string.Empty : text),
         new(RedriveAllowPolicy, string.Empty, Queues.RedriveAllowPolicy.Normalize),

@@ -31,6 +31,7 @@ internal static class LifecycleApi
 
         call.Authorize(name, AccessActions.Describe);
         Dictionary<string, string> attributes = AttributeRules.Normalize(given, isFifo, isNew: true);
+        Encryption.Check(call, attributes);
         QueueDocument tagged = QueueDocument.Empty with
         {
             Tags = TagApi.Add([], [.. call.Parameters.TextMap("tags"), .. call.Parameters.TextMap("Tags")], name),

@@ -20,6 +20,9 @@ public interface ISqsCaller
     /// <summary>The X-Amzn-Trace-Id header of the request, or null.</summary>
     string? TraceHeader { get; }
 
+    /// <summary>Whether the operator has declared that the client's messages are stored on encrypted disks.</summary>
+    bool HasEncryptedDisks { get; }
+
     /// <summary>The principal whose quotas are charged for the queues that the client creates.</summary>
     Creator Creator { get; }
 

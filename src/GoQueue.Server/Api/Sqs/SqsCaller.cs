@@ -28,6 +28,8 @@ internal sealed class SqsCaller(HttpContext http, RestContext rest, PollEndpoint
 
     public string? TraceHeader => http.Request.Headers["X-Amzn-Trace-Id"];
 
+    public bool HasEncryptedDisks => options.HasEncryptedDisks;
+
     public Creator Creator => rest.Access.CreatorOf(http);
 
     public CancellationToken Gone => http.RequestAborted;

@@ -1,0 +1,34 @@
+using GoQueue.Server.Tests.Fixtures;
+
+namespace GoQueue.Server.Tests.Sqs;
+
+/// <summary>Attributes whose values depend on the server or on the topic of the queue.</summary>
+public sealed class AttributeTests(SqsNode node) : IClassFixture<SqsNode>
+{
+    private SqsClient Sqs => node.Client;
+
+    [Fact]
+    public async Task Queues_report_encryption_only_if_the_operator_has_declared_it()
+    {
+        const string Name = "SqsManagedSseEnabled";
+        await using TestNode declared = await TestNode.StartAsync(["sqs-port=0", "sqs.encrypted-disks=true"]);
+        SqsClient encrypted = new(declared);
+
+        Assert.Equal("false", await GetAsync(Sqs, await Sqs.CreateAsync("sse"), Name));
+        Assert.Equal("InvalidAttributeValue", await SetAsync(Sqs, "sse", (Name, "true")));
+        Assert.Equal("true", await GetAsync(encrypted, await encrypted.CreateAsync("sse"), Name));
+        foreach (string value in (string[])["false", "true"])
+        {
+            Assert.Null(await SetAsync(encrypted, "sse", (Name, value)));
+            Assert.Equal(value, await GetAsync(encrypted, await encrypted.CreateAsync("sse", (Name, value)), Name));
+        }
+
+        Assert.Equal("InvalidAttributeValue", await SetAsync(encrypted, "sse", ("KmsMasterKeyId", "key")));
+        Assert.Equal("InvalidAttributeName", await SetAsync(encrypted, "sse", ("KmsMasterKeyId", "key"), (Name, "true")));
+    }
+
+    private static async Task<string?> GetAsync(SqsClient sqs, string queue, string name) => (string?)(await sqs.AttributesAsync(queue))[name];
+
+    private static async Task<string?> SetAsync(SqsClient sqs, string queue, params (string, string)[] values) =>
+        (await sqs.TryAsync("SetQueueAttributes", new { QueueUrl = queue, Attributes = values.ToDictionary(StringComparer.Ordinal) })).Error;
+}
