@@ -87,7 +87,7 @@ internal static class AttributeApi
         values[AttributeRules.DelaySeconds] = Text(queue.DelaySeconds);
         values[AttributeRules.RedrivePolicy] =
             RedrivePolicy.Of(queue, call.Caller) is { } policy
-            && call.Caller.IsAllowed(AccessActions.Describe, ResourceKind.Topic, queue.Settings.DeadLetterTopic!)
+            && call.Caller.IsAllowed(AccessActions.Describe, ResourceKind.Topic, queue.Settings.DeadLetterTopic ?? queue.Topic.Name)
                 ? policy.ToText(call)
                 : string.Empty;
         values[Encryption.SqsManagedSseEnabled] = Encryption.IsEnabled(call, queue) ? "true" : "false";
@@ -116,6 +116,13 @@ internal static class AttributeApi
                     break;
                 case AttributeRules.RedrivePolicy:
                     RedrivePolicy? policy = RedrivePolicy.Parse(value);
+                    document = document with { Attributes = document.Attributes.Remove(name) };
+                    if (policy is not null && settings.Topics.Contains(call.Caller.ToInternal(policy.Target)))
+                    {
+                        document = document with { Attributes = document.Attributes.Add(name, policy.ToText(call)) };
+                        policy = null;
+                    }
+
                     settings = settings with
                     {
                         DeadLetterTopic = policy is null ? null : call.Caller.ToInternal(policy.Target),

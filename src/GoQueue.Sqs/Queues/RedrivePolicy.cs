@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
 using GoQueue.Sqs.Serving;
 using GoQueue.Sqs.Wire;
@@ -7,6 +8,9 @@ using GoQueue.Sqs.Wire;
 namespace GoQueue.Sqs.Queues;
 
 /// <summary>The dead-letter queue of a queue. It is stored as the group's dead-letter topic and attempt limit.</summary>
+/// <remarks>
+/// A standard queue can name itself. Its messages then stay in it, so the group has no attempt limit, and the document stores the policy.
+/// </remarks>
 /// <param name="Target">The name that the client uses.</param>
 internal sealed record RedrivePolicy(string Target, int MaxReceiveCount)
 {
@@ -34,9 +38,9 @@ internal sealed record RedrivePolicy(string Target, int MaxReceiveCount)
     }
 
     public static RedrivePolicy? Of(SqsQueue queue, ISqsCaller caller) =>
-        queue.Settings is { DeadLetterTopic: { } target, MaxAttempts: { } count }
-            ? new RedrivePolicy(caller.ToExternal(target), count)
-            : null;
+        queue.Settings is { DeadLetterTopic: { } target, MaxAttempts: { } count } ? new RedrivePolicy(caller.ToExternal(target), count)
+        : Parse(queue.Attribute(AttributeRules.RedrivePolicy)) is { } own ? own with { Target = queue.Name } // a restore can rename it
+        : null;
 
     public string ToText(SqsCall call) => $$"""{"deadLetterTargetArn": "{{call.ArnOf(Target)}}", "maxReceiveCount": {{MaxReceiveCount}}}""";
 
@@ -47,7 +51,8 @@ internal sealed record RedrivePolicy(string Target, int MaxReceiveCount)
         call.AuthorizeEither(AccessActions.Alter, AccessActions.Publish, ResourceKind.Topic, target);
         SqsException.ThrowIfFailed(call.Caller.AuthorizeCopy(call.Caller.ToInternal(source), target));
         string? problem =
-            Target == source ? "A queue cannot be its own dead-letter queue."
+            Target == source && QueueNames.IsFifo(source) ? "A FIFO queue cannot be its own dead-letter queue."
+            : Target == source && call.Image.Level < FormatLevel.Four ? "A queue can name itself only after the upgrade is finalized."
             : call.Find(Target) is not { } queue ? "Dead letter target does not exist."
             : queue.IsFifo != QueueNames.IsFifo(source) ? "Dead-letter queue must be same type of queue as the source."
             : !RedriveAllowPolicy.Allows(queue, source) ? "The RedriveAllowPolicy of the dead-letter queue does not allow this queue."

@@ -27,6 +27,22 @@ public sealed class AttributeTests(SqsNode node) : IClassFixture<SqsNode>
         Assert.Equal("InvalidAttributeName", await SetAsync(encrypted, "sse", ("KmsMasterKeyId", "key"), (Name, "true")));
     }
 
+    [Fact]
+    public async Task A_queue_that_is_its_own_dead_letter_queue_keeps_its_messages()
+    {
+        const string Name = "RedrivePolicy";
+        string queue = await Sqs.CreateAsync("own");
+        Assert.Null(await SetAsync(Sqs, queue, (Name, SqsClient.RedrivePolicy(queue, 1))));
+        await Sqs.SendAsync(queue, "a");
+
+        Assert.Single(await Sqs.ReceiveAsync(queue, visibility: 0));
+
+        Assert.Equal("2", Assert.Single(await Sqs.ReceiveAsync(queue)).Receives);
+        Assert.Contains(SqsClient.ArnOf(queue), await GetAsync(Sqs, queue, Name), StringComparison.Ordinal);
+        Assert.Null(await SetAsync(Sqs, queue, (Name, string.Empty)));
+        Assert.Null(await GetAsync(Sqs, queue, Name));
+    }
+
     private static async Task<string?> GetAsync(SqsClient sqs, string queue, string name) => (string?)(await sqs.AttributesAsync(queue))[name];
 
     private static async Task<string?> SetAsync(SqsClient sqs, string queue, params (string, string)[] values) =>
