@@ -68,9 +68,11 @@ internal static class AttributeApi
         Encryption.Check(call, changes);
         RedrivePolicy.Parse(changes.GetValueOrDefault(AttributeRules.RedrivePolicy, string.Empty))?.Check(call, queue.Name);
         await queue.ChangeAsync(call, stored => Apply(call, stored, changes));
-        if (RetentionOf(changes) is { } retention && retention != queue.Topic.Settings.RetentionMillis)
+        long? retention = RetentionOf(changes);
+        int? limit = MessageSize.RequiredLimit(queue.Topic, changes);
+        if (limit is not null || (retention is not null && retention != queue.Topic.Settings.RetentionMillis))
         {
-            TopicSettingsPatch patch = new() { RetentionMillis = retention };
+            TopicSettingsPatch patch = new() { RetentionMillis = retention, MaxMessageBytes = limit };
             SqsException.ValueOf(await call.Broker.Topics.AlterAsync(queue.Topic.Name, patch, null, CancellationToken.None));
         }
     }
@@ -84,6 +86,7 @@ internal static class AttributeApi
         long retention = queue.Topic.Settings.CleanupPolicy.Deletes() ? queue.Topic.Settings.RetentionMillis : -1;
         values[AttributeRules.MessageRetentionPeriod] = retention < 0 ? string.Empty : Text(retention / 1000);
         values[AttributeRules.VisibilityTimeout] = Text(queue.VisibilitySeconds);
+        values[AttributeRules.MaximumMessageSize] = Text(MessageSize.Of(queue));
         values[AttributeRules.DelaySeconds] = Text(queue.DelaySeconds);
         values[AttributeRules.RedrivePolicy] =
             RedrivePolicy.Of(queue, call.Caller) is { } policy

@@ -109,6 +109,7 @@ internal static class LifecycleApi
             bool isSame = name switch
             {
                 AttributeRules.FifoQueue => true,
+                AttributeRules.MaximumMessageSize => value == stored[name] || value == queue.Attribute(name),
                 AttributeRules.RedrivePolicy => RedrivePolicy.Parse(value) == RedrivePolicy.Of(queue, call.Caller),
                 AttributeRules.Policy or AttributeRules.RedriveAllowPolicy => System.Text.Json.Nodes.JsonNode.DeepEquals(
                     PolicyText.Parse(value),

@@ -23,9 +23,6 @@ namespace GoQueue.Sqs.Queues;
 /// <param name="attributes">Normalized.</param>
 internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string, string> attributes, QueueDocument tagged)
 {
-    /// <summary>Leaves room for the headers that store the attribute types and the origin of a dead letter.</summary>
-    private const int MaxBatchBytes = AttributeRules.MaxMessageBytes + (128 << 10);
-
     private const long DeduplicationMillis = 5 * 60 * 1000;
 
     private readonly string topic = call.Caller.ToInternal(name);
@@ -94,6 +91,7 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
                 ? "a different retention period"
             : QueueNames.IsFifo(name) && existing.Settings.DeduplicationWindowMillis < DeduplicationMillis
                 ? "a deduplication window below five minutes"
+            : MessageSize.RequiredLimit(existing, attributes) is { } limit ? $"a maxMessageBytes below {limit}"
             : existing.Settings.CleanupPolicy.Compacts() ? "compaction, which would remove messages"
             : null;
         if (difference is not null)
@@ -131,7 +129,7 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
                 ?? AttributeApi.MillisOf(AttributeRules.DefaultOf(AttributeRules.MessageRetentionPeriod)),
             RetentionBytes = -1,
             CleanupPolicy = CleanupPolicy.Delete,
-            MaxMessageBytes = MaxBatchBytes,
+            MaxMessageBytes = MessageSize.TopicLimit,
             TimestampType = TimestampType.Append,
             DeduplicationWindowMillis = DeduplicationMillis,
         };

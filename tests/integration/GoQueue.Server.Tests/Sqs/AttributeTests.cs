@@ -43,8 +43,27 @@ public sealed class AttributeTests(SqsNode node) : IClassFixture<SqsNode>
         Assert.Null(await GetAsync(Sqs, queue, Name));
     }
 
-    private static async Task<string?> GetAsync(SqsClient sqs, string queue, string name) => (string?)(await sqs.AttributesAsync(queue))[name];
+    [Fact]
+    public async Task A_message_of_the_reported_maximum_size_fits_into_an_adopted_topic()
+    {
+        const string Name = "MaximumMessageSize";
+        await Sqs.Node.SendAsync("POST", "/v1/topics", """{"name":"small","settings":{"maxMessageBytes":5024}}""");
+        SqsAnswer tooLarge = await Sqs.TryAsync("CreateQueue", """{"QueueName":"small","Attributes":{"MaximumMessageSize":"9000"}}""");
+        string queue = await Sqs.CreateAsync("small");
+
+        Assert.Equal("4000", await GetAsync(Sqs, queue, Name));
+        Assert.Equal("QueueAlreadyExists", tooLarge.Error);
+        await Sqs.SendAsync(queue, new string('x', 4000), new string('g', 128));
+        Assert.Null(await SetAsync(Sqs, queue, (Name, "9000")));
+        Assert.Equal("9000", await GetAsync(Sqs, queue, Name));
+        await Sqs.SendAsync(queue, new string('x', 9000));
+    }
+
+    private static async Task<string?> GetAsync(SqsClient sqs, string queue, string name) =>
+        (string?)(await sqs.AttributesAsync(queue))[name];
 
     private static async Task<string?> SetAsync(SqsClient sqs, string queue, params (string, string)[] values) =>
-        (await sqs.TryAsync("SetQueueAttributes", new { QueueUrl = queue, Attributes = values.ToDictionary(StringComparer.Ordinal) })).Error;
+        (
+            await sqs.TryAsync("SetQueueAttributes", new { QueueUrl = queue, Attributes = values.ToDictionary(StringComparer.Ordinal) })
+        ).Error;
 }
