@@ -53,6 +53,7 @@ public enum PeerMessageKind : ushort
     // Node status: 350-359.
     DiskStatus = 350,
     QuorumProgress = 351,
+    MetadataBarrier = 352,
 
     // Restarts and failing disks: 360-369.
     QuorumRestart = 360,

@@ -11,6 +11,7 @@ using GoQueue.Platform;
 using GoQueue.Server.Api.Cluster;
 using GoQueue.Server.Api.DeadLetters;
 using GoQueue.Server.Api.Node;
+using GoQueue.Server.Api.Sqs;
 using GoQueue.Server.Api.Tiering;
 using GoQueue.Server.Api.Traces;
 using GoQueue.Server.Configuration;
@@ -76,6 +77,7 @@ internal static class BrokerComposition
             services.GetRequiredService<TieringNodes>().Join(cluster.Transport);
             services.GetRequiredService<ProblemStartTimes>().Join(cluster.Transport);
             services.GetRequiredService<QuorumProgress>().Join(cluster.Transport, cluster.Metadata, cluster.Metadata);
+            services.GetRequiredService<MetadataBarrier>().Join(cluster.Transport, cluster.Metadata);
             NodeSettings settings = services.GetRequiredService<NodeSettings>();
             settings.OnChange(() => claim.Files.SetLimit(FileDescriptorBudget.OfThisProcess(options.Http.MaxConnections).Files));
             settings.Apply(cluster.Metadata.Image); // before any component uses the settings

@@ -42,6 +42,7 @@ internal static class ServerServices
         services.AddGoQueueGrpc(options.Grpc, options.Access);
         services.AddSingleton<PlanRunner>();
         services.AddSingleton<SqsAdmission>();
+        services.AddSingleton<MetadataBarrier>();
         services.AddSingleton<SqsEndpoint>();
 
         // The OpenAPI document lists the features in this order.

@@ -20,6 +20,7 @@ internal sealed class SqsEndpoint(
     RestContext rest,
     BrokerPorts broker,
     SqsAdmission admission,
+    MetadataBarrier barrier,
     PollEndpoint polls,
     MessageLeasing leasing,
     ResponseMemory responses,
@@ -50,7 +51,13 @@ internal sealed class SqsEndpoint(
         {
             using RequestBody body = await admission.AuthenticateAsync(http);
             (string path, string query) = SqsAdmission.TargetOf(http);
-            using SqsRequest request = SqsRequest.Parse(http.Request.Headers[SqsRequest.TargetHeader], path, query, body.Memory, SqsReply.IsQueryJson(http));
+            using SqsRequest request = SqsRequest.Parse(
+                http.Request.Headers[SqsRequest.TargetHeader],
+                path,
+                query,
+                body.Memory,
+                SqsReply.IsQueryJson(http)
+            );
             operation = request.Operation.Name;
             await admission.AdmitAsync(http, request);
             await RunAsync(http, request, requestId);
@@ -83,6 +90,7 @@ internal sealed class SqsEndpoint(
         using PooledBytes response = new(1024);
         try
         {
+            long version = broker.Image.Version;
             using PooledBytes? unconverted = SqsReply.IsQueryJson(http) ? new(1024) : null;
             await listener.HandleAsync(broker.Api, request, caller, unconverted ?? response, requestId);
             if (unconverted is not null)
@@ -91,6 +99,11 @@ internal sealed class SqsEndpoint(
             }
 
             await AuditAsync(http, request.Operation.Name, Ok);
+            if (request.Operation.IsAudited && broker.Image.Version != version)
+            {
+                await barrier.WaitAsync(broker.Image);
+            }
+
             http.Response.ContentLength = response.Length;
             using IDisposable? hold = responses.Hold(http, 2L * response.Length, static client => client.Abort());
             await SlowCaller.WaitForWriteAsync(
