@@ -44,8 +44,10 @@ export const QueueProblemList = ({ groups, total, deadLetters }: QueueProblems) 
     {deadLetters.length > 0 && (
       <Notice mood="warn" title="Dead letters to redrive or discard">
         <p class="chips">
-          {deadLetters.slice(0, maxRows).map(({ topic, letters }) => (
-            <a href={link(['letters', topic])} key={topic}>{topic.replace(/\.dlq$/, '')}: {count(letters)}</a>
+          {deadLetters.slice(0, maxRows).map(({ topic, letters, sqsQueue }) => (
+            <a href={link(sqsQueue ? ['groups', `${topic}.sqs`] : ['letters', topic])} key={topic}>
+              {topic.replace(/\.dlq$/, '')}: {count(letters)}
+            </a>
           ))}
           {deadLetters.length > maxRows && <a href={link(['letters'])}>and {count(deadLetters.length - maxRows)} more</a>}
         </p>

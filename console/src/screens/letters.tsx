@@ -16,8 +16,11 @@ export function LettersScreen({ route, session }: { route: Route; session: Sessi
   return route.path[1] ? <Reasons isExact={route.query.has('exact')} topic={route.path[1]} session={session} key={route.path[1]} /> : <LetterTopics session={session} />;
 }
 
+const topicLink = ({ topic, sqsQueue }: LetterTopic) =>
+  sqsQueue ? <a href={link(['groups', `${topic}.sqs`])}>{topic} (SQS)</a> : <a href={link(['letters', topic])}>{sourceOf(topic)}</a>;
+
 const topicColumns: Column<LetterTopic>[] = [
-  { name: 'Topic', cell: (topic) => <a href={link(['letters', topic.topic])}>{sourceOf(topic.topic)}</a>, plain: (topic) => sourceOf(topic.topic), class: 'name' },
+  { name: 'Topic', cell: topicLink, plain: (topic) => sourceOf(topic.topic), class: 'name' },
   { name: 'Dead letters', cell: (topic) => `${count(topic.letters)}${topic.unavailablePartitions ? '+' : ''}`, plain: (topic) => topic.letters, isFigure: true },
   { name: 'Oldest', cell: (topic) => (topic.oldestMs ? <Time at={topic.oldestMs} /> : '–'), plain: (topic) => topic.oldestMs && new Date(topic.oldestMs), plainName: 'Oldest (UTC)' },
 ];
@@ -39,7 +42,7 @@ function LetterTopics({ session }: { session: Session }) {
           )
         }
       </Loaded>
-      <p class="muted">The dead-letter queues of SQS queues are not listed here. The page of a queue's consumer group links to its dead-letter queue.</p>
+      {live.data?.some((topic) => topic.sqsQueue) && <p class="muted">To redrive an SQS dead-letter queue, call StartMessageMoveTask.</p>}
       <Redrives session={session} />
     </>
   );

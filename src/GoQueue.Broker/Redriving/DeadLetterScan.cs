@@ -35,7 +35,7 @@ public sealed class DeadLetterScan(IPartitionRequests partitions, IGroupRequests
     ) => ReadAsync(deadLetters, ends, budget, visit, deadLetters.Name, cancellationToken);
 
     /// <summary>Visits the messages that a group has not settled.</summary>
-    internal async ValueTask<Result<DeadLettersRead>> ReadAsync(
+    public async ValueTask<Result<DeadLettersRead>> ReadAsync(
         TopicImage deadLetters,
         IReadOnlyList<long>? ends,
         TimeSpan budget,

@@ -36,24 +36,35 @@ internal static class DeadLetterCommands
             {
                 ResultTable table = new ResultTable("TOPIC", "DEAD-LETTERS", "OLDEST").AlignRight("DEAD-LETTERS", "OLDEST");
                 JsonArray list = [];
+                ILookup<string, ConsumerGroupPosition> queues = await SqsQueues.CountDeadLettersAsync(client, session.Cancel);
                 foreach (
                     TopicDescription topic in (await client.Admin.ListTopicsAsync(session.Cancel)).Where(topic =>
-                        GoQueueDeadLetters.IsDeadLetterTopic(topic.Name)
+                        GoQueueDeadLetters.IsDeadLetterTopic(topic.Name) || queues.Contains(topic.Name)
                     )
                 )
                 {
+                    bool isQueue = queues.Contains(topic.Name);
+
                     // Counting would wait for an offline partition, and the other topics would not be listed.
                     long? count = null;
                     TimeSpan oldest = TimeSpan.Zero;
-                    if (topic.Partitions.All(static partition => !string.IsNullOrEmpty(partition.Leader)))
+                    if (
+                        topic.Partitions.All(static partition => !string.IsNullOrEmpty(partition.Leader))
+                        && queues[topic.Name].All(static position => position.Error is null)
+                    )
                     {
-                        IReadOnlyList<ConsumerGroupPosition> positions = await client.DeadLetters.CountAsync(topic.Name, session.Cancel);
-                        await WarnOfOpenTransactionsAsync(session, client, topic.Name);
+                        IReadOnlyList<ConsumerGroupPosition> positions = isQueue
+                            ? [.. queues[topic.Name]]
+                            : await client.DeadLetters.CountAsync(topic.Name, session.Cancel);
+                        await OpenTransactions.WarnAsync(
+                            session,
+                            OpenTransactions.FindWarningAsync(client, topic.Name, null, session.Cancel)
+                        );
                         (count, oldest) = (positions.Sum(position => position.Lag), positions.Max(position => position.LagAge));
                     }
 
                     table.Add(
-                        topic.Name,
+                        isQueue ? $"{topic.Name} (SQS)" : topic.Name,
                         count?.ToString(CultureInfo.InvariantCulture) ?? "unknown (a partition is offline)",
                         oldest > TimeSpan.Zero ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(oldest.TotalSeconds))) : "-"
                     );
@@ -64,6 +75,7 @@ internal static class DeadLetterCommands
                                 ["topic"] = topic.Name,
                                 ["deadLetters"] = count,
                                 ["oldestSeconds"] = oldest > TimeSpan.Zero ? oldest.TotalSeconds : null,
+                                ["sqsQueue"] = isQueue,
                             }
                     );
                 }
@@ -172,10 +184,10 @@ internal static class DeadLetterCommands
                 throw;
             }
 
-            if (await IsSqsQueueAsync(client, topic, session.Cancel))
+            if (await SqsQueues.FindAsync(client, topic, session.Cancel) is not null)
             {
                 throw CommandFailure.Refused(
-                    $"{topic} is an SQS queue, and the dlq commands do not manage SQS dead-letter queues",
+                    $"{topic} is an SQS queue, and the dlq commands only list SQS dead-letter queues",
                     "use `aws sqs receive-message` or `aws sqs start-message-move-task` on the dead-letter queue"
                 );
             }
@@ -203,17 +215,4 @@ internal static class DeadLetterCommands
         text is null ? "-"
         : text.Length <= 60 ? text
         : text[..59] + "…";
-
-    private static async Task<bool> IsSqsQueueAsync(GoQueueClient client, string topic, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await client.Groups.DescribeAsync($"{topic}.sqs", cancellationToken) is { Settings.SqsQueue: true };
-        }
-        catch (GoQueueException failure)
-            when (failure.Code is ErrorCode.UnknownGroup or ErrorCode.InvalidGroupName or ErrorCode.PermissionDenied)
-        {
-            return false;
-        }
-    }
 }

@@ -4,6 +4,7 @@ using GoQueue.Broker.Redriving;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Runtime;
@@ -14,7 +15,7 @@ namespace GoQueue.Server.Api.DeadLetters;
 
 /// <summary>
 /// <c>/v1/dead-letters</c>: lists dead-lettered messages by topic and reason. Redriven messages are excluded, because the group named after
-/// the dead-letter topic has acknowledged them.
+/// the dead-letter topic has acknowledged them. In an SQS dead-letter queue, the group of that queue does so.
 /// </summary>
 internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
 {
@@ -28,12 +29,14 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
 
     public async Task ListAsync(HttpContext context)
     {
+        HashSet<string> queues = FindSqsQueues(context);
         TopicImage[] all =
         [
             .. rest
                 .Topics.List()
                 .Where(topic =>
-                    DeadLetterTopic.IsDeadLetterTopic(topic.Name) && rest.Access.IsVisible(context, ResourceKind.Topic, topic.Name)
+                    (DeadLetterTopic.IsDeadLetterTopic(topic.Name) || queues.Contains(topic.Name))
+                    && rest.Access.IsVisible(context, ResourceKind.Topic, topic.Name)
                 )
                 .Take(MaxTopics),
         ];
@@ -45,7 +48,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
             async (i, token) =>
             {
                 if (
-                    (await broker.Api.Groups.DescribeAsync(all[i].Name, all[i].Name, token)).TryGet(
+                    (await broker.Api.Groups.DescribeAsync(GroupOf(all[i]), all[i].Name, token)).TryGet(
                         out IReadOnlyList<GroupPartition>? places,
                         out _
                     )
@@ -55,6 +58,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
                     topics[i] = new LetterTopic
                     {
                         Topic = context.ToExternal(all[i].Name),
+                        SqsQueue = queues.Contains(all[i].Name) ? true : null,
                         Letters = places.Sum(static place => place.Lag),
                         OldestMs = oldest == 0 ? null : rest.Now.Value - oldest,
                         UnavailablePartitions = places.Count(static place => place.Error.Code != ErrorCode.None) is > 0 and int count
@@ -83,7 +87,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
             return;
         }
 
-        if (!DeadLetterTopic.IsDeadLetterTopic(topic.Name))
+        if (!DeadLetterTopic.IsDeadLetterTopic(topic.Name) && !FindSqsQueues(context).Contains(topic.Name))
         {
             await Problem.WriteAsync(context, ErrorCode.InvalidArgument, DeadLetterTopic.ExplainOther(broker.Image, topic.Name));
             return;
@@ -98,6 +102,7 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
                     null,
                     budget,
                     (in Record deadLetter, PartitionIndex partition) => Count(deadLetter, partition, bySimilarity, reasons),
+                    GroupOf(topic),
                     context.RequestAborted
                 )
             ).TryGet(out DeadLettersRead? read, out Error error)
@@ -130,6 +135,22 @@ internal sealed class DeadLetterEndpoints(RestContext rest, BrokerPorts broker)
             DeadLetterJson.Strict.LetterReasonsAnswer
         );
     }
+
+    private static string GroupOf(TopicImage topic) =>
+        DeadLetterTopic.IsDeadLetterTopic(topic.Name) ? topic.Name : QueueSettings.GroupOf(topic.Name);
+
+    /// <summary>Returns the SQS dead-letter queues whose message counts the caller may see.</summary>
+    private HashSet<string> FindSqsQueues(HttpContext context) =>
+        [
+            .. broker
+                .Image.Groups.Select(static group => group.Settings?.DeadLetterTopic)
+                .OfType<string>()
+                .Where(topic =>
+                    QueueSettings.FindGroup(broker.Image, topic) is { } group
+                    && rest.Access.IsVisible(context, ResourceKind.Group, group.Name)
+                    && !rest.Access.HidesLag(context.Caller(), group.Name, topic)
+                ),
+        ];
 
     /// <summary>As in a trace, a reader needs no permission on the group, so only a deny ACL hides a name.</summary>
     private string Show(HttpContext context, ResourceKind kind, string name)

@@ -21,6 +21,9 @@ internal sealed record LetterTopic
 
     [Description("The number of partitions that are not counted because they are unavailable. Absent if there are none.")]
     public int? UnavailablePartitions { get; init; }
+
+    [Description("True for an SQS dead-letter queue, which StartMessageMoveTask redrives. Otherwise absent.")]
+    public bool? SqsQueue { get; init; }
 }
 
 /// <summary>The response of GET /v1/dead-letters/{topic}.</summary>

@@ -18,6 +18,8 @@ public sealed class RunningBroker : IAsyncLifetime
 
     public string Kafka { get; private set; } = string.Empty;
 
+    public string Sqs { get; private set; } = string.Empty;
+
     public string NewTopicName() => $"topic-{Interlocked.Increment(ref topics)}";
 
     public async Task InitializeAsync()
@@ -32,6 +34,7 @@ public sealed class RunningBroker : IAsyncLifetime
         Grpc = ready.GetProperty("grpc").GetString()!;
         Http = ready.GetProperty("http").GetString()!;
         Kafka = ready.GetProperty("kafka").GetString()!;
+        Sqs = ready.GetProperty("sqs").GetString()!;
     }
 
     /// <summary>Also a test: the broker of a dev that is asked to stop ends in good order.</summary>

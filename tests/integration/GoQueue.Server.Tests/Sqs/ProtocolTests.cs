@@ -254,6 +254,25 @@ public sealed class ProtocolTests(SqsNode node) : IClassFixture<SqsNode>
         Assert.Contains(expected, (await client.QueryAsync(form)).Text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task REST_lists_a_dead_letter_queue_without_its_deleted_messages()
+    {
+        string dead = await Sqs.CreateAsync("listed");
+        string queue = await Sqs.CreateAsync("listed-source", ("RedrivePolicy", SqsClient.RedrivePolicy(dead, 1)));
+        await Sqs.SendAsync(queue, "a");
+        await Sqs.SendAsync(queue, "b");
+        await Sqs.ReceiveAsync(queue, visibility: 0);
+        await Sqs.WaitForCountsAsync(dead, "2/0/0");
+        await Sqs.DeleteAsync(dead, Assert.Single(await Sqs.ReceiveAsync(dead, count: 1)));
+
+        string list = (await Sqs.Node.SendAsync("GET", "/v1/dead-letters")).Json.GetRawText();
+        string reasons = (await Sqs.Node.SendAsync("GET", "/v1/dead-letters/listed")).Json.GetRawText();
+
+        Assert.Matches("""{"topic":"listed","letters":1,[^}]*"sqsQueue":true}""", list);
+        Assert.DoesNotContain(queue, list, StringComparison.Ordinal);
+        Assert.Contains(""","source":"listed-source","letters":1,""", reasons, StringComparison.Ordinal);
+    }
+
     private static string ValueOf(XDocument document, string name) =>
         document.Descendants().Single(element => element.Name.LocalName == name).Value;
 
