@@ -124,7 +124,7 @@ internal sealed class DeadLetterMover(
 
             if (IsPermanent(error))
             {
-                string detail = $"cannot be written to {TenantName.Unqualified(first.Topic.Name)}: {error.Detail}";
+                string detail = $"cannot be written to {TenantName.Unqualified(first.Topic.Name)}: {error.WithoutPaths().Detail}";
                 skipped.Add(new SkippedDeadLetter(first.Letter, new Error(error.Code, detail)));
             }
             else if (error.Code != ErrorCode.None)

@@ -186,7 +186,7 @@ internal sealed class RedriveRun(
         Result<PollResult> polled = await groups.PollAsync(poll, stopping);
         if (poll.ExistingGroup is not null && polled.Error.Code is ErrorCode.UnknownGroup or ErrorCode.UnknownTopic)
         {
-            await EndAsync(polled.Error.Detail);
+            await EndAsync(polled.Error.WithoutPaths().Detail);
             return false;
         }
 
@@ -248,7 +248,7 @@ internal sealed class RedriveRun(
         await ExtendLeasesAsync(chosen.ConvertAll(static message => message.Letter), TimeSpan.Zero);
         if (DeadLetterMover.IsPermanent(error))
         {
-            await EndAsync(error.Detail);
+            await EndAsync(error.WithoutPaths().Detail);
         }
         else
         {
@@ -277,7 +277,9 @@ internal sealed class RedriveRun(
         skipped.Add((partition, offset));
         if (message.Error is { } error && ++failed <= Redrive.MaxListedFailures)
         {
-            failures.Add(new RedriveFailure(partition.Value, offset.Value, error.Code, DeadLetterScan.Shorten(error.Detail)));
+            failures.Add(
+                new RedriveFailure(partition.Value, offset.Value, error.Code, DeadLetterScan.Shorten(error.WithoutPaths().Detail))
+            );
         }
     }
 
@@ -380,7 +382,7 @@ internal sealed class RedriveRun(
             return;
         }
 
-        await ReportAsync(error.Detail);
+        await ReportAsync(error.WithoutPaths().Detail);
         await Task.Delay(Pause, time, stopping);
     }
 

@@ -108,7 +108,7 @@ internal static class GroupConfigApi
 
         return error.Code == ErrorCode.None || (error.Code == ErrorCode.UnknownGroup && set.Length == 0)
             ? default
-            : (error.Code.ToAdminError(), error.Detail);
+            : (error.Code.ToAdminError(), error.WithoutPaths().Detail);
     }
 
     private static async ValueTask<Error> StoreAsync(IKafkaBroker broker, string group, ConfigChange[] changes, CancellationToken gone)

@@ -200,7 +200,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             && await GroupConfigApi.CreateShareGroupAsync(broker, join.Group, gone) is { Code: not ErrorCode.None } failed
         )
         {
-            return Reject(failed.Code.ToGroupError(), failed.Detail);
+            return Reject(failed.Code.ToGroupError(), failed.WithoutPaths().Detail);
         }
 
         if (!(await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error error))
@@ -211,7 +211,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
                 ErrorCode.InvalidArgument => KafkaError.InvalidRequest,
                 _ => error.Code.ToGroupError(),
             };
-            return Reject(code, error.Detail);
+            return Reject(code, error.WithoutPaths().Detail);
         }
 
         if (

@@ -296,7 +296,8 @@ internal sealed class ProduceApi(IKafkaBroker broker, SequenceGaps gaps, TimePro
             LogStart = start.IsOk ? start.Value.Value : -1,
             Refused = stored.Rejection?.Records ?? [],
             Why =
-                stored.Error == KafkaError.None || (stored.Rejection?.Message ?? receipt.Error.Detail) is not { Length: > 0 } reason
+                stored.Error == KafkaError.None
+                || (stored.Rejection?.Message ?? receipt.Error.WithoutPaths().Detail) is not { Length: > 0 } reason
                     ? null
                     : names.ToExternalText(reason),
         };

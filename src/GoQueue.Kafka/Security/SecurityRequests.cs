@@ -72,5 +72,5 @@ internal readonly record struct AdminOutcome(KafkaError Error, string? Message)
     public static AdminOutcome Invalid(string message) => new(KafkaError.InvalidRequest, message);
 
     public static AdminOutcome Of(Error? error) =>
-        error is { Code: not ErrorCode.None } failed ? new(failed.Code.ToAdminError(), failed.Detail) : default;
+        error is { Code: not ErrorCode.None } failed ? new(failed.Code.ToAdminError(), failed.WithoutPaths().Detail) : default;
 }

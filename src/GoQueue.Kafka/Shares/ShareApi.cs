@@ -166,7 +166,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
                 // The client retries, and the next fetch reports a deleted topic for its partitions only.
                 return ErrorCodes.IsRetriable(error.Code) || error.Code is ErrorCode.UnknownTopic or ErrorCode.UnknownPartition
                     ? default
-                    : (null, error.Code.ToKafka(), error.Detail);
+                    : (null, error.Code.ToKafka(), error.WithoutPaths().Detail);
             }
 
             foreach (PolledPartition polled in found.Partitions)

@@ -185,6 +185,6 @@ internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
                 gone
             )
         ).Error;
-        return error.Code == ErrorCode.None ? default : (error.Code.ToGroupError(), names.ToExternalText(error.Detail));
+        return error.Code == ErrorCode.None ? default : (error.Code.ToGroupError(), names.ToExternalText(error.WithoutPaths().Detail));
     }
 }

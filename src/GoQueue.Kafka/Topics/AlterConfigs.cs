@@ -161,7 +161,7 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
 
             if (failed.Code != ErrorCode.PreconditionFailed || attempt == MaxAttempts)
             {
-                return failed.Code == ErrorCode.None ? (KafkaError.None, null) : (failed.Code.ToAdminError(), failed.Detail);
+                return failed.Code == ErrorCode.None ? (KafkaError.None, null) : (failed.Code.ToAdminError(), failed.WithoutPaths().Detail);
             }
         }
     }

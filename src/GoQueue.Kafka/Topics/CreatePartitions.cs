@@ -45,7 +45,7 @@ internal sealed partial class CreatePartitionsRequest
             {
                 Name = asked.Name,
                 Error = error,
-                Why = failed.Code == ErrorCode.None ? null : names.ToExternalText(failed.Detail),
+                Why = failed.Code == ErrorCode.None ? null : names.ToExternalText(failed.WithoutPaths().Detail),
             };
         }
 

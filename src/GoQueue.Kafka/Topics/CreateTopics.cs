@@ -112,7 +112,7 @@ internal sealed partial class CreateTopicsRequest
         Result<TopicImage> created = await broker.ChangeTopicAsync(IsDryRun, topics => topics.CreateAsync(request, gone), gone);
         return created.TryGet(out TopicImage? topic, out Error failed)
             ? (KafkaError.None, null, topic)
-            : (isAssigned ? failed.Code.ToAssignmentError() : failed.Code.ToAdminError(), failed.Detail, null);
+            : (isAssigned ? failed.Code.ToAssignmentError() : failed.Code.ToAdminError(), failed.WithoutPaths().Detail, null);
     }
 }
 

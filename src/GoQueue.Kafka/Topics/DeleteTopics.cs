@@ -21,7 +21,7 @@ internal sealed partial class DeleteTopicsRequest
                 Name = topic is null || error != KafkaError.None ? asked[i].Name : names.ToExternal(topic.Name),
                 Id = topic?.Id.Value ?? asked[i].Id,
                 Error = error == KafkaError.None ? failed.Code.ToAdminError() : error,
-                Why = failed.Code == ErrorCode.None ? null : names.ToExternalText(failed.Detail),
+                Why = failed.Code == ErrorCode.None ? null : names.ToExternalText(failed.WithoutPaths().Detail),
             };
             names.AuditEntry(topics[i].Name ?? asked[i].Id.ToString(), topics[i].Error);
         }

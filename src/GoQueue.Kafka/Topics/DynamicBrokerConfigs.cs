@@ -118,7 +118,7 @@ internal sealed class DynamicBrokerConfigs(IKafkaBroker broker, IKafkaClient cli
                 : await broker.Cluster.AlterSettingsAsync(node, settings, gone);
         }
 
-        return (error?.Code.ToAdminError() ?? KafkaError.None, error?.Detail);
+        return (error?.Code.ToAdminError() ?? KafkaError.None, error?.WithoutPaths().Detail);
     }
 
     private Error? Add(SortedDictionary<string, string?> values, ConfigChange change, string brokerId)

@@ -78,7 +78,7 @@ internal sealed class ElectLeadersApi(IKafkaBroker broker, IKafkaClient client, 
             ErrorCode.None => (KafkaError.None, null),
             ErrorCode.PreconditionFailed when isUnclean => (KafkaError.EligibleLeadersNotAvailable, failure.Detail),
             ErrorCode.PreconditionFailed => (KafkaError.PreferredLeaderNotAvailable, failure.Detail),
-            _ => (failure.Code.ToAdminError(), failure.Detail),
+            _ => (failure.Code.ToAdminError(), failure.WithoutPaths().Detail),
         };
     }
 

@@ -125,6 +125,6 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
 
     private static (KafkaError Error, string? Message) Translate(Error? failure) =>
         failure is not { } error ? (KafkaError.None, null)
-        : error.Code == ErrorCode.PreconditionFailed ? (KafkaError.InvalidReplicaAssignment, error.Detail)
-        : (error.Code.ToAssignmentError(), error.Detail);
+        : error.Code == ErrorCode.PreconditionFailed ? (KafkaError.InvalidReplicaAssignment, error.WithoutPaths().Detail)
+        : (error.Code.ToAssignmentError(), error.WithoutPaths().Detail);
 }

@@ -11,7 +11,9 @@ public sealed class SqsException(SqsErrorCode code, string message) : Exception(
     public SqsErrorCode Code { get; } = code;
 
     public static SqsException From(Error error) =>
-        SqsErrorCode.From(error.Code) is var code && code == SqsErrorCode.QueueDoesNotExist ? NoQueue() : new(code, error.Detail);
+        SqsErrorCode.From(error.Code) is var code && code == SqsErrorCode.QueueDoesNotExist
+            ? NoQueue()
+            : new(code, error.WithoutPaths().Detail);
 
     public static void ThrowIfFailed(Error? error)
     {

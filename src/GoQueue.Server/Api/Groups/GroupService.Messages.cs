@@ -189,7 +189,7 @@ internal sealed partial class GroupService
                     LeaseExpiresMs = Math.Max(0, outcome.LeaseExpiresAt.Value),
                     CancelledOffsets = { outcome.Cancelled?.Select(static offset => offset.Value) ?? [] },
                 }
-                : new V1.SettleResult { Error = (V1.ErrorCode)outcome.Error.Code, Detail = outcome.Error.Detail }
+                : new V1.SettleResult { Error = (V1.ErrorCode)outcome.Error.Code, Detail = outcome.Error.WithoutPaths().Detail }
         );
 
     /// <summary>

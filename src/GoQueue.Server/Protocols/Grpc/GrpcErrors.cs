@@ -21,6 +21,8 @@ internal static class GrpcErrors
     /// <summary>Longer messages are truncated. Clients often limit trailers to 8 KiB, and the message appears twice.</summary>
     private const int MaxDetail = 1000;
 
+    private static readonly ErrorCode[] Codes = System.Enum.GetValues<ErrorCode>();
+
     public static RpcException Of(ErrorCode code, string detail) => Of(new Error(code, detail));
 
     /// <summary>Creates the error for a message above the listener's size limit, which is separate from the topic's limit.</summary>
@@ -45,6 +47,21 @@ internal static class GrpcErrors
         refused.Error.Code == ErrorCode.LogTruncated
             ? Of(refused.Error, diverging: (refused.LastEpoch, refused.NextOffset))
             : Of(refused.Error, routes, partition);
+
+    /// <summary>Returns the error of a call without server paths, with its message encoded for a header; null if it has no path.</summary>
+    public static RpcException? WithoutPaths(ServerCallContext call)
+    {
+        string? reason = call.ResponseTrailers.GetValue(ReasonTrailer);
+        ErrorCode code = Array.Find(Codes, one => ErrorCodes.Name(one) == reason);
+        string detail = new Error(code, call.Status.Detail).WithoutPaths().Detail;
+        if (detail == call.Status.Detail)
+        {
+            return null;
+        }
+
+        Trailers trailers = Reworded(new RpcException(call.Status, call.ResponseTrailers), _ => detail).Trailers;
+        return new RpcException(new Status(call.Status.StatusCode, Uri.EscapeDataString(detail)), trailers);
+    }
 
     /// <summary>Returns a copy of the error with a rewritten message.</summary>
     public static RpcException Reworded(RpcException refused, Func<string, string> reword)

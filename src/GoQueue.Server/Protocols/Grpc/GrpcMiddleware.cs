@@ -194,7 +194,7 @@ internal sealed class GrpcMiddleware(
             case { StatusCode: StatusCode.Internal } when call.ResponseTrailers.Count == 0:
                 return GrpcErrors.Of(new Error(ErrorCode.MalformedRequest, call.Status.Detail), status: StatusCode.Internal);
             default:
-                return null;
+                return call.GetHttpContext().ShowsServerPaths() ? null : GrpcErrors.WithoutPaths(call);
         }
     }
 

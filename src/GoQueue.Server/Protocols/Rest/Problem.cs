@@ -95,7 +95,7 @@ internal static class Problem
     {
         json.WriteStartObject("error"u8);
         json.WriteString("code"u8, ErrorCodes.Name(error.Code));
-        json.WriteString("detail"u8, error.Detail);
+        json.WriteString("detail"u8, error.WithoutPaths().Detail);
         json.WriteBoolean("retriable"u8, IsRetriable(error.Code, isRecognised));
         json.WriteEndObject();
     }

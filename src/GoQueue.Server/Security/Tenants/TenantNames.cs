@@ -97,12 +97,20 @@ internal static class TenantNamesExtensions
     public static string ToExternal(this HttpContext http, string name) =>
         http.Features.Get<Caller>() is { } caller ? caller.Names.ToExternal(name) : name;
 
-    public static Error ToExternal(this HttpContext http, in Error error) =>
-        http.Features.Get<Caller>() is { } caller && caller.Names != TenantNames.Default
-            ? error with
-            {
-                Detail = caller.Names.ToExternalText(error.Detail),
-            }
-        : ForeignNames.ForClusterCall(http) is { } foreign ? error with { Detail = foreign.Hide(error.Detail) }
-        : error;
+    /// <summary>Operators need the paths in the errors of calls about nodes and backups.</summary>
+    public static bool ShowsServerPaths(this HttpContext http) =>
+        ForeignNames.IsClusterCall(http) || http.GetEndpoint()?.Metadata.GetMetadata<NeedsAdminAttribute>() is not null;
+
+    /// <summary>Removes what the caller must not see.</summary>
+    public static Error ToExternal(this HttpContext http, in Error error)
+    {
+        Error shown = http.ShowsServerPaths() ? error : error.WithoutPaths();
+        return http.Features.Get<Caller>() is { } caller && caller.Names != TenantNames.Default
+                ? shown with
+                {
+                    Detail = caller.Names.ToExternalText(shown.Detail),
+                }
+            : ForeignNames.ForClusterCall(http) is { } foreign ? shown with { Detail = foreign.Hide(shown.Detail) }
+            : shown;
+    }
 }

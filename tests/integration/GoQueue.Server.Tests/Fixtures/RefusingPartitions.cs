@@ -4,7 +4,8 @@ using GoQueue.Core;
 namespace GoQueue.Server.Tests.Fixtures;
 
 /// <summary>The real partitions, except that publishing to one of them is refused.</summary>
-internal sealed class RefusingPartitions(IPartitionRequests real, int refused, ErrorCode code) : IPartitionRequests
+internal sealed class RefusingPartitions(IPartitionRequests real, int refused, ErrorCode code, string detail = "a test refuses")
+    : IPartitionRequests
 {
     public ValueTask<PublishReceipt> PublishAsync(PublishRequest request)
     {
@@ -14,7 +15,7 @@ internal sealed class RefusingPartitions(IPartitionRequests real, int refused, E
         }
 
         request.Batch.Release();
-        return new ValueTask<PublishReceipt>(PublishReceipt.Refused(code, "a test refuses"));
+        return new ValueTask<PublishReceipt>(PublishReceipt.Refused(code, detail));
     }
 
     public ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken) =>

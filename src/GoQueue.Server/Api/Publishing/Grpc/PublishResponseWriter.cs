@@ -70,7 +70,7 @@ internal static class PublishResponseWriter
             !receipt.IsOk ? 0
                 : isDatedByOthers && !stored.Timestamp.IsNone ? stored.Timestamp.Value
                 : message.TimestampMillis,
-            receipt.Error,
+            receipt.Error.WithoutPaths(),
             stored.IsDuplicate
         );
     }

@@ -17,7 +17,7 @@ internal static class PublishStreamResponseWriter
     {
         ReadOnlySpan<byte> hint = batch.Leader is { } leader ? Encode(leader) : default;
         PublishReceipt receipt = batch.Receipt;
-        string detail = receipt.Error.Detail ?? string.Empty;
+        string detail = receipt.Error.WithoutPaths().Detail ?? string.Empty;
         int detailSize = detail.Length == 0 ? 0 : Encoding.UTF8.GetByteCount(detail);
         long timestamp = receipt.Timestamp.IsNone ? 0 : receipt.Timestamp.Value;
         int size =
