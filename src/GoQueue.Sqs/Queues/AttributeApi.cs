@@ -91,7 +91,7 @@ internal static class AttributeApi
         values[AttributeRules.RedrivePolicy] =
             RedrivePolicy.Of(queue, call.Caller) is { } policy
             && call.Caller.IsAllowed(AccessActions.Describe, ResourceKind.Topic, queue.Settings.DeadLetterTopic ?? queue.Topic.Name)
-                ? policy.ToText(call)
+                ? policy.ToText(call, queue.Document)
                 : string.Empty;
         values[Encryption.SqsManagedSseEnabled] = Encryption.IsEnabled(call, queue) ? "true" : "false";
         values["QueueArn"] = call.ArnOf(queue.Name);
@@ -119,6 +119,7 @@ internal static class AttributeApi
                     break;
                 case AttributeRules.RedrivePolicy:
                     RedrivePolicy? policy = RedrivePolicy.Parse(value);
+                    document = RedrivePolicy.WithSpacingOf(call, document, value);
                     document = document with { Attributes = document.Attributes.Remove(name) };
                     if (policy is not null && settings.Topics.Contains(call.Caller.ToInternal(policy.Target)))
                     {

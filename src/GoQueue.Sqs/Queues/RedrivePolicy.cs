@@ -14,6 +14,9 @@ namespace GoQueue.Sqs.Queues;
 /// <param name="Target">The name that the client uses.</param>
 internal sealed record RedrivePolicy(string Target, int MaxReceiveCount)
 {
+    /// <summary>The key in the document that marks a policy which the client has sent without spaces. Needs format level 4.</summary>
+    private const string CompactKey = "CompactRedrivePolicy";
+
     private const int MaxCount = 1000;
 
     /// <summary>Returns null for a text that removes the policy.</summary>
@@ -41,6 +44,19 @@ internal sealed record RedrivePolicy(string Target, int MaxReceiveCount)
         queue.Settings is { DeadLetterTopic: { } target, MaxAttempts: { } count } ? new RedrivePolicy(caller.ToExternal(target), count)
         : Parse(queue.Attribute(AttributeRules.RedrivePolicy)) is { } own ? own with { Target = queue.Name } // a restore can rename it
         : null;
+
+    /// <summary>Stores the spacing, because clients such as Terraform compare the attribute with the text that they have sent.</summary>
+    public static QueueDocument WithSpacingOf(SqsCall call, QueueDocument document, string text)
+    {
+        bool isCompact = text.Length > 0 && !text.Contains(' ', StringComparison.Ordinal) && call.Image.Level >= FormatLevel.Four;
+        return document with
+        {
+            Attributes = isCompact ? document.Attributes.SetItem(CompactKey, "true") : document.Attributes.Remove(CompactKey),
+        };
+    }
+
+    public string ToText(SqsCall call, QueueDocument document) =>
+        document.Attributes.ContainsKey(CompactKey) ? ToText(call).Replace(" ", string.Empty, StringComparison.Ordinal) : ToText(call);
 
     public string ToText(SqsCall call) => $$"""{"deadLetterTargetArn": "{{call.ArnOf(Target)}}", "maxReceiveCount": {{MaxReceiveCount}}}""";
 

@@ -59,6 +59,17 @@ public sealed class AttributeTests(SqsNode node) : IClassFixture<SqsNode>
         await Sqs.SendAsync(queue, new string('x', 9000));
     }
 
+    [Fact]
+    public async Task The_redrive_policy_keeps_the_spacing_of_the_client()
+    {
+        string policy = SqsClient.RedrivePolicy(await Sqs.CreateAsync("compact-dead"), 5);
+        string spaced = $$"""{"deadLetterTargetArn": "{{SqsClient.ArnOf("compact-dead")}}", "maxReceiveCount": 5}""";
+
+        Assert.Equal(policy, await GetAsync(Sqs, await Sqs.CreateAsync("compact", ("RedrivePolicy", policy)), "RedrivePolicy"));
+        Assert.Null(await SetAsync(Sqs, "compact", ("RedrivePolicy", spaced)));
+        Assert.Equal(spaced, await GetAsync(Sqs, "compact", "RedrivePolicy"));
+    }
+
     private static async Task<string?> GetAsync(SqsClient sqs, string queue, string name) =>
         (string?)(await sqs.AttributesAsync(queue))[name];
 
