@@ -13,12 +13,20 @@ internal readonly record struct PurgeOperation(GroupId Group, Offset Before, boo
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
+    /// <summary>See <see cref="PurgeRequest.FreesSpace"/>. Requires format level 4.</summary>
+    public bool FreesSpace { get; init; }
+
     public PartitionOperation ToOperation()
     {
         ArrayBufferWriter<byte> to = new(32);
         to.WriteGuid(Group.Value);
         to.WriteInt64(Before.Value);
         to.WriteBoolean(IsDryRun);
+        if (FreesSpace)
+        {
+            to.WriteBoolean(true);
+        }
+
         return new PartitionOperation(OperationKind.Purge, to.WrittenMemory)
         {
             IsIdempotent = IsDryRun || !Before.IsNone,
@@ -29,7 +37,10 @@ internal readonly record struct PurgeOperation(GroupId Group, Offset Before, boo
     public static PurgeOperation? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
-        PurgeOperation operation = new(new GroupId(from.ReadGuid()), new Offset(from.ReadInt64()), from.ReadBoolean());
+        PurgeOperation operation = new(new GroupId(from.ReadGuid()), new Offset(from.ReadInt64()), from.ReadBoolean())
+        {
+            FreesSpace = !from.IsAtEnd && from.ReadBoolean(),
+        };
         return from.IsAtEnd && operation.Before.Value >= -1 ? operation : null;
     }
 

@@ -57,7 +57,10 @@ internal sealed class PurgeRequests(BrokerEnvironment environment, IMetadataLog 
         // A dry run comes first, so that an unavailable partition or a wrong offset fails the request before anything is purged.
         IReadOnlyList<PurgedPartition> targets = request.Planned
             ?? [.. topic.Partitions.Select(static partition => new PurgedPartition(partition.Index, Offset.None, 0, 0))];
-        PurgeOperation operation = new(group?.Id ?? default, Offset.None, IsDryRun: true);
+        PurgeOperation operation = new(group?.Id ?? default, Offset.None, IsDryRun: true)
+        {
+            FreesSpace = request.FreesSpace && image.Level >= FormatLevel.Four,
+        };
         Result<IReadOnlyList<PurgedPartition>> preview = await SendAsync(topic.Id, targets, operation, cancellationToken);
         return request.IsDryRun || !preview.IsOk
             ? preview

@@ -48,7 +48,11 @@ internal sealed class PurgeTable(DeliveryTable deliveries, DelayedPurges delayed
         if (!purge.IsDryRun)
         {
             error = purge.Group == default ? await DeleteAsync(call, before) : await SkipAsync(partition, purge.Group, before);
-            if (error.Code == ErrorCode.None && DeliveryPolicy.QueueOwning(metadata.Image, partition.Partition.Topic)?.Id == purge.Group)
+            if (
+                error.Code == ErrorCode.None
+                && purge.FreesSpace
+                && DeliveryPolicy.QueueOwning(metadata.Image, partition.Partition.Topic)?.Id == purge.Group
+            )
             {
                 await partition.Deletions.DeleteSettledAsync();
             }

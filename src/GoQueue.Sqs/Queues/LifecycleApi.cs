@@ -87,7 +87,7 @@ internal static class LifecycleApi
         SqsQueue queue = await call.OpenLatestAsync(AccessActions.Alter);
         Error error = (
             await call.Broker.Purges.PurgeAsync(
-                new PurgeRequest(queue.Topic.Name, queue.Group.Name, IsDryRun: false),
+                new PurgeRequest(queue.Topic.Name, queue.Group.Name, IsDryRun: false) { FreesSpace = true },
                 CancellationToken.None
             )
         ).Error;

@@ -45,6 +45,8 @@ public sealed class QueueStorageTests(SqsNode node) : IClassFixture<SqsNode>
 
         await Sqs.SendAsync(queue, "payload");
         await Sqs.DeleteAsync(queue, Assert.Single(await Sqs.ReceiveAsync(queue)));
+        RestAnswer reversible = await Sqs.Node.SendAsync("POST", $"/v1/groups/{queue}.sqs/purge", $$"""{"topic":"{{queue}}"}""");
+        Assert.Equal(System.Net.HttpStatusCode.OK, reversible.Status);
         Assert.True(await IsReadableAsync());
 
         await Sqs.CallAsync("PurgeQueue", new { QueueUrl = queue });
