@@ -25,6 +25,11 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
             {
                 QueuedFacts message = queue.Message(Context.Messages.Number(settled.Message));
                 message.AckCalls += invocation.Operation is Operation.Ack or Operation.Reject ? 1 : 0;
+                if (invocation.Operation == Operation.Extend && Context.Topic(settle.Topic) is { IsSqsQueue: true, HasOrderedKeys: false })
+                {
+                    (message.VisibilityChanges ??= [])[invocation.Index] = (settled.Receipt, long.MaxValue);
+                }
+
                 if (IsStale(message, settled.Receipt, invocation) is { } reason)
                 {
                     staleAtCall[(invocation.Process, settled.Message)] = reason;
@@ -241,6 +246,11 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
         foreach (Lease lease in message.Known)
         {
             before += lease.Event < invocation.Index && !lease.MayBeUnstarted ? 1 : 0;
+            if (message.MayBeShortened(lease.Receipt, Math.Min(lease.Invoked, invocation.Time)))
+            {
+                continue;
+            }
+
             if (lease.Receipt != delivery.Receipt && lease.Event < invocation.Index && outcome.Time < lease.ExtendedUntil - ClockBound)
             {
                 ReportUnlessForgotten(
@@ -382,6 +392,14 @@ internal sealed class QueueCheck(CheckContext context) : Check(context)
             if (outcome is { Type: EventType.Fail, Operation: Operation.Ack or Operation.Reject })
             {
                 message.AckCalls--;
+            }
+
+            if (outcome.Type != EventType.Info && message.VisibilityChanges?.ContainsKey(invocation.Index) is true)
+            {
+                message.VisibilityChanges[invocation.Index] = (
+                    settled.Receipt,
+                    outcome.Type == EventType.Ok ? outcome.Time : long.MinValue
+                );
             }
 
             message.MayBeAcked |= outcome is { Type: EventType.Info, Operation: Operation.Ack };

@@ -83,6 +83,13 @@ internal sealed class QueuedFacts
     public bool IsAckedInState { get; set; }
 
     public int DeadLetters { get; set; }
+
+    /// <summary>In a standard SQS queue, the latest time at which each change can have taken effect, by invocation. Otherwise null.</summary>
+    public Dictionary<long, (string Receipt, long Until)>? VisibilityChanges { get; set; }
+
+    /// <summary>Returns whether the holder of another receipt may have changed the timeout after a time.</summary>
+    public bool MayBeShortened(string receipt, long since) =>
+        VisibilityChanges?.Values.Any(change => change.Receipt != receipt && change.Until >= since) is true;
 }
 
 /// <summary>A lease as the client saw it. Times in nanoseconds.</summary>

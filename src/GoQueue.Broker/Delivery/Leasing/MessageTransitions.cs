@@ -439,10 +439,7 @@ internal sealed class MessageTransitions
 
         if (!leases.IsOrdered && holders.TryGetValue(message, out Lease? holder))
         {
-            // A former holder must not make the message visible while the current one processes it.
-            bool prolongs =
-                request.Settlement == Settlement.Extend && (holder.Delivery == receipt.Delivery || now + request.Delay >= holder.ExpiresAt);
-            return isAcknowledgement || prolongs ? holder.Delivery : EndedDeliveries.Expired(message);
+            return holder.Delivery;
         }
 
         if (

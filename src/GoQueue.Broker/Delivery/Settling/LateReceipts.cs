@@ -14,7 +14,7 @@ namespace GoQueue.Broker.Delivery.Settling;
 /// <code>
 /// the message is     unordered group                                        ordered group
 /// settled            an acknowledgement succeeds; others get UnknownReceipt the same
-/// leased again       acknowledges or prolongs that lease                    LeaseExpired
+/// leased again       acts on that lease, as at AWS                          LeaseExpired
 /// waiting to retry   leases it again under the old receipt, then settles    LeaseExpired
 /// </code>
 /// </remarks>

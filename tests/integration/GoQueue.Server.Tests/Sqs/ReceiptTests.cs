@@ -68,12 +68,13 @@ public sealed class ReceiptTests(SqsNode node) : IClassFixture<SqsNode>
 
     [Fact]
     [Trait("Speed", "Slow")]
-    public async Task An_earlier_receipt_can_delete_a_message_in_flight_but_cannot_reveal_it()
+    public async Task An_earlier_receipt_can_reveal_or_delete_a_message_in_flight()
     {
         (string queue, SqsMessage expired) = await ExpireAsync("earlier");
         SqsMessage current = Assert.Single(await Sqs.ReceiveAsync(queue));
 
-        Assert.Equal(Invalid, await Sqs.SetVisibilityAsync(queue, expired, 0));
+        Assert.Null(await Sqs.SetVisibilityAsync(queue, expired, 0));
+        Assert.Equal("3", Assert.Single(await Sqs.ReceiveAsync(queue, wait: 0)).Receives);
         Assert.Equal("0/1/0", await Sqs.CountsAsync(queue));
         Assert.Null(await Sqs.DeleteAsync(queue, expired));
 

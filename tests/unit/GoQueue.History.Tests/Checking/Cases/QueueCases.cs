@@ -161,7 +161,16 @@ internal static class QueueCases
         Flagged("Q2", "an SQS queue delivers after a late delete", static h =>
             Sqs(h).Send(0, "0=0-0").Receive(1, 100, Delivered("0-0")).Wait(500).Ack(1, "0-0").Receive(2, Delivered("0-0", 2))
         ),
-        Flagged("Q3", "a late SQS receipt ends the lease of another consumer", static h =>
+        Flagged("Q3", "a late SQS receipt was used before the lease that has ended early", static h =>
+            Sqs(h)
+                .Send(0, "0=0-0")
+                .Receive(1, 100, Delivered("0-0"))
+                .Wait(500)
+                .Settle(1, Operation.Extend, "0-0", lease: 0)
+                .Receive(2, Delivered("0-0", 2))
+                .Receive(3, Delivered("0-0", 3))
+        ),
+        Clean("Q3", "a late SQS receipt ends the lease of another consumer", static h =>
             Sqs(h)
                 .Send(0, "0=0-0")
                 .Receive(1, 100, Delivered("0-0"))
