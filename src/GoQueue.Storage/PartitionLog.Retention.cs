@@ -91,23 +91,18 @@ public sealed partial class PartitionLog
     /// most recently deleted keys. Writer only.
     /// </summary>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
-    public void SealAged(UnixMillis now)
-    {
-        CheckUsable();
-        if (Active.Size > 0 && IsAged(Active, now))
-        {
-            SealActive();
-        }
-    }
+    public void SealAged(UnixMillis now) => SealActive(ifAgedAt: now);
 
-    /// <summary>Seals the active segment, which must not be empty, unless the disk is full. Writer only.</summary>
-    /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>
-    public void SealActive()
+    /// <summary>Like <see cref="SealAged"/>. Without a time, the age of the segment does not matter.</summary>
+    public void SealActive(UnixMillis? ifAgedAt = null)
     {
         CheckUsable();
         try
         {
-            SealUnlessDiskFull();
+            if (Active.Size > 0 && (ifAgedAt is not { } now || IsAged(Active, now)))
+            {
+                SealUnlessDiskFull();
+            }
         }
         catch (IOException cause) when (cause is not DiskFullException)
         {
