@@ -7,12 +7,25 @@ namespace GoQueue.ObjectStores.S3;
 /// <summary>Configures the SDK. The README gives the reason for each setting.</summary>
 internal static class S3Configuration
 {
+    private const string MetadataSwitch = "AWS_EC2_METADATA_DISABLED";
+
+    /// <summary>The value with which the process was started, if this class has replaced it.</summary>
+    private static string? replacedSwitch;
+
+    private static bool hasChain;
+
     public static AmazonS3Config From(ObjectStoreOptions options)
     {
         // Both settings are process-wide, because the SDK has no equivalent for one client.
-        if (!options.UsesCredentialChain)
+        hasChain |= options.UsesCredentialChain;
+        if (!hasChain)
         {
-            Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
+            replacedSwitch ??= Environment.GetEnvironmentVariable(MetadataSwitch) ?? "false";
+            Environment.SetEnvironmentVariable(MetadataSwitch, "true");
+        }
+        else if (replacedSwitch is not null)
+        {
+            Environment.SetEnvironmentVariable(MetadataSwitch, replacedSwitch); // one location's key must not disable another's role
         }
 
         AWSConfigs.AWSRegion ??= options.Region;

@@ -1,4 +1,5 @@
 using GoQueue.Broker.Backups.Cuts;
+using GoQueue.Core;
 using GoQueue.ObjectStores;
 
 namespace GoQueue.Server.Configuration;
@@ -52,7 +53,8 @@ internal static class BackupCatalog
         "s3:// or file:// URLs separated by commas, or none",
         static text => !string.IsNullOrWhiteSpace(text),
         "The URLs below which administrators may create and restore one-off backups, in addition to the path backups in tiering.url. "
-            + "S3 locations use the tiering endpoint and credentials."
+            + "An S3 URL can override the tiering options with the parameters region, endpoint, path-style, credentials-file and "
+            + "credential-chain, as in s3://BUCKET/PREFIX?region=eu-west-1."
     );
 
     public static IReadOnlyList<Option> All { get; } = [Interval, Topics, Retention, VerifyInterval, VerifyRate, Locations];
@@ -73,12 +75,28 @@ internal static class BackupCatalog
 
     public static void Check(EffectiveConfiguration values, List<string> problems)
     {
+        List<ObjectStoreOptions> stores = [TieringCatalog.Bind(values)];
         foreach (string url in UrlsOf(values))
         {
-            if (ObjectStoreFactory.Validate(TieringCatalog.Bind(values) with { Url = url }) is { } error)
+            Result<ObjectStoreOptions> store = LocationParameters.Apply(stores[0], url);
+            if ((store.IsOk ? ObjectStoreFactory.Validate(store.Value) ?? FindAmbiguity(stores, store.Value) : store.Error) is { } error)
             {
                 problems.Add($"{Locations.Key} ({values.SourceOf(Locations)}): {error.Detail}");
+                continue;
             }
+
+            stores.Add(store.Value);
         }
+    }
+
+    /// <summary>A command names a location only by its bucket and prefix.</summary>
+    private static Error? FindAmbiguity(List<ObjectStoreOptions> others, ObjectStoreOptions store)
+    {
+        StoreLocation location = StoreLocation.Parse(store.Url).Value;
+        return others.Exists(other =>
+            other.Endpoint != store.Endpoint && StoreLocation.Parse(other.Url) is { IsOk: true } parsed && parsed.Value == location
+        )
+            ? new Error(ErrorCode.InvalidConfiguration, $"{location} is configured for two endpoints; use different buckets or prefixes")
+            : null;
     }
 }

@@ -28,7 +28,7 @@ internal static class TieringCatalog
         "tiering.region",
         ObjectStoreOptions.DefaultRegion,
         "a region name",
-        static text => text.Trim() is { Length: > 0 and < 64 } name && name.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-'),
+        LocationParameters.IsRegion,
         "The region of the bucket. The node does not detect it."
     );
 

@@ -16,7 +16,10 @@ internal static class BackupComposition
         List<IObjectStore> locations = [];
         foreach (string url in options.BackupUrls)
         {
-            if (!ObjectStoreFactory.Open(options.ObjectStore with { Url = url }).TryGet(out IObjectStore? store, out Error error))
+            if (
+                !LocationParameters.Apply(options.ObjectStore, url).TryGet(out ObjectStoreOptions? location, out Error error)
+                || !ObjectStoreFactory.Open(location).TryGet(out IObjectStore? store, out error)
+            )
             {
                 throw new StartupException(ExitCodes.BadConfiguration, error.Detail);
             }
