@@ -33,7 +33,7 @@ internal sealed record BackupHealth
     public string[] Outdated { get; init; } = [];
 
     /// <summary>The damage that the last verification found in the newest backup, and that no later backup has replaced.</summary>
-    public string[] Damage { get; init; } = [];
+    public BackupProblem[] Damage { get; init; } = [];
 
     /// <summary>The keys of the objects that the next backup must not reuse.</summary>
     public string[] DamagedParts { get; init; } = [];
@@ -56,8 +56,32 @@ internal sealed record BackupHealth
             DamagedBackups = [.. DamagedBackups, .. damaged],
             Damage =
                 cuts is [.., var newest] && damaged.Contains(newest.Id)
-                    ? [$"the damage that an earlier verification found in backup {newest.Id}"]
+                    ?
+                    [
+                        new BackupProblem(
+                            DamagedObject.Unknown,
+                            string.Empty,
+                            $"the damage that an earlier verification found in backup {newest.Id}"
+                        ),
+                    ]
                     : Damage,
+        };
+    }
+
+    /// <summary>Adds a backup that has just been stored.</summary>
+    /// <param name="replaced">The keys of the damaged objects that it does not reuse.</param>
+    public BackupHealth With(StoredCut cut, string[] replaced)
+    {
+        BackupProblem[] inherited = Array.FindAll(Damage, problem => problem.IsInherited(replaced));
+        return this with
+        {
+            Failure = null,
+            Outdated = [.. BackupReport.Shorten([.. cut.DescribeOutdated(static _ => true)])],
+            Listed = [.. Listed.Union([cut.Name])],
+            CompleteAt = cut.Name.IsIncomplete ? CompleteAt : cut.Name.Time,
+            Damage = inherited,
+            DamagedBackups = inherited.Length > 0 ? [.. DamagedBackups.Union([cut.Name.Id], StringComparer.Ordinal)] : DamagedBackups,
+            DamagedParts = [.. DamagedParts.Except(replaced, StringComparer.Ordinal)],
         };
     }
 

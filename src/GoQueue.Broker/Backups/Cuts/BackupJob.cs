@@ -86,7 +86,7 @@ internal sealed class BackupJob(
         BackupVerifier verifier = new(services, store, cancellationToken) { IsQuick = true, Repairs = true };
         CutName[] cuts = Array.FindAll(await store.ListCutsAsync(cancellationToken), cut => cut.Id == report.Backup);
         BackupAudit audit = await BackupAudit.RunAsync(verifier, store, cuts, progress, cancellationToken);
-        string[] problems = [.. audit.Damage.SelectMany(static one => one.Problems)];
+        string[] problems = [.. audit.Damage.SelectMany(static one => one.Problems).Select(static problem => problem.Text)];
         if (problems.Length == 0)
         {
             return report; // intact footers do not make a verified backup

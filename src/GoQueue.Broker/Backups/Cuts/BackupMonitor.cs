@@ -125,7 +125,7 @@ public sealed class BackupMonitor
             (isStale ? problems : warnings).Add($"the newest backup is incomplete, for example: {first}");
         }
 
-        if (health.Damage is [string example, ..])
+        if (health.Damage is [{ Text: var example }, ..])
         {
             problems.Add($"the newest backup is damaged; `goqueue backup verify` lists all damage, such as {example}");
         }

@@ -167,30 +167,17 @@ internal sealed class ContinuousBackup(BackupServices services)
                 return affected;
             });
             await CheckNewRangesAsync(cut, earlier, cancellationToken);
-            string[] outdated = [.. BackupReport.Shorten([.. cut.DescribeOutdated(static _ => true)])];
             if (Health.Failure is not null)
             {
                 BackupLog.BackupsResumed(services.Environment.Logger, cut.Name.Id);
             }
 
-            string[] inherited = Array.FindAll(Health.Damage, problem => IsInherited(problem, damaged));
-            Update(health =>
-                health with
-                {
-                    Failure = null,
-                    Outdated = outdated,
-                    Listed = [.. health.Listed.Union([cut.Name])],
-                    CompleteAt = cut.Name.IsIncomplete ? health.CompleteAt : cut.Name.Time,
-                    Damage = Array.FindAll(health.Damage, problem => IsInherited(problem, damaged)),
-                    DamagedBackups =
-                        inherited.Length > 0
-                            ? [.. health.DamagedBackups.Union([cut.Name.Id], StringComparer.Ordinal)]
-                            : health.DamagedBackups,
-                    DamagedParts = [.. health.DamagedParts.Except(damaged, StringComparer.Ordinal)],
-                }
-            );
+            BackupHealth after = Update(health => health.With(cut, damaged));
             await CollectAsync(store, cut.Name, cancellationToken);
-            return BackupReport.Of(cut) with { Damage = [.. outdated, .. BackupReport.Shorten(inherited)] };
+            return BackupReport.Of(cut) with
+            {
+                Damage = [.. after.Outdated, .. BackupReport.Shorten(Array.ConvertAll(after.Damage, static one => one.Text))],
+            };
         }
         catch (BackupException failure)
         {
@@ -205,11 +192,6 @@ internal sealed class ContinuousBackup(BackupServices services)
         }
     }
 
-    /// <summary>A new backup has its own manifest and replaces damaged parts, but it refers to the same tiered ranges.</summary>
-    private static bool IsInherited(string problem, string[] replaced) =>
-        !problem.Contains(CutName.Root, StringComparison.Ordinal)
-        && !Array.Exists(replaced, key => problem.Contains(key, StringComparison.Ordinal));
-
     /// <summary>
     /// Reads the footers of the ranges that were uploaded since the store's previous backup. They are missing if the cluster has been
     /// switched to an outdated copy of its store. Such a switch needs a restart, so the first check also covers an earlier range.
@@ -221,7 +203,7 @@ internal sealed class ContinuousBackup(BackupServices services)
         hasCheckedRanges = true;
         if (damage.Length > 0)
         {
-            Record(new BackupAudit(cut, [(cut.Name, Array.ConvertAll(damage, one => one.Describe(cut.Manifest)))], []));
+            Record(BackupAudit.Of(cut, damage));
         }
     }
 
@@ -244,8 +226,7 @@ internal sealed class ContinuousBackup(BackupServices services)
         sampledKey = sample.LastOrDefault(string.Empty);
         if (damage.Length > 0)
         {
-            string[] problems = Array.ConvertAll(damage, one => one.Describe(previous.Manifest));
-            Record(new BackupAudit(previous, [(previous.Name, problems)], Array.ConvertAll(damage, static one => one.Key)));
+            Record(BackupAudit.Of(previous, damage));
         }
     }
 
@@ -297,11 +278,11 @@ internal sealed class ContinuousBackup(BackupServices services)
     private BackupHealth Started(BackupHealth health) =>
         health.Since.Value > 0 ? health : health with { Since = UnixMillis.From(services.Time) };
 
-    private void Update(Func<BackupHealth, BackupHealth> change)
+    private BackupHealth Update(Func<BackupHealth, BackupHealth> change)
     {
         lock (gate)
         {
-            Health = change(Health);
+            return Health = change(Health);
         }
     }
 }
