@@ -22,7 +22,7 @@ internal sealed class BackupRestoreCommand
     );
     private readonly Option<string?> at = BackupCommands.NonEmpty(
         "--at",
-        "Use the newest backup at or before this time, such as -1d.",
+        "Use the newest backup that ended at or before this time, such as -1d.",
         "TIME"
     );
     private readonly Option<string?> topic = BackupCommands.NonEmpty(

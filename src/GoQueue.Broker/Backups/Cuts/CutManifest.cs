@@ -25,6 +25,9 @@ internal sealed record CutManifest(MetadataImage Image, PartitionCopy[] Partitio
     /// <summary>The partitions that were unavailable. Their copies are those of an earlier backup, or empty.</summary>
     public TopicPartition[] Outdated { get; init; } = [];
 
+    /// <summary>Null below format level 4.</summary>
+    public CutDetails? Details { get; init; }
+
     public IEnumerable<BackupPart> Parts => Partitions.SelectMany(static copy => copy.Parts);
 
     /// <summary>The topics of which the backup has only the settings.</summary>
@@ -65,6 +68,7 @@ internal sealed record CutManifest(MetadataImage Image, PartitionCopy[] Partitio
             });
         }
 
+        Details?.Write(to);
         return to.WrittenMemory;
     }
 
@@ -96,6 +100,7 @@ internal sealed record CutManifest(MetadataImage Image, PartitionCopy[] Partitio
                 : from.ReadList(
                     static (ref FieldReader item) => new TopicPartition(new TopicId(item.ReadGuid()), new PartitionIndex(item.ReadInt32()))
                 );
+        CutDetails? details = from.IsAtEnd ? null : CutDetails.Read(ref from);
         bool hasWholeTopics = copies
             .GroupBy(static copy => copy.Partition.Topic, static copy => copy.Partition.Partition)
             .All(found =>
@@ -106,6 +111,7 @@ internal sealed record CutManifest(MetadataImage Image, PartitionCopy[] Partitio
             {
                 Packed = packed.DistinctBy(static one => one.Part).ToDictionary(static one => one.Part, static one => one.Slot),
                 Outdated = outdated,
+                Details = details,
             }
             : new Error(ErrorCode.InvalidArgument, "the manifest of the backup is malformed");
     }

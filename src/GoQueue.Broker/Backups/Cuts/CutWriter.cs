@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Backups;
 using GoQueue.Metadata.Topics;
@@ -80,7 +81,9 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
         }
 
         MetadataImage stored = CutMetadata.WithSchemasOf(manifest.Image, await services.ReadMetadataAsync(cancellationToken));
-        ReadOnlyMemory<byte> bytes = (manifest with { Image = stored }).Encode();
+        CutDetails? details =
+            stored.Level < FormatLevel.Four ? null : new(UnixMillis.From(services.Time), services.Interval, IsFinal: false);
+        ReadOnlyMemory<byte> bytes = (manifest with { Image = stored, Details = details }).Encode();
         CutName name = new(generation, number, passStarted, manifest.Image.Version, Crc32C.Compute(bytes.Span))
         {
             IsPinned = Pins,

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using GoQueue.Core;
+using GoQueue.Core.ObjectStores;
 using GoQueue.Core.Tiering;
 using GoQueue.Partitions;
 
@@ -9,6 +10,9 @@ namespace GoQueue.Broker.Backups.Cuts;
 /// <summary>One backup in a location, with its manifest. Throws <see cref="BackupException"/>.</summary>
 internal sealed record StoredCut(BackupStore Store, CutName Name, CutManifest Manifest)
 {
+    /// <summary>A manifest that was modified this long after its backup's time has probably been copied or rewritten.</summary>
+    private const long MaxDurationMillis = 3_600_000;
+
     public static async Task<StoredCut> OpenAsync(BackupStore store, CutName name, CancellationToken cancellationToken) =>
         new(store, name, await store.ReadAsync(name, cancellationToken));
 
@@ -30,9 +34,15 @@ internal sealed record StoredCut(BackupStore Store, CutName Name, CutManifest Ma
         CutName[] all = await store.ListCutsAsync(cancellationToken);
         string id = request.Backup.Trim();
         CutName[] cuts = Array.FindAll(all, cut => (id.Length == 0 || cut.Id == id) && (request.At is not { } at || cut.Time <= at));
+        while (request.At is { } limit && cuts is [.. var earlier, var last] && await EndOfAsync(store, last, cancellationToken) > limit)
+        {
+            cuts = earlier;
+        }
+
         string problem =
             all.Length == 0 ? "complete backup"
-            : request.At is { } time ? $"backup at or before {Format(time)}; the oldest is from {Format(all.Min(static cut => cut.Time))}"
+            : request.At is { } time
+                ? $"backup that ended at or before {Format(time)}; the oldest is from {Format(all.Min(static cut => cut.Time))}"
             : $"backup {id}; see `goqueue backup list`";
         return cuts.Length > 0 ? cuts : throw new BackupException(ErrorCode.InvalidArgument, $"{store.Url} has no {problem}");
     }
@@ -70,4 +80,22 @@ internal sealed record StoredCut(BackupStore Store, CutName Name, CutManifest Ma
         where selects(copy.Partition.Topic)
         select $"{Manifest.Describe(copy.Partition)} was unavailable or unreadable, so backup {Name.Id} has "
             + (copy.Epoch == LeaderEpoch.None ? "none of its messages" : $"its state of {Format(copy.Head.Time)}");
+
+    /// <summary>A manifest below format level 4 lacks its end time, so the time of its upload serves instead.</summary>
+    private static async Task<UnixMillis> EndOfAsync(BackupStore store, CutName name, CancellationToken cancellationToken)
+    {
+        CutManifest manifest = (await OpenForRestoreAsync(store, name, cancellationToken)).Manifest;
+        if (manifest.Details is { } details)
+        {
+            return details.End;
+        }
+
+        List<StoredObject> uploaded = await store.ListAsync(name.Key, cancellationToken);
+        return uploaded
+            .Select(static one => one.Modified)
+            .Where(time => time.Value - name.Time.Value < MaxDurationMillis)
+            .Concat(manifest.Partitions.Select(static copy => copy.Head.Time))
+            .Append(name.Time)
+            .Max();
+    }
 }
