@@ -48,6 +48,8 @@ internal sealed record BackupServices(
 
     public bool HasLevelThree => Metadata.Image.Level >= FormatLevel.Three;
 
+    public bool HasLevelFour => Metadata.Image.Level >= FormatLevel.Four;
+
     public BackupLocations Locations { get; } = new(Environment);
 
     public TimeProvider Time => Environment.Time;

@@ -150,16 +150,19 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
         do
         {
             string? after = all.Count == 0 ? null : all[^1].Key;
-            page = await BackupSteps.RetryAsync(
-                async () => (await store.ListAsync(prefix, after, RangeStore.PageSize, cancellationToken)).OrThrow(),
-                time,
-                cancellationToken
-            );
+            page = await ListPageAsync(prefix, after, RangeStore.PageSize, cancellationToken);
             all.AddRange(page);
         } while (page.Length == RangeStore.PageSize);
 
         return all;
     }
+
+    public Task<StoredObject[]> ListPageAsync(string prefix, string? after, int maxKeys, CancellationToken cancellationToken) =>
+        BackupSteps.RetryAsync(
+            async () => (await store.ListAsync(prefix, after, maxKeys, cancellationToken)).OrThrow(),
+            time,
+            cancellationToken
+        );
 
     private Task<byte[]> CheckAsync(
         string key,

@@ -112,7 +112,7 @@ internal sealed class ContinuousBackup(BackupServices services)
         if (!Health.IsLoaded)
         {
             CutName[] cuts = await store.ListCutsAsync(own, cancellationToken);
-            Heartbeat? heartbeat = await OwnerActivity.ReadAsync(store, own, cancellationToken);
+            Heartbeat? heartbeat = await new HeartbeatObjects(store, own, cancellationToken).ReadAsync();
             Update(health => health.IsLoaded ? health : health.With(cuts, heartbeat));
         }
     }

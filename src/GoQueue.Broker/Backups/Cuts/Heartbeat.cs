@@ -4,7 +4,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
-/// <summary>The content of a claim, which its owner rewrites periodically to show that it is running.</summary>
+/// <summary>What the owner of a location writes periodically to show that it is running.</summary>
 /// <param name="Verified">The time of the newest backup that has passed a verification; 0 if there is none.</param>
 internal sealed record Heartbeat(UnixMillis Time, TimeSpan Period, UnixMillis Verified)
 {
@@ -14,7 +14,7 @@ internal sealed record Heartbeat(UnixMillis Time, TimeSpan Period, UnixMillis Ve
 
     public static readonly TimeSpan LongestPeriod = TimeSpan.FromSeconds(15);
 
-    /// <summary>The ids of the backups that are known to be damaged. The claim keeps the last ones that fit.</summary>
+    /// <summary>The ids of the backups that are known to be damaged. A heartbeat keeps the last ones that fit.</summary>
     public string[] Damaged { get; init; } = [];
 
     /// <summary>Whether the controller's options disable continuous backups.</summary>

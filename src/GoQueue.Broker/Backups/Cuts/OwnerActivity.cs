@@ -17,9 +17,6 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
 
     private Signs? seen;
 
-    public static async Task<Heartbeat?> ReadAsync(BackupStore store, Generation owner, CancellationToken cancellationToken) =>
-        Heartbeat.Read((await store.InspectAsync(Generation.Root + owner, Heartbeat.MaxBytes, static _ => true, cancellationToken)).Bytes);
-
     /// <summary>
     /// Returns immediately if the owner has been silent for minutes. Otherwise waits until it writes or misses three heartbeats.
     /// </summary>
@@ -57,7 +54,7 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
     {
         Generation owner = (await store.ListGenerationsAsync(cancellationToken)).LastOrDefault();
         CutName[] cuts = await store.ListCutsAsync(owner, cancellationToken);
-        Heartbeat? heartbeat = await ReadAsync(store, owner, cancellationToken);
+        Heartbeat? heartbeat = await new HeartbeatObjects(store, owner, cancellationToken).ReadAsync();
         return new Signs(owner, heartbeat?.Time, heartbeat?.Period, cuts.LastOrDefault());
     }
 

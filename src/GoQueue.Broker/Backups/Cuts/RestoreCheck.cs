@@ -72,7 +72,7 @@ internal sealed record RestoreCheck(string[] Damage, IReadOnlySet<TopicId> Lost,
         HashSet<string> reported = new(StringComparer.Ordinal);
         foreach (Generation owner in await store.ListGenerationsAsync(cancellationToken))
         {
-            Heartbeat? heartbeat = await OwnerActivity.ReadAsync(store, owner, cancellationToken);
+            Heartbeat? heartbeat = await new HeartbeatObjects(store, owner, cancellationToken).ReadAsync();
             reported.UnionWith(heartbeat?.Damaged ?? []);
         }
 

@@ -114,14 +114,19 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
             Damaged = health.DamagedBackups,
             AreBackupsOff = services.Interval == TimeSpan.Zero,
         };
-        await store.PutAsync(Generation.Root + own, heartbeat.Encode(services.Metadata.Image.ClusterId), cancellationToken);
+        byte[] content = heartbeat.Encode(services.Metadata.Image.ClusterId);
+        await (
+            services.HasLevelFour
+                ? new HeartbeatObjects(store, own, cancellationToken).WriteAsync(content)
+                : store.PutAsync(Generation.Root + own, content, cancellationToken)
+        );
         return true;
     }
 
     /// <summary>A controller whose options disable backups cannot know that the cluster should have them.</summary>
     private async Task CheckControllerAsync(BackupStore store, Generation own, CancellationToken cancellationToken)
     {
-        if (!services.HasLevelThree || await OwnerActivity.ReadAsync(store, own, cancellationToken) is not { } heartbeat)
+        if (!services.HasLevelThree || await new HeartbeatObjects(store, own, cancellationToken).ReadAsync() is not { } heartbeat)
         {
             return;
         }

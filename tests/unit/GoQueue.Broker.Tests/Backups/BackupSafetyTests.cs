@@ -71,7 +71,7 @@ public sealed class BackupSafetyTests
             Assert.NotEmpty((await RunAsync(first, BackupJobKind.Verify, Tier)).Require().Damage);
             BackupJobRequest topic = new(BackupJobKind.Restore, Tier) { Topic = "orders", NewName = "copy" };
             Assert.EndsWith("the rest with --allow-partial", (await RunAsync(first, topic)).Error.Detail, StringComparison.Ordinal);
-            await PassUntilAsync(first, async () => await site.FindAsync("tier/generations/", "damaged 0-1") is [_]);
+            await PassUntilAsync(first, async () => await site.FindAsync("tier/heartbeats/", "damaged 0-1") is [_, ..]);
         }
 
         await using TestBroker second = site.Open(disk: first.Disk, now: first.Time.GetUtcNow());
@@ -104,7 +104,7 @@ public sealed class BackupSafetyTests
         }
 
         Heartbeat last = new(UnixMillis.From(lost.Time), Heartbeat.LongestPeriod, default) { Damaged = ["0-0"] };
-        await site.Bucket.PutAsync(Assert.Single(site.Keys("tier/generations/")), [last.Encode("test")], default);
+        await site.Heartbeats().WriteAsync(last.Encode("test"));
 
         await using TestBroker successor = site.Open(now: lost.Time.GetUtcNow().AddHours(1));
         Assert.Equal(1, (await RunAsync(successor, new BackupJobRequest(BackupJobKind.Restore, Tier))).Require().Topics);

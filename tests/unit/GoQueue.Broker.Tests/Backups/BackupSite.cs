@@ -38,6 +38,13 @@ internal sealed class BackupSite : IObjectStore
             }
         );
 
+    public HeartbeatObjects Heartbeats() =>
+        new(
+            new BackupStore(new PrefixedStore(this, "tier"), TimeProvider.System),
+            Generation.FromKey(Assert.Single(Keys("tier/generations/"))["tier/".Length..])!.Value,
+            default
+        );
+
     public string[] Keys(string prefix) => Array.FindAll(Bucket.Keys(), key => key.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>Flips a bit in every copy of a text below a prefix, and returns the number of objects that had it.</summary>

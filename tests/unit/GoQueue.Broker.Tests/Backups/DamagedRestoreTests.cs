@@ -33,7 +33,7 @@ public sealed class DamagedRestoreTests
 
         Assert.Equal(1, await site.CorruptAsync("tier/data/", "orders-secret"));
         Heartbeat last = new(UnixMillis.From(lost.Time), Heartbeat.LongestPeriod, default) { Damaged = ["0-1"] };
-        await site.Bucket.PutAsync(Assert.Single(site.Keys("tier/generations/")), [last.Encode("test")], default);
+        await site.Heartbeats().WriteAsync(last.Encode("test"));
         await using TestBroker successor = site.Open(now: lost.Time.GetUtcNow().AddHours(1));
         BackupJobRequest quick = new(BackupJobKind.Restore, Tier) { IsQuick = true };
 

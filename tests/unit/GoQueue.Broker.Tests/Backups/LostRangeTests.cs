@@ -139,13 +139,12 @@ public sealed class LostRangeTests
     {
         await using TestBroker broker = site.Open();
         await FillAsync(broker, evicts: false);
-        string claim = Assert.Single(site.Keys("tier/generations/"));
 
         await Eventually.TrueAsync(
             async () =>
             {
                 broker.Time.Advance(TimeSpan.FromSeconds(1));
-                return Heartbeat.Read((await site.Bucket.GetAsync(claim, Heartbeat.MaxBytes, default)).Value)!.AreBackupsOff;
+                return await site.Heartbeats().ReadAsync() is { AreBackupsOff: true };
             },
             "the heartbeat has the flag"
         );

@@ -28,11 +28,11 @@ public sealed class RequestCountTests(ITestOutputHelper output)
         {
             await Task.WhenAll(broker.PartitionsOf("orders").Select(partition => broker.PublishAsync(partition, Batches.Of(values))));
             await BackUpAsync(broker);
-            written.UnionWith(site.Keys("tier/"));
+            written.UnionWith(site.Keys("tier/").Where(static key => !key.StartsWith("tier/heartbeats/", StringComparison.Ordinal)));
             broker.Time.Advance(TimeSpan.FromMinutes(1));
         }
 
-        // Only heartbeats overwrite an object.
+        // The clock jumps over some heartbeats, so they are counted by their rate.
         double puts = HeartbeatsPerMinute + ((double)written.Count / minutes);
         output.WriteLine($"{puts:F1} PUT requests per minute");
         Assert.InRange(puts, HeartbeatsPerMinute + 2, 10);
