@@ -74,6 +74,19 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
         return error.Code == ErrorCode.None ? await CommitAsync(loop, leadership, state.Manifest.With(built.Range, start)) : error;
     }
 
+    /// <summary>Returns how long the node's upload rate would delay the last of these bytes.</summary>
+    public TimeSpan DelayOf(long bytes)
+    {
+        lock (gate)
+        {
+            TimeSpan now = environment.Time.GetElapsedTime(0);
+            return (nextUploadAt > now ? nextUploadAt - now : TimeSpan.Zero) + DurationOf(bytes);
+        }
+    }
+
+    private TimeSpan DurationOf(long bytes) =>
+        TimeSpan.FromSeconds(options.UploadBytesPerSecond > 0 ? (double)bytes / options.UploadBytesPerSecond : 0);
+
     private Result<RangeObject> Build(PartitionLoop loop, TierManifest manifest, OffsetRange offsets, int generation, LeaderEpoch epoch)
     {
         PartitionLog log = loop.Tier.Log;
@@ -124,8 +137,7 @@ internal sealed class RangeUploader(TieredStorage storage, TieringOptions option
         {
             TimeSpan now = environment.Time.GetElapsedTime(0);
             TimeSpan start = nextUploadAt > now ? nextUploadAt : now;
-            nextUploadAt =
-                start + TimeSpan.FromSeconds(options.UploadBytesPerSecond > 0 ? (double)bytes / options.UploadBytesPerSecond : 0);
+            nextUploadAt = start + DurationOf(bytes);
             return start - now;
         }
     }

@@ -91,6 +91,9 @@ internal sealed class TieredStorage
             options.ReadTimeout
         );
 
+    /// <inheritdoc cref="RangeUploader.DelayOf"/>
+    public TimeSpan UploadDelayOf(long bytes) => uploader.DelayOf(bytes);
+
     /// <summary>Uploads everything below the current last stable offset, and then runs the partition's maintenance.</summary>
     public async Task<Error> UploadAsync(PartitionLoop loop, CancellationToken cancellationToken)
     {

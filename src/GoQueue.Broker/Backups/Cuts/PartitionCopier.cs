@@ -13,6 +13,7 @@ using GoQueue.Partitions.Backups;
 using GoQueue.Partitions.Pending;
 using GoQueue.Storage;
 using GoQueue.Storage.Pending;
+using GoQueue.Storage.Tiering;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
@@ -43,6 +44,7 @@ internal sealed class PartitionCopier(
     /// <summary>A call that has run for this long starts no further upload before the mark.</summary>
     public static readonly TimeSpan TargetCallTime = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan MaxUploadDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CommitWait = TimeSpan.FromSeconds(1);
 
     private readonly List<(Offset, TransactionId)> commits = [];
@@ -142,7 +144,7 @@ internal sealed class PartitionCopier(
 
     private async Task TierTailAsync()
     {
-        if (!loop.Topic.Tiered || environment.Tiering is not { } tiering)
+        if (!loop.Topic.Tiered || environment.Tiering is not { } tiering || HasBacklog(tiering))
         {
             return;
         }
@@ -158,6 +160,18 @@ internal sealed class PartitionCopier(
             // The snapshot that lists the new ranges is usable once it is committed.
             await loop.WaitForCommitAsync(new Offset(loop.LogEnd.Value - 1), CommitWait, cancellationToken);
         }
+    }
+
+    /// <summary>
+    /// Returns whether tiering the tail would delay the backup, because uploads are throttled or lag the previous backup.
+    /// The backup then continues with parts.
+    /// </summary>
+    private bool HasBacklog(TieredStorage tiering)
+    {
+        (PartitionLog log, Offset uploaded) = (loop.Tier.Log, Offset.Max(loop.Tier.Manifest.End, loop.LogStart));
+        return tiering.UploadDelayOf(log.EstimateBytes(uploaded, loop.LogEnd)) > MaxUploadDelay
+            || log.EstimateBytes(uploaded, Offset.Min(copy.End, log.ActiveSegmentStart)) > MaxTailBytes
+            || log.EstimateBytes(uploaded, copy.End) > RangeBuilder.TargetBytes;
     }
 
     private (OffsetRange Offsets, BackupPart Part)[] ReusableParts(ExportHead head, Offset highWatermark)
