@@ -51,7 +51,7 @@ internal sealed class ContinuousBackup(BackupServices services)
                 attempted = null;
                 Update(health => Started(health) with { Failure = CutWriter.Restoring.Detail });
             }
-            else if (attempted is null || services.Time.GetElapsedTime(attempted.Value) >= services.Interval)
+            else if (attempted is null || services.Time.GetElapsedTime(attempted.Value) + (Tick / 2) >= services.Interval)
             {
                 attempted = services.Time.GetTimestamp();
                 BackupJobRequest request = new(BackupJobKind.Create, string.Empty)

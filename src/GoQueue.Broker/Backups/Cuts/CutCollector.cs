@@ -175,12 +175,15 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
     {
         HashSet<string> used = new(StringComparer.Ordinal);
         BackupNeeds needs = BackupNeeds.None;
-        foreach (CutName cut in await store.ListCutsAsync(cancellationToken))
+        await BackupSteps.ForEachAsync(await store.ListCutsAsync(cancellationToken), services.Concurrency, async cut =>
         {
             StoredCut stored = await StoredCut.OpenAsync(store, cut, cancellationToken);
-            used.UnionWith(stored.Manifest.Parts.Select(stored.KeyOf));
-            needs = store.IsTieringStore ? needs : needs.With(cut.Key, stored.Manifest.TieredOffsets());
-        }
+            lock (used)
+            {
+                used.UnionWith(stored.Manifest.Parts.Select(stored.KeyOf));
+                needs = store.IsTieringStore ? needs : needs.With(cut.Key, stored.Manifest.TieredOffsets());
+            }
+        });
 
         await store.DeleteAsync(
             (await store.ListAsync(BackupPart.Root, cancellationToken))
