@@ -197,7 +197,7 @@ public sealed class RestoreRequests
             // Kafka clients ignore a leader whose epoch is below one that they have seen. See also TopicRequests.Place.
             highest = Math.Max(highest, saved.Topic.Partitions.Max(static partition => partition.LeaderEpoch.Value));
             LeaderEpoch epoch = new((int)Math.Max(highest + 1, Math.Min(metadata.Image.Version, int.MaxValue / 2)));
-            error = await ProposeAsync(saved.ToEntry(id, placement, epoch), cancellationToken);
+            error = await ProposeAsync(saved.ToEntry(id, placement, epoch, UnixMillis.From(environment.Time)), cancellationToken);
         }
 
         // An earlier attempt may have committed the topic.

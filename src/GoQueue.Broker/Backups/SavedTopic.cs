@@ -67,9 +67,18 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
                 FormatLevel.Two
             );
 
-    /// <summary>Returns the entry that creates the restored topic.</summary>
+    /// <summary>
+    /// Returns the entry that creates the restored topic. Segments restart their retention period when they are built. A pause does the
+    /// same for tiered ranges, and for the timestamps by which an SQS queue expires. It covers all time, because an earlier restore or
+    /// <c>keepUnsettled</c> can keep messages of any age.
+    /// </summary>
     /// <param name="epoch">Higher than every leader epoch in the restored logs.</param>
-    public MetadataImage ToEntry(TopicId id, IReadOnlyList<RestoreReplicas> placement, LeaderEpoch epoch) =>
+    public MetadataImage ToEntry(TopicId id, IReadOnlyList<RestoreReplicas> placement, LeaderEpoch epoch, UnixMillis now) =>
+        Topic.Settings is { Tiered: true } or { TimestampType: TimestampType.Append }
+            ? BackupEntries.WithPause(EntryOf(id, placement, epoch), new RetentionPause(now.Value, now))
+            : EntryOf(id, placement, epoch);
+
+    private MetadataImage EntryOf(TopicId id, IReadOnlyList<RestoreReplicas> placement, LeaderEpoch epoch) =>
         BackupEntries.Of(
             new TopicImage
             {

@@ -18,6 +18,7 @@ internal sealed class DeliveryPolicy
     private readonly long version;
     private readonly GroupSettings settings;
     private readonly TopicSettings topic;
+    private readonly RetentionPause pause;
     private readonly bool protectsRetries;
     private readonly bool keepsLogOrder;
 
@@ -27,6 +28,7 @@ internal sealed class DeliveryPolicy
         GroupImage? group = image.TryGetGroup(groupId, out GroupImage? found) ? found : null;
         string name = image.TryGetTopic(topicId, out TopicImage? source) ? source.Name : string.Empty;
         (version, settings, this.topic) = (image.Version, group?.Settings ?? GroupSettings.Empty, topic);
+        pause = image.DeletedTopics.PauseOf(topicId);
         protectsRetries = group is not null && source is not null && ProtectsRetries(group, source);
         keepsLogOrder = group is not { Type: GroupType.Shared } || (group.Name == name && DeadLetterTopic.IsDeadLetterTopic(name));
         BatchesByKey = IsSqs && group!.Order == GroupOrder.Key;
@@ -173,6 +175,6 @@ internal sealed class DeliveryPolicy
         IsSqs
         && topic is { TimestampType: TimestampType.Append, RetentionMillis: >= 0, KeepUnsettled: false }
         && topic.CleanupPolicy.Deletes()
-            ? new UnixMillis(now.Value - topic.RetentionMillis)
+            ? new UnixMillis(pause.TimeFor(now, topic.RetentionMillis).Value - topic.RetentionMillis)
             : null;
 }

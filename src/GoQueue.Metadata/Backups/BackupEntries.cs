@@ -91,7 +91,7 @@ public static class BackupEntries
     /// <summary>The ACL gets the next free id.</summary>
     public static MetadataImage Of(AccessRule rule) => Blank with { Access = AccessRegistry.Of([], [rule with { Id = 1 }], 2)! };
 
-    /// <summary>Adds a retention pause to the entry of a topic. Needs format level 3.</summary>
+    /// <summary>Adds a retention pause to the entry of a topic. It has no effect below format level 3.</summary>
     public static MetadataImage WithPause(MetadataImage entry, RetentionPause pause) =>
         entry with
         {

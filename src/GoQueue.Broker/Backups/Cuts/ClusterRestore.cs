@@ -287,17 +287,8 @@ internal sealed class ClusterRestore(
         return true;
     }
 
-    /// <summary>
-    /// Local segments restart their retention period when they are built. A pause does the same for tiered ranges. It covers all time,
-    /// because an earlier restore or <c>keepUnsettled</c> can keep ranges of any age.
-    /// </summary>
-    private MetadataImage EntryOf(PlannedTopic topic)
-    {
-        MetadataImage entry = topic.Saved.ToEntry(topic.Plan.Id, topic.Plan.Partitions, new LeaderEpoch(topic.Epoch.Value + 1));
-        TopicSettings settings = topic.Saved.Topic.Settings;
-        UnixMillis now = UnixMillis.From(services.Time);
-        return settings.Tiered && services.HasLevelThree ? BackupEntries.WithPause(entry, new RetentionPause(now.Value, now)) : entry;
-    }
+    private MetadataImage EntryOf(PlannedTopic topic) =>
+        topic.Saved.ToEntry(topic.Plan.Id, topic.Plan.Partitions, new LeaderEpoch(topic.Epoch.Value + 1), UnixMillis.From(services.Time));
 
     private Task BuildReplicasAsync(StoredCut stored, Dictionary<TopicId, PlannedTopic> topics)
     {
