@@ -296,6 +296,7 @@ public sealed class RestoreRequests
     private static Error? CheckName(MetadataImage image, SavedTopic saved) =>
         image.TryGetTopic(saved.Topic.Name, out _) || image.TryGetTopic(saved.Topic.Id, out _) || image.IsDeleted(saved.Topic.Id)
             ? RestoredAccess.CheckName(image, image.DeadLetterSources, saved.Topic.Name, saved.Name)
+                ?? PatternReaders.Check(image, saved.Topic.Name, saved.Name)
             : null;
 
     private async Task<Error> ProposeAsync(MetadataImage entry, CancellationToken cancellationToken) =>

@@ -136,7 +136,11 @@ internal sealed class TopicRestore(
             throw new BackupException(ErrorCode.PreconditionFailed, $"topic {topic.Name} is tiered; set tiering.url on every node");
         }
 
-        BackupSteps.ThrowIfFailed(RestoredAccess.CheckName(Image, sources, topic.Name, Name) ?? RestoreRequests.CheckTenant(Image, Name));
+        BackupSteps.ThrowIfFailed(
+            RestoredAccess.CheckName(Image, sources, topic.Name, Name)
+                ?? RestoreRequests.CheckTenant(Image, Name)
+                ?? PatternReaders.Check(Image, topic.Name, Name)
+        );
     }
 
     /// <summary>The group of an SQS queue is named after its topic, so a copy under another name is a queue of its own.</summary>
@@ -166,6 +170,7 @@ internal sealed class TopicRestore(
                 .MissingDenials(Image, savedAcls, cut.Manifest.Image.DeadLetterSources, topic.Name, Name)
                 .Select(static rule => $"ACL added: {rule}")
         );
+        warnings.AddRange(BackupReport.Shorten([.. PatternReaders.Warnings(Image, groups, topic.Name, Name)]));
         foreach (GroupImage group in groups)
         {
             if (Image.TryGetGroup(group.Name, out GroupImage? current) && current.Settings?.Topics.Count > 0 && !current.Declares(Name))
