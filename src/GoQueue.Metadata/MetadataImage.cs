@@ -247,4 +247,7 @@ public sealed record MetadataImage
 
     /// <summary>Returns true if the topic is permanently deleted, so that its files may be removed.</summary>
     public bool IsRemoved(TopicId id) => Registry.IsDeleted(id);
+
+    /// <summary>Returns the version of a job that changes at a metadata version.</summary>
+    internal long JobVersionAt(long version) => version + (Backup?.JobIdBase ?? 0);
 }

@@ -9,7 +9,7 @@ public sealed partial class MetadataState
 {
     private MetadataOutcome AlterJob(AlterJobCommand command, long version)
     {
-        JobImage? oldest = null;
+        (JobImage? oldest, long next) = (null, Image.JobVersionAt(version));
         if (command.Id == 0 && Image.Jobs.Count >= JobImage.MaxCount)
         {
             oldest = Image.Jobs.GetValueOrDefault(command.Evicts) is { IsActive: false } chosen
@@ -31,7 +31,7 @@ public sealed partial class MetadataState
                 : Refused(ErrorCode.PreconditionFailed, $"job {command.Id} was modified concurrently");
         }
 
-        JobImage job = new(command.Id == 0 ? version : command.Id, version, command.IsActive, command.Document);
+        JobImage job = new(command.Id == 0 ? next : command.Id, next, command.IsActive, command.Document);
         Image = Image with { Version = version, Jobs = (oldest is null ? Image.Jobs : Image.Jobs.Remove(oldest.Id)).SetItem(job.Id, job) };
         return new MetadataOutcome.JobAltered(job);
     }

@@ -21,7 +21,7 @@ public static class BackupEntries
     private const int OffsetsPerEntry = 200;
 
     /// <summary>Has a version above that of any item, as the snapshot format requires.</summary>
-    private static readonly MetadataImage Blank = MetadataImage.Empty with { Version = long.MaxValue / 4 };
+    internal static readonly MetadataImage Blank = MetadataImage.Empty with { Version = long.MaxValue / 4 };
 
     /// <summary>Lists the entries whose names sort after <paramref name="after"/>, in ordinal order. Builds each entry on demand.</summary>
     public static IEnumerable<(string Name, MetadataImage Entry)> List(MetadataImage image, BackupEntryKind kind, string after) =>

@@ -10,6 +10,7 @@ public sealed record BackupState(Guid Owner)
 {
     private const byte Section = 120;
     private const byte ClaimSection = 130;
+    private const byte JobSection = 140;
     private const int MaxKeyLength = 512;
 
     /// <summary>The object key of the cut that this cluster is or was restored from; empty if there is none.</summary>
@@ -30,6 +31,9 @@ public sealed record BackupState(Guid Owner)
 
     /// <summary>The owner whose store this cluster inherits if that owner has stopped; empty once that is decided. Needs level 3.</summary>
     public Guid Predecessor { get; init; }
+
+    /// <summary>Added to the ids and versions of redrive jobs, because a restore restarts the metadata version. Needs level 4.</summary>
+    public long JobIdBase { get; init; }
 
     /// <summary>Returns the state after an import. The first owner wins, and only an entry with that owner updates the claim.</summary>
     internal static BackupState? Merge(MetadataImage image, BackupState? imported) =>
@@ -100,5 +104,31 @@ public sealed record BackupState(Guid Owner)
 
         from.ReadByte();
         return this with { HasClaimed = from.ReadBoolean(), CoversAllTopics = from.ReadBoolean(), Predecessor = from.ReadGuid() };
+    }
+
+    internal void WriteJobIds(IBufferWriter<byte> to, byte level)
+    {
+        if (level >= FormatLevel.Four && JobIdBase > 0)
+        {
+            to.WriteByte(JobSection);
+            to.WriteInt64(JobIdBase);
+        }
+    }
+
+    /// <summary>Reads the optional snapshot section of level 4.</summary>
+    internal BackupState ReadJobIds(ref FieldReader from, byte level)
+    {
+        FieldReader ahead = from;
+        if (
+            level < FormatLevel.Four
+            || ahead.ReadByte() != JobSection
+            || ahead.ReadInt64() is not (> 0 and < long.MaxValue / 2 and long first)
+        )
+        {
+            return this;
+        }
+
+        from = ahead;
+        return this with { JobIdBase = first };
     }
 }

@@ -1,6 +1,5 @@
 using GoQueue.Core;
 using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Recovery;
 using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Metadata.Backups;
@@ -35,30 +34,36 @@ public static class CutMetadata
         SchemaImport.Merge(target.Schemas, image.Schemas, target.Version).Error;
 
     /// <summary>Returns the entry that starts or ends a restore. It skips the producer ids that were issued after the cut.</summary>
-    public static MetadataImage ProgressEntry(MetadataImage image, BackupState state) =>
-        BackupEntries.Of(state) with
+    public static MetadataImage ProgressEntry(SkippedIds ids, BackupState state) =>
+        BackupEntries.Of(state with { JobIdBase = ids.JobIdBase }) with
         {
-            NextProducerId = new ProducerId(image.NextProducerId.Value + SurvivorMetadata.ProducerIdGap),
+            NextProducerId = ids.NextProducerId,
         };
 
     /// <summary>Returns the entries that a restore imports before the topics.</summary>
     /// <param name="hasMessages">Whether the backup has a topic's logs. The offsets in other topics are dropped.</param>
-    public static IEnumerable<MetadataImage> Entries(MetadataImage image, Func<TopicId, bool> hasMessages, UnixMillis now) =>
+    public static IEnumerable<MetadataImage> Entries(
+        MetadataImage image,
+        SkippedIds ids,
+        Func<TopicId, bool> hasMessages,
+        UnixMillis now
+    ) =>
         Enum.GetValues<BackupEntryKind>()
             .Where(static kind => kind < BackupEntryKind.Group)
             .SelectMany(kind => EntriesOf(image, kind))
-            .Concat(image.Groups.Select(group => BackupEntries.Of(Fence(group, now))))
+            .Append(ids.ToEntry())
+            .Concat(image.Groups.Select(group => BackupEntries.Of(Fence(group, ids.EpochGap, now))))
             .Concat(EntriesOf(image, BackupEntryKind.Offsets).Where(entry => hasMessages(entry.Offsets.All.First().Partition.Topic)));
 
     private static IEnumerable<MetadataImage> EntriesOf(MetadataImage image, BackupEntryKind kind) =>
         BackupEntries.List(image, kind, string.Empty).Select(static item => item.Entry);
 
     /// <summary>Cursors and surviving members can have epochs and member numbers from after the cut.</summary>
-    private static GroupImage Fence(GroupImage group, UnixMillis now) =>
+    private static GroupImage Fence(GroupImage group, int gap, UnixMillis now) =>
         group with
         {
-            Epoch = checked(group.Epoch + SurvivorMetadata.VersionGap),
-            NextMember = checked(group.NextMember + SurvivorMetadata.VersionGap),
+            Epoch = checked(group.Epoch + gap),
+            NextMember = checked(group.NextMember + gap),
             LastUsed = now,
         };
 }

@@ -39,15 +39,14 @@ internal static class JobFields
     }
 
     /// <summary>Returns null if the data is truncated, unsorted or out of range.</summary>
-    /// <param name="version">The image version.</param>
-    public static ImmutableSortedDictionary<long, JobImage>? ReadJobs(this ref FieldReader from, long version)
+    public static ImmutableSortedDictionary<long, JobImage>? ReadJobs(this ref FieldReader from)
     {
         ImmutableSortedDictionary<long, JobImage>.Builder jobs = ImmutableSortedDictionary.CreateBuilder<long, JobImage>();
         long last = 0;
         for (int left = from.ReadCount(SmallestJob, JobImage.MaxCount); left > 0; left--)
         {
             AlterJobCommand job = from.ReadJob();
-            if (from.IsBroken || job.Validate() is not null || job.Id <= last || job.ExpectedVersion > version)
+            if (from.IsBroken || job.Validate() is not null || job.Id <= last)
             {
                 return null;
             }

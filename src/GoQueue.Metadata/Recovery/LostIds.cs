@@ -14,7 +14,7 @@ public static class LostIds
     private const long ProducerIdGap = 10_000_000;
 
     /// <summary>A reused schema id would decode stored messages with the wrong schema.</summary>
-    private const int SchemaIdGap = 10_000;
+    internal const int SchemaIdGap = 10_000;
 
     /// <summary>Returns false if no metadata change can have been lost.</summary>
     public static bool MayHaveSkipped(MetadataImage image) => image.NextProducerId.Value >= ProducerIdGap;

@@ -39,6 +39,11 @@ public sealed class SurvivorMetadata(MetadataImage image, BrokerImage survivor, 
         FenceProducers(version) with
         {
             ClusterId = clusterId,
+            Schemas = image.Schemas.With(
+                image.Schemas.Compatibility,
+                image.Schemas.Mode,
+                int.CreateSaturating((long)image.Schemas.NextId + LostIds.SchemaIdGap)
+            ),
             Version = version,
             BrokerRegistry = BrokerRegistry.Empty.With(survivor with { IsFenced = true, IsDraining = false, IsStopping = false }),
             Settings = image

@@ -84,6 +84,7 @@ internal static class MetadataSnapshotCodec
             VerificationSection.Write(body, image);
             image.Backup?.WriteClaim(body, image.Level);
             image.DeadLetterSources.Write(body);
+            image.Backup?.WriteJobIds(body, image.Level);
         }
 
         Span<byte> head = destination.GetSpan(HeaderSize);
@@ -218,8 +219,7 @@ internal static class MetadataSnapshotCodec
             return Corrupt("its deleted topics are truncated, out of order or out of bounds");
         }
 
-        ImmutableSortedDictionary<long, JobImage>? jobs =
-            format < 5 ? ImmutableSortedDictionary<long, JobImage>.Empty : from.ReadJobs(version);
+        ImmutableSortedDictionary<long, JobImage>? jobs = format < 5 ? ImmutableSortedDictionary<long, JobImage>.Empty : from.ReadJobs();
         if (jobs is null)
         {
             return Corrupt("its jobs are truncated, out of order or out of bounds");
@@ -243,6 +243,7 @@ internal static class MetadataSnapshotCodec
         VerificationSection? verification = level >= FormatLevel.Three ? VerificationSection.Read(ref from) : null;
         backup = backup?.ReadClaim(ref from, level);
         DeadLetterSources sources = level >= FormatLevel.Three ? DeadLetterSources.Read(ref from) : DeadLetterSources.Empty;
+        backup = backup?.ReadJobIds(ref from, level);
         if (!from.IsAtEnd)
         {
             return Corrupt("bytes follow its last field");
@@ -271,6 +272,11 @@ internal static class MetadataSnapshotCodec
             Jobs = jobs,
             Backup = backup,
         };
+        if (jobs.Values.Any(job => job.Version > image.JobVersionAt(version)))
+        {
+            return Corrupt("its jobs are out of bounds");
+        }
+
         if (verification is not null)
         {
             if (verification.ApplyTo(image) is not { } marked)

@@ -2,10 +2,8 @@ using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Tiering;
 using GoQueue.Metadata;
-using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Backups;
 using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Recovery;
 using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
 
@@ -28,6 +26,7 @@ internal sealed class ClusterRestore(
 
     private IReadOnlySet<TopicId> lost = new HashSet<TopicId>();
     private OwnerActivity? owner;
+    private LaterHistory later = null!;
 
     private MetadataImage Image => services.Metadata.Image;
 
@@ -47,12 +46,13 @@ internal sealed class ClusterRestore(
         }
 
         BackupSteps.ThrowIfFailed(manifest.Image.Level > Image.Level ? services.UpgradeRequired() : null);
+        later = await LaterHistory.ReadAsync(stored, Image.Backup?.Owner, cancellationToken);
         PlannedTopic[] topics = await BackupSteps.RetryAsync(() => Task.FromResult(Plan(cut, manifest)), services.Time, cancellationToken);
         BackupStore? own = source.IsTieringStore || HasTieredTopics(manifest) ? TieringStore() : null;
         string[] takeover = own is null ? [] : await CheckOwnerAsync(own, cut);
         RestoreCheck check = await RestoreCheck.RunAsync(services, stored, request, id => !Image.TryGetTopic(id, out _), cancellationToken);
         lost = check.Lost;
-        AccessRule[] denials = [.. await FindLaterDenialsAsync(stored), .. RestoredAccess.DenialsOfFormerSources(manifest.Image)];
+
         if (own is not null && owner is not null && await owner.HasWrittenAsync())
         {
             throw InUse(own); // the owner came back while the backup was verified
@@ -71,7 +71,7 @@ internal sealed class ClusterRestore(
         }
         else
         {
-            await BackupSteps.RetryAsync(() => RestoreAsync(stored, own, denials), services.Time, cancellationToken);
+            await BackupSteps.RetryAsync(() => RestoreAsync(stored, own), services.Time, cancellationToken);
         }
 
         return report with
@@ -83,7 +83,7 @@ internal sealed class ClusterRestore(
                 .. report.Warnings,
                 .. takeover,
                 .. check.Warnings,
-                .. BackupReport.Shorten([.. denials.Select(static rule => $"ACL added, so that access stays denied: {rule}")]),
+                .. BackupReport.Shorten([.. later.Denials.Select(static rule => $"ACL added, so that access stays denied: {rule}")]),
                 .. BackupReport.Shorten([.. topics.SelectMany(static topic => topic.Plan.Warnings)]),
             ],
         };
@@ -146,24 +146,6 @@ internal sealed class ClusterRestore(
                 + $"add {source.Url} to backup.locations. To replace the running cluster and stop its uploads and backups, add --take-over"
         );
 
-    /// <summary>An older backup must not give back access that has been denied since.</summary>
-    private async Task<AccessRule[]> FindLaterDenialsAsync(StoredCut restored)
-    {
-        foreach (CutName later in Enumerable.Reverse(await source.ListCutsAsync(cancellationToken)).TakeWhile(cut => cut != restored.Name))
-        {
-            Result<CutManifest> newest = await BackupSteps.CatchAsync(() => source.ReadAsync(later, cancellationToken));
-            if (newest.Error.Code is not (ErrorCode.CorruptLog or ErrorCode.ObjectNotFound))
-            {
-                return [.. DenialsOf(newest.OrThrow()).Except(DenialsOf(restored.Manifest))];
-            }
-        }
-
-        return [];
-
-        static IEnumerable<AccessRule> DenialsOf(CutManifest manifest) =>
-            manifest.Image.Access.Rules.Where(static rule => rule.IsDenied).Select(static rule => rule with { Id = 0 });
-    }
-
     /// <summary>Places the topics that are not restored yet. Dead-letter topics come first, so that no group creates them again.</summary>
     private PlannedTopic[] Plan(CutName cut, CutManifest manifest)
     {
@@ -195,7 +177,7 @@ internal sealed class ClusterRestore(
                 topics.Add(
                     image.TryGetTopic(topic.Name, out _)
                         ? throw Conflict($"topic {topic.Name}")
-                        : new PlannedTopic(saved, services.Restores.Place(saved, id, image).OrThrow())
+                        : new PlannedTopic(saved, services.Restores.Place(saved, id, image).OrThrow(), later.Ids.EpochGap)
                 );
             }
         }
@@ -228,7 +210,7 @@ internal sealed class ClusterRestore(
             : throw new BackupException(ErrorCode.PreconditionFailed, "the backup has tiered topics; set tiering.url on every node");
 
     /// <summary>Returns false if an earlier attempt has completed the restore.</summary>
-    private async Task<bool> RestoreAsync(StoredCut stored, BackupStore? own, AccessRule[] denials)
+    private async Task<bool> RestoreAsync(StoredCut stored, BackupStore? own)
     {
         (_, CutName cut, CutManifest manifest) = stored;
         await services.ReadMetadataAsync(cancellationToken);
@@ -244,7 +226,7 @@ internal sealed class ClusterRestore(
             IsRestoring = true,
             CoversAllTopics = true,
         };
-        await services.ImportAsync([CutMetadata.ProgressEntry(manifest.Image, state)], cancellationToken);
+        await services.ImportAsync([CutMetadata.ProgressEntry(later.Ids, state)], cancellationToken);
         if (own is not null)
         {
             int used = manifest.Partitions.Select(static copy => copy.LastRange?.Generation ?? 0).Append(cut.Generation.Number).Max();
@@ -262,8 +244,8 @@ internal sealed class ClusterRestore(
             HashSet<TopicId> copied = [.. manifest.Partitions.Select(static copy => copy.Partition.Topic).Except(lost)];
             await services.ImportAsync(
                 CutMetadata
-                    .Entries(manifest.Image, copied.Contains, UnixMillis.From(services.Time))
-                    .Concat(denials.Select(BackupEntries.Of)),
+                    .Entries(manifest.Image, later.Ids, copied.Contains, UnixMillis.From(services.Time))
+                    .Concat(later.Denials.Select(BackupEntries.Of)),
                 cancellationToken
             );
         }
@@ -279,7 +261,7 @@ internal sealed class ClusterRestore(
             [
                 .. topics.Select(topic => EntryOf(topic)),
                 .. manifest.Image.DeletedTopics.All.Select(static deleted => BackupEntries.OfCancelled(deleted.Topic.Id)), // frees their ranges
-                CutMetadata.ProgressEntry(manifest.Image, state),
+                CutMetadata.ProgressEntry(later.Ids, state),
             ],
             cancellationToken
         );
@@ -341,10 +323,9 @@ internal sealed class ClusterRestore(
         );
     }
 
-    private sealed record PlannedTopic(SavedTopic Saved, RestorePlan Plan)
+    private sealed record PlannedTopic(SavedTopic Saved, RestorePlan Plan, int EpochGap)
     {
         /// <summary>Above every epoch that the original cluster can have used after the cut.</summary>
-        public LeaderEpoch Epoch { get; } =
-            new(Saved.Topic.Partitions.Max(static partition => partition.LeaderEpoch.Value) + SurvivorMetadata.VersionGap);
+        public LeaderEpoch Epoch { get; } = new(Saved.Topic.Partitions.Max(static partition => partition.LeaderEpoch.Value) + EpochGap);
     }
 }
