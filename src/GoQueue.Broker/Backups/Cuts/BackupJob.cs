@@ -14,7 +14,8 @@ internal sealed class BackupJob(
     public async Task<BackupReport> RunAsync()
     {
         BackupStore store = services.Locations.Resolve(request.Url).OrThrow();
-        continuous.IsBeingRead = store.IsTieringStore && request.Kind is not (BackupJobKind.Create or BackupJobKind.Delete);
+        int readers = store.IsTieringStore && (request.IsReadOnly || request.Kind == BackupJobKind.Restore) ? 1 : 0;
+        continuous.AddReaders(readers);
         try
         {
             return await (
@@ -40,7 +41,7 @@ internal sealed class BackupJob(
         }
         finally
         {
-            continuous.IsBeingRead = false;
+            continuous.AddReaders(-readers);
         }
     }
 

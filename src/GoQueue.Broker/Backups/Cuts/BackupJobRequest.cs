@@ -35,6 +35,11 @@ public sealed record BackupJobRequest(BackupJobKind Kind, string Url)
     /// <summary>Whether a restore checks only the footers of tiered ranges.</summary>
     public bool IsQuick { get; init; }
 
+    internal bool IsReadOnly => Kind is BackupJobKind.DryRun or BackupJobKind.Verify;
+
+    /// <summary>The name of the restored topic.</summary>
+    internal string TargetName => NewName.Length > 0 ? NewName : Topic;
+
     internal bool NeedsLevelThree => Kind > BackupJobKind.DryRun || this != new BackupJobRequest(Kind, Url) { Backup = Backup, Job = Job };
 
     internal SharedBuffer Encode()

@@ -6,21 +6,15 @@ using GoQueue.Core.Scheduling;
 namespace GoQueue.Broker.Backups.Cuts;
 
 /// <summary>
-/// Creates, verifies, restores and deletes backups on the controller, one at a time. Jobs are idempotent and exist only in memory, so the
+/// Creates, verifies, restores and deletes backups on the controller. Jobs are idempotent and exist only in memory, so the
 /// client's next request continues a job after a failover. Thread-safe.
 /// </summary>
 public sealed class BackupJobs
 {
-    /// <summary>The number of results that are kept for clients that are between two requests.</summary>
-    private const int MaxJobs = 16;
-
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
-
     private readonly BackupServices services;
     private readonly ContinuousBackup continuous;
     private readonly StoreWatch watch;
-    private readonly List<Job> jobs = []; // also its own lock
-    private CancellationToken stopping;
+    private readonly BackupJobTable jobs;
 
     internal BackupJobs(BackupServices services)
     {
@@ -28,6 +22,9 @@ public sealed class BackupJobs
         continuous = new ContinuousBackup(services);
         watch = new StoreWatch(services, continuous);
         Monitor = new BackupMonitor(services, continuous, watch);
+        jobs = new BackupJobTable(services, (request, progress, token) =>
+            new BackupJob(services, continuous, request, progress, token).RunAsync()
+        );
         Downloads = new BackupDownloads(services);
         if (services.Environment is { Tiering: { } tiering, Backup: not null })
         {
@@ -79,7 +76,7 @@ public sealed class BackupJobs
             PeerMessageKind.BackupJob,
             PeerChannel.Bulk,
             request.Encode(),
-            2 * MaxWait,
+            2 * BackupJobTable.MaxWait,
             cancellationToken
         );
         using SharedBuffer? bytes = response.IsOk ? response.Value : null;
@@ -124,7 +121,7 @@ public sealed class BackupJobs
     {
         if (services.Environment.Backup is not null)
         {
-            background.Start("running backup jobs", SuperviseAsync);
+            background.Start("running backup jobs", jobs.SuperviseAsync);
         }
 
         if (services.Environment is { Backup: not null, ObjectStore: not null })
@@ -140,26 +137,6 @@ public sealed class BackupJobs
         if (services.Interval > TimeSpan.Zero && services.Environment.Backup?.VerifyInterval > TimeSpan.Zero)
         {
             background.Start("verifying backups", continuous.VerifyAsync);
-        }
-    }
-
-    /// <summary>Lets jobs run until the token is cancelled, and then waits for them.</summary>
-    private async Task SuperviseAsync(CancellationToken cancellationToken)
-    {
-        stopping = cancellationToken;
-        try
-        {
-            await new TaskCompletionSource().Task.UnlessCancelledAsync(cancellationToken);
-        }
-        finally
-        {
-            Task last;
-            lock (jobs)
-            {
-                last = jobs is [.., Job job] ? job.Result.Task : Task.CompletedTask;
-            }
-
-            await last;
         }
     }
 
@@ -181,85 +158,6 @@ public sealed class BackupJobs
             return new BackupReport { Warnings = continuous.Health.Failure is { } failure ? [failure] : [] };
         }
 
-        if (!FindOrStart(request).TryGet(out Job? job, out Error error))
-        {
-            return error;
-        }
-
-        try
-        {
-            Result<BackupReport> result = await job.Result.Task.WithinAsync(MaxWait, services.Time, cancellationToken);
-            job.HasReportedFailure = !result.IsOk;
-            return result.IsOk ? result.Value with { Job = job.Request.Job } : result.Error;
-        }
-        catch (TimeoutException)
-        {
-            return new BackupReport
-            {
-                Job = job.Request.Job,
-                Partitions = job.Progress.Total,
-                PartitionsDone = job.Progress.Done,
-            };
-        }
-    }
-
-    private Result<Job> FindOrStart(BackupJobRequest request)
-    {
-        Job job;
-        lock (jobs)
-        {
-            if (jobs.Find(known => known.Request == request && !known.HasReportedFailure) is { } found)
-            {
-                return found;
-            }
-
-            if (jobs is [.., { Result.Task.IsCompleted: false } running])
-            {
-                return running.Request with { Job = request.Job } == request
-                    ? running
-                    : new Error(ErrorCode.PreconditionFailed, "another backup job is running; retry when it has finished");
-            }
-
-            jobs.RemoveRange(0, Math.Max(0, jobs.Count - MaxJobs));
-            jobs.Add(job = new Job(request with { Job = services.Environment.NewId() }));
-        }
-
-        services.Environment.Tasks.Observe(CompleteAsync(job), "running a backup job");
-        return job;
-    }
-
-    /// <summary>Never throws.</summary>
-    private async Task CompleteAsync(Job job)
-    {
-        try
-        {
-            BackupReport report = await new BackupJob(services, continuous, job.Request, job.Progress, stopping).RunAsync();
-            BackupLog.JobFinished(services.Environment.Logger, job.Request.Kind, report.Backup, report.Url);
-            job.Result.SetResult(report);
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            job.Result.SetResult(new Error(ErrorCode.ShuttingDown, "the controller is shutting down; retry"));
-        }
-        catch (Exception failure)
-        {
-            BackupLog.JobFailed(
-                services.Environment.Logger,
-                failure is BackupException ? null : failure,
-                job.Request.Kind,
-                failure.Message
-            );
-            job.Result.SetResult((failure as BackupException)?.Error ?? new Error(ErrorCode.Internal, failure.Message));
-        }
-    }
-
-    private sealed record Job(BackupJobRequest Request)
-    {
-        /// <summary>If true, a retry starts a new job.</summary>
-        public bool HasReportedFailure { get; set; }
-
-        public BackupProgress Progress { get; } = new();
-
-        public TaskCompletionSource<Result<BackupReport>> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        return await jobs.RunAsync(request, cancellationToken);
     }
 }

@@ -22,14 +22,12 @@ internal sealed class ContinuousBackup(BackupServices services)
     private bool hasCheckedRanges;
     private string sampledKey = string.Empty;
     private long failures;
+    private int readers;
     private volatile bool isSuspect; // a backup has found damage, which earlier backups may share
 
     public BackupHealth Health { get; private set; } = BackupHealth.Unknown;
 
     public long Failures => Volatile.Read(ref failures);
-
-    /// <summary>Whether a job is reading backups, which retention must then keep.</summary>
-    public bool IsBeingRead { get; set; }
 
     private bool IsResponsible => services.IsController && services.IsInUse;
 
@@ -116,6 +114,9 @@ internal sealed class ContinuousBackup(BackupServices services)
             Update(health => health.IsLoaded ? health : health.With(cuts, heartbeat));
         }
     }
+
+    /// <summary>Counts the jobs that read backups. Retention waits for them.</summary>
+    public void AddReaders(int count) => Interlocked.Add(ref readers, count);
 
     /// <summary>Starts the background verification early, because other backups may need an object that is damaged.</summary>
     public void Suspect() => isSuspect = true;
@@ -249,7 +250,8 @@ internal sealed class ContinuousBackup(BackupServices services)
     {
         try
         {
-            listsReusedParts = !IsBeingRead && await new CutCollector(services, store, cancellationToken).CollectAsync(newest);
+            listsReusedParts =
+                Volatile.Read(ref readers) == 0 && await new CutCollector(services, store, cancellationToken).CollectAsync(newest);
             if (listsReusedParts)
             {
                 await ForgetDeletedAsync(store, cancellationToken);

@@ -28,7 +28,7 @@ internal sealed class TopicRestore(
 
     private MetadataImage Image => services.Metadata.Image;
 
-    private string Name => request.NewName.Length > 0 ? request.NewName : request.Topic;
+    private string Name => request.TargetName;
 
     public async Task<BackupReport> RunAsync()
     {
