@@ -23,12 +23,12 @@ internal sealed class BackupJob(
                 {
                     BackupJobKind.Create => CreateAsync(store),
                     BackupJobKind.Verify => VerifyAsync(store),
-                    BackupJobKind.Delete when store.IsTieringStore => continuous.DeleteAsync(
+                    BackupJobKind.Delete or BackupJobKind.Pin when store.IsTieringStore && !request.IsPreview => continuous.ChangeAsync(
                         store,
-                        () => DeleteAsync(store),
+                        () => ChangeAsync(store),
                         cancellationToken
                     ),
-                    BackupJobKind.Delete => DeleteAsync(store),
+                    BackupJobKind.Delete or BackupJobKind.Pin => ChangeAsync(store),
                     _ when request.Topic.Length > 0 => new TopicRestore(services, store, request, progress, cancellationToken).RunAsync(),
                     _ => new ClusterRestore(services, store, request, progress, cancellationToken).RunAsync(),
                 }
@@ -69,7 +69,7 @@ internal sealed class BackupJob(
 
         // No background verification reads this location, so every part is checked before it is reused.
         BackupVerifier verifier = new(services, store, cancellationToken);
-        CutWriter writer = new(services, store, progress, cancellationToken) { AllowsPartial = request.AllowsPartial };
+        CutWriter writer = new(services, store, progress, cancellationToken) { AllowsPartial = request.AllowsPartial, Pins = request.Pins };
         StoredCut cut = await writer.WriteAsync(async previous =>
             (await verifier.VerifyPartsAsync(previous, previous.Manifest.Partitions, static _ => true)).Select(static one => one.Partition)
         );
@@ -103,7 +103,10 @@ internal sealed class BackupJob(
             store.IsTieringStore
             && await BackupSteps.CatchAsync(() => services.Claims.FindAsync(store, cancellationToken)) is { IsOk: true, Value: not null };
         BackupVerifier verifier = new(services, store, cancellationToken) { Repairs = isOwn };
-        CutName[] cuts = await StoredCut.SelectAsync(store, request, cancellationToken);
+        CutName[] cuts =
+        [
+            .. (await StoredCut.SelectAsync(store, request, cancellationToken)).DistinctBy(static cut => cut with { IsPinned = false }),
+        ];
         BackupAudit audit = await BackupAudit.RunAsync(verifier, store, cuts, progress, cancellationToken);
         if (isOwn)
         {
@@ -130,9 +133,25 @@ internal sealed class BackupJob(
         };
     }
 
-    private Task<BackupReport> DeleteAsync(BackupStore store)
+    private Task<BackupReport> ChangeAsync(BackupStore store)
     {
-        CutCollector collector = new(services, store, cancellationToken);
-        return request.Topic.Length > 0 ? collector.EraseAsync(request.Topic) : collector.DeleteAsync(request.Backup.Trim());
+        CutCollector collector = new(services, store, cancellationToken) { IsDryRun = request.IsPreview };
+        return request.Kind == BackupJobKind.Pin ? PinAsync(store)
+            : request.Topic.Length > 0 ? collector.EraseAsync(request.Topic)
+            : collector.DeleteAsync(request.Backup.Trim());
+    }
+
+    /// <summary>Stores the manifest under a second key. Retention deletes the first, so a concurrent listing always has one of them.</summary>
+    private async Task<BackupReport> PinAsync(BackupStore store)
+    {
+        await services.Claims.RequireRightToDeleteAsync(store, cancellationToken);
+        CutName name = (await StoredCut.SelectAsync(store, request, cancellationToken))[^1];
+        CutName pinned = name with { IsPinned = true };
+        if (!name.IsPinned)
+        {
+            await store.PutAsync(pinned.Key, await store.GetAsync(name, cancellationToken), cancellationToken);
+        }
+
+        return BackupReport.Of(await StoredCut.OpenAsync(store, pinned, cancellationToken));
     }
 }

@@ -16,4 +16,7 @@ public enum BackupJobKind
 
     /// <summary>Deletes backups, or erases a topic from them. Needs format level 3.</summary>
     Delete = 5,
+
+    /// <summary>Exempts an existing backup from retention. This kind and the following ones need format level 4.</summary>
+    Pin = 6,
 }

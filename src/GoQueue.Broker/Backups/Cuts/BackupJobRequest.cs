@@ -35,7 +35,12 @@ public sealed record BackupJobRequest(BackupJobKind Kind, string Url)
     /// <summary>Whether a restore checks only the footers of tiered ranges.</summary>
     public bool IsQuick { get; init; }
 
-    internal bool IsReadOnly => Kind is BackupJobKind.DryRun or BackupJobKind.Verify;
+    /// <summary>Whether a job other than a restore only runs its checks.</summary>
+    public bool IsPreview { get; init; }
+
+    internal bool NeedsLevelFour => Kind > BackupJobKind.Delete || IsPreview;
+
+    internal bool IsReadOnly => IsPreview || Kind is BackupJobKind.DryRun or BackupJobKind.Verify;
 
     /// <summary>The name of the restored topic.</summary>
     internal string TargetName => NewName.Length > 0 ? NewName : Topic;
@@ -56,6 +61,11 @@ public sealed record BackupJobRequest(BackupJobKind Kind, string Url)
             Array.ForEach([TakesOver, AllowsPartial, Pins, IsQuick], to.WriteBoolean);
         }
 
+        if (NeedsLevelFour)
+        {
+            to.WriteBoolean(IsPreview);
+        }
+
         return SharedBuffer.CopyOf(to.WrittenSpan);
     }
 
@@ -74,6 +84,7 @@ public sealed record BackupJobRequest(BackupJobKind Kind, string Url)
                 AllowsPartial = from.ReadBoolean(),
                 Pins = from.ReadBoolean(),
                 IsQuick = from.ReadBoolean(),
+                IsPreview = !from.IsAtEnd && from.ReadBoolean(),
             };
         }
 

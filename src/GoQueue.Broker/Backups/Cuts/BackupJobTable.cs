@@ -126,7 +126,7 @@ internal sealed class BackupJobTable(
             ({ IsReadOnly: true }, _) or (_, { IsReadOnly: true }) => false,
             ({ Kind: BackupJobKind.Delete }, _) or (_, { Kind: BackupJobKind.Delete }) => sharesStore,
             ({ Kind: BackupJobKind.Create }, { Kind: BackupJobKind.Create }) => sharesStore && one.Url.Length > 0,
-            ({ Kind: BackupJobKind.Create }, _) or (_, { Kind: BackupJobKind.Create }) => false,
+            ({ Kind: BackupJobKind.Create or BackupJobKind.Pin }, _) or (_, { Kind: BackupJobKind.Create or BackupJobKind.Pin }) => false,
             _ => one.Topic.Length == 0 || other.Topic.Length == 0 || one.TargetName == other.TargetName,
         };
     }

@@ -61,7 +61,7 @@ public sealed class BackupJobs
             return rejection;
         }
 
-        if (request.NeedsLevelThree && !services.HasLevelThree)
+        if ((request.NeedsLevelThree && !services.HasLevelThree) || (request.NeedsLevelFour && !services.HasLevelFour))
         {
             return services.UpgradeRequired();
         }

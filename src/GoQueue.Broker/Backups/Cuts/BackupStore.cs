@@ -47,9 +47,10 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
         ];
 
     public async Task<CutManifest> ReadAsync(CutName cut, CancellationToken cancellationToken) =>
-        CutManifest
-            .Read(await GetAsync(cut.Key, CutManifest.MaxBytes, bytes => Crc32C.Compute(bytes) == cut.Checksum, cancellationToken))
-            .OrThrow();
+        CutManifest.Read(await GetAsync(cut, cancellationToken)).OrThrow();
+
+    public Task<byte[]> GetAsync(CutName cut, CancellationToken cancellationToken) =>
+        GetAsync(cut.Key, CutManifest.MaxBytes, bytes => Crc32C.Compute(bytes) == cut.Checksum, cancellationToken);
 
     public Task<byte[]> ReadAsync((string Key, int Position) at, BackupPart part, CancellationToken cancellationToken) =>
         CheckAsync(

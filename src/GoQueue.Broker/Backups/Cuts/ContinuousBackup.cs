@@ -130,11 +130,11 @@ internal sealed class ContinuousBackup(BackupServices services)
         }
     }
 
-    /// <summary>Runs a deletion while no continuous backup is being written.</summary>
-    public async Task<BackupReport> DeleteAsync(BackupStore store, Func<Task<BackupReport>> deletion, CancellationToken cancellationToken)
+    /// <summary>Deletes or pins backups while no continuous backup is being written.</summary>
+    public async Task<BackupReport> ChangeAsync(BackupStore store, Func<Task<BackupReport>> change, CancellationToken cancellationToken)
     {
         using IDisposable entered = await writing.EnterAsync([0u]);
-        BackupReport report = await deletion();
+        BackupReport report = await change();
         await ForgetDeletedAsync(store, cancellationToken);
         return report;
     }

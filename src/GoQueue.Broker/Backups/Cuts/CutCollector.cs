@@ -13,6 +13,9 @@ namespace GoQueue.Broker.Backups.Cuts;
 /// </summary>
 internal sealed class CutCollector(BackupServices services, BackupStore store, CancellationToken cancellationToken)
 {
+    /// <summary>Whether a deletion or an erasure only reports what it would remove.</summary>
+    public bool IsDryRun { get; init; }
+
     /// <summary>
     /// Applies retention after a continuous backup. Returns false if too few backups have expired to justify listing all parts.
     /// </summary>
@@ -37,7 +40,7 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
         return true;
     }
 
-    /// <summary>Deletes one backup, or the backups of a generation such as 0-*.</summary>
+    /// <summary>Deletes one backup, or the unpinned backups of a generation such as 0-*.</summary>
     public async Task<BackupReport> DeleteAsync(string id)
     {
         Generation own = await services.Claims.RequireRightToDeleteAsync(store, cancellationToken);
@@ -48,12 +51,35 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
             throw new BackupException(ErrorCode.InvalidArgument, $"{store.Url} has no backup {id}; see `goqueue backup list`");
         }
 
+        string[] spared = [.. chosen.Where(cut => cut.IsPinned && cut.Id != id).Select(static cut => cut.Id)];
+        chosen = Array.FindAll(chosen, cut => !spared.Contains(cut.Id, StringComparer.Ordinal));
+        string[] warnings = spared is []
+            ? []
+            : [$"these backups are pinned, and are deleted only by their ids: {string.Join(", ", spared)}"];
+        if (chosen.Length == 0)
+        {
+            throw new BackupException(ErrorCode.PreconditionFailed, warnings[0]);
+        }
+
         if (store.IsTieringStore && Array.Exists(chosen, cut => cut == cuts[^1] || cut == Array.FindLast(cuts, IsComplete)))
         {
             throw new BackupException(
                 ErrorCode.PreconditionFailed,
                 "the newest continuous backup cannot be deleted; first run `goqueue backup create`"
             );
+        }
+
+        BackupReport report = new()
+        {
+            IsFinished = true,
+            Url = store.Url,
+            Backup = id,
+            Warnings = warnings,
+        };
+        if (IsDryRun)
+        {
+            IEnumerable<string> ids = chosen.Select(static cut => cut.Id).Distinct(StringComparer.Ordinal);
+            return report with { Warnings = [$"these backups would be deleted: {string.Join(", ", ids)}", .. warnings] };
         }
 
         await store.DeleteAsync(chosen.Select(static cut => cut.Key), cancellationToken);
@@ -66,12 +92,7 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
             );
         }
 
-        return new BackupReport
-        {
-            IsFinished = true,
-            Url = store.Url,
-            Backup = id,
-        };
+        return report;
 
         static bool IsComplete(CutName cut) => !cut.IsIncomplete;
     }
@@ -118,17 +139,9 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
             : new BackupException(ErrorCode.InvalidArgument, $"no backup in {store.Url} has a topic {name}");
         }
 
-        // An undeleted topic keeps its id, so other backups can have it under another name.
-        foreach (CutName cut in await store.ListCutsAsync(cancellationToken))
+        if (!IsDryRun)
         {
-            await RewriteAsync(cut, await store.ReadAsync(cut, cancellationToken), erased);
-        }
-
-        await SweepAsync(own, CutName.MaxNumber, ownsEarlier: true);
-        await ClearPacksAsync();
-        foreach (TopicId topic in erased)
-        {
-            await DeleteRangesAsync(RangeName.PrefixOf(topic), static (_, _) => true);
+            await EraseAsync(own, erased);
         }
 
         if (exists)
@@ -148,6 +161,22 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
             Topics = erased.Count,
             Warnings = warnings,
         };
+    }
+
+    private async Task EraseAsync(Generation own, HashSet<TopicId> erased)
+    {
+        // An undeleted topic keeps its id, so other backups can have it under another name.
+        foreach (CutName cut in await store.ListCutsAsync(cancellationToken))
+        {
+            await RewriteAsync(cut, await store.ReadAsync(cut, cancellationToken), erased);
+        }
+
+        await SweepAsync(own, CutName.MaxNumber, ownsEarlier: true);
+        await ClearPacksAsync();
+        foreach (TopicId topic in erased)
+        {
+            await DeleteRangesAsync(RangeName.PrefixOf(topic), static (_, _) => true);
+        }
     }
 
     private static bool Exists(MetadataImage image, TopicId topic) =>
