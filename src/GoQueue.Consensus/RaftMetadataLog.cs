@@ -148,9 +148,9 @@ public sealed partial class RaftMetadataLog : IMetadataLog, IMetadataQuorum, ITu
     public async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (command.Validate() is { } malformed)
+        if ((command.Validate() ?? Image.Role.Check(command)) is { } rejection)
         {
-            return malformed;
+            return rejection;
         }
 
         MetadataImage image = Image; // The format level only increases, so every node can read a command that fits it.

@@ -120,6 +120,8 @@ public sealed record MetadataImage
     /// <summary>Null until the cluster first writes to an object store or is restored from one.</summary>
     public BackupState? Backup { get; internal init; }
 
+    public ClusterRole Role { get; internal init; } = ClusterRole.Initial;
+
     internal TopicRegistry Registry { get; init; } = TopicRegistry.Empty;
 
     internal BrokerRegistry BrokerRegistry { get; init; } = BrokerRegistry.Empty;

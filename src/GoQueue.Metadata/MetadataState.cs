@@ -50,9 +50,9 @@ public sealed partial class MetadataState
     {
         long version = position + 1;
         Invariant.Check(version > Image.Version, "commands are applied in log order", Image.Version, version);
-        if (command.Validate() is { } malformed)
+        if ((command.Validate() ?? Image.Role.Check(command)) is { } rejection)
         {
-            return new MetadataOutcome.Refused(malformed);
+            return new MetadataOutcome.Refused(rejection);
         }
 
         if (command.BasedOn is { } seen && seen != Image.Version)

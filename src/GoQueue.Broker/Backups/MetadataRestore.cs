@@ -24,7 +24,11 @@ internal sealed class MetadataRestore(BrokerEnvironment environment, IMetadataLo
     )
     {
         if (
-            (new ImportCommand(entries).Validate() ?? await BackupRequests.CheckClusterAsync(environment, metadata, cancellationToken)) is
+            (
+                new ImportCommand(entries).Validate()
+                ?? await BackupRequests.CheckClusterAsync(environment, metadata, cancellationToken)
+                ?? metadata.Image.Role.Rejection
+            ) is
             { } rejection
         )
         {

@@ -75,7 +75,10 @@ public sealed class RestoreRequests
             return error;
         }
 
-        if (await BackupRequests.CheckClusterAsync(environment, metadata, cancellationToken) is { } unusable)
+        if (
+            (await BackupRequests.CheckClusterAsync(environment, metadata, cancellationToken) ?? metadata.Image.Role.Rejection) is
+            { } unusable
+        )
         {
             return unusable;
         }

@@ -98,6 +98,9 @@ public static class BackupEntries
             DeletedTopics = DeletedTopics.None with { Pauses = DeletedTopics.None.Pauses.Add(entry.Topics[0].Id, pause) },
         };
 
+    /// <summary>Needs format level 4.</summary>
+    public static MetadataImage Of(ClusterRole role) => Blank with { Role = role };
+
     public static MetadataImage Of(BackupState state) => Blank with { Backup = state };
 
     /// <summary>Returns the entry that marks the id of an uncommitted topic as deleted, so that it can never be committed.</summary>

@@ -34,10 +34,11 @@ public static class CutMetadata
         SchemaImport.Merge(target.Schemas, image.Schemas, target.Version).Error;
 
     /// <summary>Returns the entry that starts or ends a restore. It skips the producer ids that were issued after the cut.</summary>
-    public static MetadataImage ProgressEntry(SkippedIds ids, BackupState state) =>
+    public static MetadataImage ProgressEntry(SkippedIds ids, BackupState state, ClusterRole role) =>
         BackupEntries.Of(state with { JobIdBase = ids.JobIdBase }) with
         {
             NextProducerId = ids.NextProducerId,
+            Role = role,
         };
 
     /// <summary>Returns the entries that a restore imports before the topics.</summary>

@@ -31,6 +31,7 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
         if (
             !BackupEntries.Decode(bytes.Span).TryGet(out MetadataImage? entry, out Error error)
             || !SchemaImport.Merge(image.Schemas, entry.Schemas, version).TryGet(out SchemaRegistry? schemas, out error)
+            || !ClusterRole.Merge(image, entry.Role).TryGet(out ClusterRole? role, out error)
         )
         {
             return error;
@@ -39,6 +40,7 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
         image = image with
         {
             Schemas = schemas,
+            Role = role,
             Backup = BackupState.Merge(image, entry.Backup),
             DeadLetterSources =
                 image.Level < FormatLevel.Three ? image.DeadLetterSources : image.DeadLetterSources.Merge(entry.DeadLetterSources),
@@ -155,9 +157,10 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
     /// <summary>Applies an ordinary command at the import's log position, so that its preconditions and limits apply.</summary>
     private Error? Run(MetadataCommand command)
     {
-        MetadataState state = MetadataState.CopyOf(image with { Version = version - 1 });
+        ClusterRole role = image.Backup is { IsRestoring: true } ? ClusterRole.Initial : image.Role;
+        MetadataState state = MetadataState.CopyOf(image with { Version = version - 1, Role = role });
         Error? error = state.Apply(command, version - 1).Error;
-        image = state.Image;
+        image = state.Image with { Role = image.Role };
         return error;
     }
 

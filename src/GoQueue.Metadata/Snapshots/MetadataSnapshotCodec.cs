@@ -85,6 +85,7 @@ internal static class MetadataSnapshotCodec
             image.Backup?.WriteClaim(body, image.Level);
             image.DeadLetterSources.Write(body);
             image.Backup?.WriteJobIds(body, image.Level);
+            image.Role.Write(body, image.Level);
         }
 
         Span<byte> head = destination.GetSpan(HeaderSize);
@@ -244,6 +245,7 @@ internal static class MetadataSnapshotCodec
         backup = backup?.ReadClaim(ref from, level);
         DeadLetterSources sources = level >= FormatLevel.Three ? DeadLetterSources.Read(ref from) : DeadLetterSources.Empty;
         backup = backup?.ReadJobIds(ref from, level);
+        ClusterRole role = ClusterRole.Read(ref from, level);
         if (!from.IsAtEnd)
         {
             return Corrupt("bytes follow its last field");
@@ -271,6 +273,7 @@ internal static class MetadataSnapshotCodec
             DeletedTopics = deletedTopics,
             Jobs = jobs,
             Backup = backup,
+            Role = role,
         };
         if (jobs.Values.Any(job => job.Version > image.JobVersionAt(version)))
         {

@@ -64,12 +64,18 @@ internal sealed class StaleMetadataGuard(BrokerPorts broker, TimeProvider time)
     /// <summary>Returns null if a not-found error is accurate, or else the retriable error to send instead.</summary>
     public async ValueTask<Error?> ConfirmAsync(HttpContext http, Error notFound)
     {
-        if (http.Features.Get<MetadataImage>() is not { } before || SharedQuorum() is null)
+        MetadataImage? before = http.Features.Get<MetadataImage>();
+        if (notFound.Code != ErrorCode.UnknownNode && before?.Role.Unrestored is { } unrestored)
+        {
+            return unrestored;
+        }
+
+        if (before is null || SharedQuorum() is null)
         {
             return null;
         }
 
-        if (await CatchUpAsync() is { } unconfirmed)
+        if (await ReadQuorumAsync() is { } unconfirmed)
         {
             return unconfirmed;
         }
@@ -81,8 +87,11 @@ internal sealed class StaleMetadataGuard(BrokerPorts broker, TimeProvider time)
             : null;
     }
 
-    /// <summary>Waits until the local image has every change committed before the call. Code: MetadataUnavailable.</summary>
-    public async ValueTask<Error?> CatchUpAsync()
+    /// <summary>Returns null once the local image proves that a missing topic does not exist. Code: MetadataUnavailable.</summary>
+    public async ValueTask<Error?> CatchUpAsync() => await ReadQuorumAsync() ?? broker.IfOpen?.Metadata.Image.Role.Unrestored;
+
+    /// <summary>Waits until the local image has every change committed before the call.</summary>
+    private async ValueTask<Error?> ReadQuorumAsync()
     {
         if (SharedQuorum() is not { } quorum)
         {

@@ -66,7 +66,7 @@ internal sealed record SqsCall(SqsListener Listener, BrokerApi Broker, SqsReques
     public async ValueTask<SqsQueue?> FindLatestAsync(string name)
     {
         await CatchUpAsync();
-        return Find(name);
+        return Image.Role.Unrestored is { } unrestored ? throw SqsException.From(unrestored) : Find(name);
     }
 
     public SqsQueue? Find(string name) => SqsQueue.Find(Image, name, Caller.ToInternal(name));

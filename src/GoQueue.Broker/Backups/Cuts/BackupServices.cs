@@ -46,6 +46,8 @@ internal sealed record BackupServices(
     /// <summary>A new cluster may be waiting for its restore, so it neither claims the store nor reports a conflict.</summary>
     public bool IsInUse => Metadata.Image is { TopicCount: > 0 } or { Backup: not null };
 
+    public ClusterRole Role => Metadata.Image.Role;
+
     public bool HasLevelThree => Metadata.Image.Level >= FormatLevel.Three;
 
     public bool HasLevelFour => Metadata.Image.Level >= FormatLevel.Four;
@@ -106,6 +108,18 @@ internal sealed record BackupServices(
             (await Metadata.DecideAsync(new ImportCommand(batch), cancellationToken)).OrThrow();
         }
     }
+
+    /// <summary>Fails if another command has changed the role first. Has no effect below format level 4.</summary>
+    public Task ChangeRoleAsync(ClusterRole next, CancellationToken cancellationToken) =>
+        ImportAsync([BackupEntries.Of(next)], cancellationToken);
+
+    public ClusterRole RequireMode(params ClusterMode[] modes) =>
+        Role is var role && modes.Contains(role.Mode)
+            ? role
+            : throw new BackupException(
+                ErrorCode.PreconditionFailed,
+                role.Reason ?? "the cluster is not a standby, and is not being restored"
+            );
 
     public void CheckController()
     {

@@ -36,19 +36,53 @@ internal sealed class ClusterRestore(
     {
         await services.ReadMetadataAsync(cancellationToken);
         CutName[] cuts = await StoredCut.SelectAsync(source, request, cancellationToken);
-        CutName cut = Array.Find(cuts, one => one.Key == Image.Backup?.RestoredCut) ?? cuts[^1]; // an earlier run has chosen
+        string? chosen = Image.Role.Cut.Length > 0 ? Image.Role.Cut : Image.Backup?.RestoredCut; // by an earlier run
+        CutName cut = Array.Find(cuts, one => one.Key == chosen && request.At is null) ?? cuts[^1];
         StoredCut stored = await StoredCut.OpenForRestoreAsync(source, cut, cancellationToken);
         CutManifest manifest = stored.Manifest;
-        BackupReport report = BackupReport.Of(stored);
         if (IsComplete(cut))
         {
-            return await ReportRepeatAsync(stored, report);
+            return await ReportRepeatAsync(stored, BackupReport.Of(stored));
         }
 
         BackupSteps.ThrowIfFailed(manifest.Image.Level > Image.Level ? services.UpgradeRequired() : null);
         later = await LaterHistory.ReadAsync(stored, Image.Backup?.Owner, cancellationToken);
         PlannedTopic[] topics = await BackupSteps.RetryAsync(() => Task.FromResult(Plan(cut, manifest)), services.Time, cancellationToken);
-        BackupStore? own = source.IsTieringStore || HasTieredTopics(manifest) ? TieringStore() : null;
+        BackupStore? own =
+            source.IsTieringStore || (request.TakesOver && services.Environment.ObjectStore is not null) || HasTieredTopics(manifest)
+                ? TieringStore()
+                : null;
+        if (IsDryRun)
+        {
+            return await CheckAndRestoreAsync(stored, own, topics);
+        }
+
+        ClusterRole role = services.RequireMode(ClusterMode.Active, ClusterMode.Restoring);
+        await services.ChangeRoleAsync(role.Next(ClusterMode.Restoring) with { Cut = cut.Key }, cancellationToken);
+        try
+        {
+            return await CheckAndRestoreAsync(stored, own, topics);
+        }
+        catch (BackupException failure) when (failure.Error.Code == ErrorCode.PreconditionFailed)
+        {
+            await AbandonAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Accepts client changes again, unless the restore has changed the cluster.</summary>
+    private async Task AbandonAsync()
+    {
+        if (Image is { Backup: not { IsRestoring: true }, Role: { Mode: ClusterMode.Restoring } role })
+        {
+            await services.ChangeRoleAsync(role.Next(ClusterMode.Active) with { Cut = string.Empty }, cancellationToken);
+        }
+    }
+
+    private async Task<BackupReport> CheckAndRestoreAsync(StoredCut stored, BackupStore? own, PlannedTopic[] topics)
+    {
+        (_, CutName cut, CutManifest manifest) = stored;
+        BackupReport report = BackupReport.Of(stored);
         string[] takeover = own is null ? [] : await CheckOwnerAsync(own, cut);
         RestoreCheck check = await RestoreCheck.RunAsync(services, stored, request, id => !Image.TryGetTopic(id, out _), cancellationToken);
         lost = check.Lost;
@@ -219,6 +253,12 @@ internal sealed class ClusterRestore(
             return false;
         }
 
+        ClusterRole role = Image.Role.Next(Image.Role.Mode);
+        if (role.Revision > 1 && role.Cut != cut.Key)
+        {
+            throw new BackupException(ErrorCode.MetadataUnavailable, "another command has replaced this restore");
+        }
+
         PlannedTopic[] topics = Plan(cut, manifest);
         BackupState state = new(services.Environment.NewId())
         {
@@ -226,7 +266,7 @@ internal sealed class ClusterRestore(
             IsRestoring = true,
             CoversAllTopics = true,
         };
-        await services.ImportAsync([CutMetadata.ProgressEntry(later.Ids, state)], cancellationToken);
+        await services.ImportAsync([CutMetadata.ProgressEntry(later.Ids, state, role)], cancellationToken);
         if (own is not null)
         {
             int used = manifest.Partitions.Select(static copy => copy.LastRange?.Generation ?? 0).Append(cut.Generation.Number).Max();
@@ -261,7 +301,7 @@ internal sealed class ClusterRestore(
             [
                 .. topics.Select(topic => EntryOf(topic)),
                 .. manifest.Image.DeletedTopics.All.Select(static deleted => BackupEntries.OfCancelled(deleted.Topic.Id)), // frees their ranges
-                CutMetadata.ProgressEntry(later.Ids, state),
+                CutMetadata.ProgressEntry(later.Ids, state, role.Next(ClusterMode.Active)),
             ],
             cancellationToken
         );

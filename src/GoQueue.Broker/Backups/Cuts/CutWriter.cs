@@ -59,7 +59,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     /// <param name="findDamage">Returns the partitions whose copies in the previous backup must not be reused.</param>
     public async Task<StoredCut> WriteAsync(Func<StoredCut, Task<IEnumerable<TopicPartition>>> findDamage)
     {
-        if ((await services.ReadMetadataAsync(cancellationToken)).Backup is { IsRestoring: true })
+        if (await services.ReadMetadataAsync(cancellationToken) is { Backup.IsRestoring: true } or { Role.Mode: ClusterMode.Restoring })
         {
             throw new BackupException(Restoring);
         }

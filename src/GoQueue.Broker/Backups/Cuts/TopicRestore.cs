@@ -33,6 +33,7 @@ internal sealed class TopicRestore(
     public async Task<BackupReport> RunAsync()
     {
         await services.ReadMetadataAsync(cancellationToken);
+        services.RequireMode(ClusterMode.Active);
         BackupSteps.ThrowIfFailed(Image.ValidateTopicName(Name));
         (StoredCut cut, TopicImage topic) = await FindAsync();
         BackupSteps.ThrowIfFailed(cut.Manifest.Image.Level > Image.Level ? services.UpgradeRequired() : null);

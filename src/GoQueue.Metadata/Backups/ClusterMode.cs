@@ -1,0 +1,21 @@
+namespace GoQueue.Metadata.Backups;
+
+/// <summary>Only an active cluster accepts changes from clients. The values are stored.</summary>
+/// <remarks>
+/// <code>
+/// Active    -> Restoring -> Active      restore
+/// Restoring -> Standby                  restore --follow
+/// Standby   -> Promoting -> Active      promote; back to Standby if the backup is damaged
+/// Active    -> Frozen    -> Active      freeze, and freeze --undo
+/// Active or Frozen -> Superseded        the cluster sees the promotion of its standby
+/// </code>
+/// </remarks>
+public enum ClusterMode
+{
+    Active = 0,
+    Restoring = 1,
+    Standby = 2,
+    Promoting = 3,
+    Frozen = 4,
+    Superseded = 5,
+}
