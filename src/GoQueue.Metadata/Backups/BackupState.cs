@@ -35,6 +35,10 @@ public sealed record BackupState(Guid Owner)
     /// <summary>Added to the ids and versions of redrive jobs, because a restore restarts the metadata version. Needs level 4.</summary>
     public long JobIdBase { get; init; }
 
+    /// <summary>Returns the value of <see cref="HadProducers"/> for the restore of a cut, before and after the restore has begun.</summary>
+    public static bool HadProducersBefore(MetadataImage image, string cut) =>
+        image.Backup is { } known && known.RestoredCut == cut ? known.HadProducers : image.NextProducerId.Value > 0;
+
     /// <summary>Returns the state after an import. The first owner wins, and only an entry with that owner updates the claim.</summary>
     internal static BackupState? Merge(MetadataImage image, BackupState? imported) =>
         imported is not { RestoredCut.Length: > 0 }
@@ -49,10 +53,7 @@ public sealed record BackupState(Guid Owner)
             {
                 Owner = image.Backup?.Owner ?? imported.Owner,
                 HasClaimed = image.Backup is { HasClaimed: true },
-                HadProducers =
-                    image.Backup is { } known && known.RestoredCut == imported.RestoredCut
-                        ? known.HadProducers
-                        : image.NextProducerId.Value > 0,
+                HadProducers = HadProducersBefore(image, imported.RestoredCut),
             };
 
     internal void Write(IBufferWriter<byte> to)

@@ -273,7 +273,7 @@ internal sealed class ClusterRestore(
             await services.Claims.TakeOverAsync(own, used, cancellationToken);
         }
 
-        await BuildReplicasAsync(stored, topics.ToDictionary(static topic => topic.Plan.Id));
+        await new ReplicaBuilder(services, stored, own, cancellationToken).RunAsync(topics, progress);
         if (own is not null)
         {
             await services.Claims.RequireAsync(own, cancellationToken); // a concurrent restore may have won
@@ -299,7 +299,7 @@ internal sealed class ClusterRestore(
         state = state with { IsRestoring = false, Predecessor = own is null ? cut.Generation.Owner : Guid.Empty };
         await services.ImportAsync(
             [
-                .. topics.Select(topic => EntryOf(topic)),
+                .. topics.Select(topic => topic.ToEntry(UnixMillis.From(services.Time))),
                 .. manifest.Image.DeletedTopics.All.Select(static deleted => BackupEntries.OfCancelled(deleted.Topic.Id)), // frees their ranges
                 CutMetadata.ProgressEntry(later.Ids, state, role.Next(ClusterMode.Active)),
             ],
@@ -307,65 +307,5 @@ internal sealed class ClusterRestore(
         );
         await services.Restores.FinishAsync(default, cancellationToken);
         return true;
-    }
-
-    private MetadataImage EntryOf(PlannedTopic topic) =>
-        topic.Saved.ToEntry(topic.Plan.Id, topic.Plan.Partitions, new LeaderEpoch(topic.Epoch.Value + 1), UnixMillis.From(services.Time));
-
-    private Task BuildReplicasAsync(StoredCut stored, Dictionary<TopicId, PlannedTopic> topics)
-    {
-        (_, CutName cut, CutManifest manifest) = stored;
-        PartitionCopy[] copies = Array.FindAll(manifest.Partitions, copy => topics.ContainsKey(copy.Partition.Topic));
-        ILookup<TopicPartition, TransactionId> commits = CutMetadata.UnfinishedCommits(manifest.Image);
-        RangeCache footers = services.OpenFooters(source, cancellationToken);
-        progress.Start(manifest.Partitions.Length, manifest.Partitions.Length - copies.Length);
-
-        // A node builds one replica of each stripe at a time.
-        return BackupSteps.ForEachAsync(
-            copies.GroupBy(static copy => RestoreStaging.StripeOf(copy.Partition)),
-            services.Concurrency,
-            async stripe =>
-            {
-                foreach (PartitionCopy copy in stripe)
-                {
-                    services.CheckController();
-                    for (Offset next = copy.Head.LogStart; !source.IsTieringStore && next < copy.LastRange?.End; )
-                    {
-                        TieredRange range = await RangeCopier.FindAsync(
-                            footers,
-                            copy.Partition,
-                            copy.Ranges,
-                            next,
-                            services.Time,
-                            cancellationToken
-                        );
-                        next = await new RangeCopier(source, TieringStore()).CopyAsync(copy.Partition, range, cancellationToken);
-                    }
-
-                    PlannedTopic topic = topics[copy.Partition.Topic];
-                    NodeList nodes = topic.Plan.Partitions[copy.Partition.Partition.Value].InSync;
-                    ImportOptions options = new(
-                        topic.Plan.SegmentBytes,
-                        KeepsSchedules: true,
-                        new Dictionary<string, GroupId>(StringComparer.Ordinal)
-                    )
-                    {
-                        Cut = new CutImport(cut.Checksum, copy.Mark, topic.Epoch, Image.Backup!.HadProducers, [.. commits[copy.Partition]]),
-                    };
-                    await new PartitionDownload(
-                        copy,
-                        part => stored.ReadAsync(part, cancellationToken),
-                        call => services.Restores.Nodes.CallAsync(nodes, call, cancellationToken)
-                    ).RunAsync(options);
-                    progress.Advance();
-                }
-            }
-        );
-    }
-
-    private sealed record PlannedTopic(SavedTopic Saved, RestorePlan Plan, int EpochGap)
-    {
-        /// <summary>Above every epoch that the original cluster can have used after the cut.</summary>
-        public LeaderEpoch Epoch { get; } = new(Saved.Topic.Partitions.Max(static partition => partition.LeaderEpoch.Value) + EpochGap);
     }
 }
