@@ -1,3 +1,4 @@
+using System.Text;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
@@ -240,6 +241,14 @@ public sealed class RestoreRequests
         await DiscardAsync(id, cancellationToken); // an earlier attempt may have chosen other replicas
     }
 
+    /// <summary>Deletes each running node's uncommitted replicas, except the given ones. An unreachable node keeps its replicas.</summary>
+    internal Task PruneAsync(Func<NodeId, IEnumerable<TopicPartition>> kept, CancellationToken cancellationToken) =>
+        TaskWaiting.AllAsync(
+            from node in RunningNodes()
+            let names = Encoding.UTF8.GetBytes(string.Join(' ', kept(node)))
+            select nodes.CallAsync(NodeList.Of(node), new StagingCall(StagingStep.Prune, default, Data: names), cancellationToken)
+        );
+
     internal Result<RestorePlan> Place(SavedTopic saved, TopicId id, MetadataImage image)
     {
         TopicSettings original = saved.Topic.Settings;
@@ -307,10 +316,13 @@ public sealed class RestoreRequests
 
     private Task<Result<long>> DiscardAsync(TopicId id, CancellationToken cancellationToken) =>
         nodes.CallAsync(
-            NodeList.From(
-                metadata.Image.Brokers.Where(static broker => !broker.IsFenced).Select(static broker => broker.Node).Union([options.Node])
-            ),
+            RunningNodes(),
             new StagingCall(StagingStep.Discard, new TopicPartition(id, new PartitionIndex(0))),
             cancellationToken
+        );
+
+    private NodeList RunningNodes() =>
+        NodeList.From(
+            metadata.Image.Brokers.Where(static broker => !broker.IsFenced).Select(static broker => broker.Node).Union([options.Node])
         );
 }

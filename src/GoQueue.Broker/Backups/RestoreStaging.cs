@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Text;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
@@ -51,6 +53,12 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
             if (call.Step == StagingStep.Discard)
             {
                 Discard(call.Partition.Topic);
+                return 0L;
+            }
+
+            if (call.Step == StagingStep.Prune)
+            {
+                Prune([.. Encoding.UTF8.GetString(call.Data.Span).Split(' ')]);
                 return 0L;
             }
 
@@ -220,6 +228,26 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
             )
             {
                 PartitionLog.Delete(directory, name);
+            }
+        }
+    }
+
+    private void Prune(HashSet<string> kept)
+    {
+        Abandon(upload => !kept.Contains(upload.Partition.ToString()));
+        foreach (LogDirectoryEntry entry in directory.List())
+        {
+            string name = entry.Name.Split('.')[0];
+            if (
+                entry.Name[name.Length..] is CompleteSuffix
+                && !kept.Contains(name)
+                && PartitionDirectories.TryParse(name, out TopicPartition id)
+            )
+            {
+                lock (stripes[StripeOf(id)])
+                {
+                    PartitionLog.Delete(directory, entry.Name);
+                }
             }
         }
     }

@@ -23,6 +23,9 @@ internal enum StagingStep
 
     /// <summary>Returns the bytes that uploads can use on the node's disk. Needs format level 3.</summary>
     Measure = 5,
+
+    /// <summary>Deletes the uncommitted replicas, except those in the data, which lists partition names. Needs format level 4.</summary>
+    Prune = 6,
 }
 
 /// <summary>A request to the <see cref="RestoreStaging"/> of a replica.</summary>

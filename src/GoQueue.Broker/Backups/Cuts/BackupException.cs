@@ -1,3 +1,4 @@
+using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 
 namespace GoQueue.Broker.Backups.Cuts;
@@ -9,6 +10,9 @@ internal sealed class BackupException(Error error) : IOException(error.Detail)
         : this(new Error(code, detail)) { }
 
     public Error Error => error;
+
+    /// <summary>Whether a download failed because of its object, and not because of the store.</summary>
+    public bool IsAboutObject => error.Code is ErrorCode.ObjectNotFound or ErrorCode.CorruptLog || RangeStore.IsDamage(error);
 
     /// <summary>Whether the cause is a missing or corrupt object.</summary>
     public bool FoundDamage { get; init; }

@@ -107,7 +107,7 @@ internal sealed class BackupVerifier(BackupServices services, BackupStore store,
                 : BackupPart.Of(part.Cut, bytes) == part;
     }
 
-    private async Task<BackupDamage[]> VerifyRangesAsync(StoredCut cut, IReadOnlyCollection<PartitionCopy> copies, BackupProgress? progress)
+    public async Task<BackupDamage[]> VerifyRangesAsync(StoredCut cut, IReadOnlyCollection<PartitionCopy> copies, BackupProgress? progress)
     {
         ConcurrentQueue<BackupDamage> ranges = new();
         await BackupSteps.ForEachAsync(copies, Concurrency, async copy =>

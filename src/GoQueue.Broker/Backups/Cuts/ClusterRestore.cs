@@ -1,4 +1,3 @@
-using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Tiering;
 using GoQueue.Metadata;
@@ -75,6 +74,7 @@ internal sealed class ClusterRestore(
     {
         if (Image is { Backup: not { IsRestoring: true }, Role: { Mode: ClusterMode.Restoring } role })
         {
+            await services.Restores.PruneAsync(static _ => [], cancellationToken);
             await services.ChangeRoleAsync(role.Next(ClusterMode.Active) with { Cut = string.Empty }, cancellationToken);
         }
     }
@@ -84,13 +84,15 @@ internal sealed class ClusterRestore(
         (_, CutName cut, CutManifest manifest) = stored;
         BackupReport report = BackupReport.Of(stored);
         string[] takeover = own is null ? [] : await CheckOwnerAsync(own, cut);
-        RestoreCheck check = await RestoreCheck.RunAsync(services, stored, request, id => !Image.TryGetTopic(id, out _), cancellationToken);
+        RestoreCheck check = await RestoreCheck.RunAsync(
+            services,
+            stored,
+            request,
+            IsMissing,
+            defers: !IsDryRun && !request.AllowsPartial,
+            cancellationToken
+        );
         lost = check.Lost;
-
-        if (own is not null && owner is not null && await owner.HasWrittenAsync())
-        {
-            throw InUse(own); // the owner came back while the backup was verified
-        }
 
         if (IsDryRun)
         {
@@ -130,7 +132,7 @@ internal sealed class ClusterRestore(
         string[] absent = [.. names.Where(name => !Image.TryGetTopic(name, out _))];
         string detail = absent.Length == 0 ? string.Empty : $", and these topics are absent: {string.Join(", ", absent)}";
         RestoreCheck? check = request.AllowsPartial
-            ? await RestoreCheck.RunAsync(services, stored, request, static _ => true, cancellationToken)
+            ? await RestoreCheck.RunAsync(services, stored, request, static _ => true, defers: false, cancellationToken)
             : null;
         return report with
         {
@@ -142,6 +144,8 @@ internal sealed class ClusterRestore(
             ],
         };
     }
+
+    private bool IsMissing(TopicId topic) => !Image.TryGetTopic(topic, out _);
 
     private bool IsComplete(CutName cut) => Image.Backup is { IsRestoring: false } state && state.RestoredCut == cut.Key;
 
@@ -260,6 +264,22 @@ internal sealed class ClusterRestore(
         }
 
         PlannedTopic[] topics = Plan(cut, manifest);
+        try
+        {
+            await new ReplicaBuilder(services, stored, own, cancellationToken).RunAsync(topics, progress);
+        }
+        catch (BackupException failure) when (failure.IsAboutObject)
+        {
+            await RestoreCheck.RunAsync(services, stored, request with { IsQuick = false }, IsMissing, defers: false, cancellationToken); // names all damage
+            throw;
+        }
+
+        if (own is not null && owner is not null && await owner.HasWrittenAsync())
+        {
+            throw InUse(own); // the owner came back while the replicas were built
+        }
+
+        owner = null; // this cluster's own claim follows
         BackupState state = new(services.Environment.NewId())
         {
             RestoredCut = cut.Key,
@@ -271,12 +291,6 @@ internal sealed class ClusterRestore(
         {
             int used = manifest.Partitions.Select(static copy => copy.LastRange?.Generation ?? 0).Append(cut.Generation.Number).Max();
             await services.Claims.TakeOverAsync(own, used, cancellationToken);
-        }
-
-        await new ReplicaBuilder(services, stored, own, cancellationToken).RunAsync(topics, progress);
-        if (own is not null)
-        {
-            await services.Claims.RequireAsync(own, cancellationToken); // a concurrent restore may have won
         }
 
         if (topics.Length + lost.Count == manifest.Image.TopicCount)
@@ -294,6 +308,11 @@ internal sealed class ClusterRestore(
         await BackupSteps.ForEachAsync(topics.Where(static topic => !topic.Saved.IsEmpty), ConcurrentRequests, async topic =>
             (await services.Restores.InstallAsync(topic.Plan.Id, topic.Plan.Partitions, cancellationToken)).OrThrow()
         );
+
+        if (own is not null)
+        {
+            await services.Claims.RequireAsync(own, cancellationToken); // a concurrent restore may have won
+        }
 
         // A restore that needed no tiering store inherits the store later, if the original cluster has stopped.
         state = state with { IsRestoring = false, Predecessor = own is null ? cut.Generation.Owner : Guid.Empty };

@@ -10,11 +10,13 @@ namespace GoQueue.Broker.Backups.Cuts;
 internal sealed record RestoreCheck(string[] Damage, IReadOnlySet<TopicId> Lost, IntactCopy[] Intact, string[] Warnings)
 {
     /// <summary>Fails if the selected topics are damaged or outdated, unless the request allows a partial restore.</summary>
+    /// <param name="defers">Whether to skip the objects that the restore verifies when it downloads them.</param>
     public static async Task<RestoreCheck> RunAsync(
         BackupServices services,
         StoredCut cut,
         BackupJobRequest request,
         Func<TopicId, bool> selects,
+        bool defers,
         CancellationToken cancellationToken
     )
     {
@@ -25,7 +27,9 @@ internal sealed record RestoreCheck(string[] Damage, IReadOnlySet<TopicId> Lost,
         string? reported = mayBeQuick ? await FindReportedDamageAsync(cut.Store, cancellationToken) : null;
         BackupVerifier verifier = new(services, cut.Store, cancellationToken) { IsQuick = mayBeQuick && reported is null };
         PartitionCopy[] copies = Array.FindAll(cut.Manifest.Partitions, copy => selects(copy.Partition.Topic));
-        BackupDamage[] damage = await verifier.VerifyAsync(cut, copies);
+        bool seemsIntact =
+            defers && cut.Manifest.Outdated is [] && (!keepsRanges || await verifier.VerifyRangesAsync(cut, copies, null) is []);
+        BackupDamage[] damage = seemsIntact ? [] : await verifier.VerifyAsync(cut, copies);
         string[] problems = [.. damage.Select(one => one.Describe(cut.Manifest)), .. cut.DescribeOutdated(selects)];
         if (problems.Length > 0 && !request.AllowsPartial)
         {
@@ -44,7 +48,8 @@ internal sealed record RestoreCheck(string[] Damage, IReadOnlySet<TopicId> Lost,
             };
         }
 
-        string[] warnings = reported is null ? [] : [$"all objects were read despite --quick, because backup {reported} is damaged"];
+        string reason = reported is null ? "of --allow-partial" : $"backup {reported} is damaged";
+        string[] warnings = !request.IsQuick || verifier.IsQuick ? [] : [$"all objects were read despite --quick, because {reason}"];
         if (isTopic)
         {
             IntactCopy[] intact = Array.ConvertAll(copies, copy => IntactCopy.Of(copy, damage, part => verifier.IsIntact(cut, part)));

@@ -101,7 +101,7 @@ internal sealed class TopicRestore(
     }
 
     private Task<RestoreCheck> CheckAsync(StoredCut cut, TopicImage topic) =>
-        RestoreCheck.RunAsync(services, cut, request, other => other == topic.Id, cancellationToken);
+        RestoreCheck.RunAsync(services, cut, request, other => other == topic.Id, defers: false, cancellationToken);
 
     /// <summary>Without an id or a time, chooses the newest backup that has the topic, which may have been deleted since.</summary>
     private async Task<(StoredCut Cut, TopicImage Topic)> FindAsync()

@@ -193,10 +193,10 @@ public sealed class StoredBackupTests
 
         VirtualDisk disk = new();
         string denied = Assert.Single(site.Keys("saved/monday/parts/"));
-        int reads = 0; // one for the verification, and then one for each partition
+        int reads = 0; // one for each partition
         site.Intercept = key =>
             Task.FromResult<Error?>(
-                key == denied && Interlocked.Increment(ref reads) > 4 ? new Error(ErrorCode.Internal, "interrupted") : null
+                key == denied && Interlocked.Increment(ref reads) > 3 ? new Error(ErrorCode.Internal, "interrupted") : null
             );
         await using (TestBroker interrupted = site.Open(tier: null, disk))
         {
