@@ -48,6 +48,9 @@ internal sealed class GroupCommit(
         set => Interlocked.Exchange(ref endOfMessages, value.Value);
     }
 
+    /// <inheritdoc cref="Metadata.Backups.ClusterRole.WriteRejection"/>
+    public Error? Frozen => replication.Metadata.Image.Role.WriteRejection;
+
     /// <summary>Dequeues the waiting publishes and, atomically with them, the commands.</summary>
     public void BeginTurn(ref List<Action> commands) => inbox.Take(ref taken, ref commands);
 
@@ -62,10 +65,16 @@ internal sealed class GroupCommit(
     {
         if (takenNext < taken.Count && (loop.HasFailed || loop.Status.Role != ReplicaRole.Leader))
         {
-            RejectTaken(); // leadership ended after they were queued, or they arrived during the turn that failed
+            // Leadership ended after they were queued, or they arrived during the turn that failed.
+            RejectTaken(loop.HasFailed ? loop.CloseError : loop.Status.NotLeaderError);
         }
 
         split.HoldEarly(taken, takenNext);
+        if (takenNext < taken.Count && Frozen is { } frozen)
+        {
+            RejectTaken(frozen);
+        }
+
         while (takenNext < taken.Count && !loop.HasFailed)
         {
             MarkHistory();
@@ -171,9 +180,8 @@ internal sealed class GroupCommit(
     private Error? CheckSpace(PublishOperation operation) =>
         operation.HasMessages ? disk.Admit(operation.Batch.Length, loop.Synchronized) ?? loop.Memory.Admit(operation) : null;
 
-    private void RejectTaken()
+    private void RejectTaken(Error reason)
     {
-        Error reason = loop.HasFailed ? loop.CloseError : loop.Status.NotLeaderError;
         for (; takenNext < taken.Count; takenNext++)
         {
             environment.Metrics.PublishRejected(reason.Code);
@@ -433,7 +441,7 @@ internal sealed class GroupCommit(
         loop.HasEnded ? new Error(ErrorCode.StorageFailure, $"partition {loop.Partition} has stopped")
         : loop.Status.LeadingEpoch != decidedIn
             ? new Error(ErrorCode.NotLeader, $"this node is no longer the leader of partition {loop.Partition} in epoch {decidedIn}")
-        : loop.Synchronized.CheckEnoughReplicas(loop.Now) is { } tooFew ? new Error(ErrorCode.NotEnoughReplicas, tooFew)
+        : loop.CheckWritable() is { } unwritable ? new Error(ErrorCode.NotEnoughReplicas, unwritable)
         : fold.State.Transactions.FirstHeld <= last || fold.State.Schedule.LowestChange <= last
             ? new Error(ErrorCode.PreconditionFailed, $"the delayed messages of partition {loop.Partition} have changed")
         : disk.Admit(bytes, loop.Synchronized) ?? default;

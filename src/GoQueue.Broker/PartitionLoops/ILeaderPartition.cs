@@ -57,8 +57,8 @@ internal interface ILeaderPartition
     /// <summary>Reads the partition state on the partition loop. Returns an error if the partition has failed or is closed.</summary>
     Task<Result<T>> InspectAsync<T>(Func<PartitionState, T> look);
 
-    /// <summary>Returns why a write would be rejected now because too few replicas are in sync, or null.</summary>
-    string? CheckEnoughReplicas();
+    /// <summary>Returns why a write would be rejected now, or null: the cluster is frozen, or too few replicas are in sync.</summary>
+    string? CheckWritable();
 
     /// <summary>Appends state records decided in the given leader epoch and completes on commit. Takes ownership of the batch.</summary>
     /// <param name="sharesCommit">See <see cref="PublishOperation.SharesCommit"/>.</param>

@@ -40,7 +40,7 @@ internal sealed class LogStartKeeper(
         promiseBlockedByDisk = false;
         now = loop.Options.Pause.TimeFor(now, topic.RetentionMillis);
         Offset promised = loop.Status.PromisedStart;
-        Offset start = mayExpire ? retention.FindStart(loop.Options, loop.Status, now) : promised;
+        Offset start = mayExpire && commit.Frozen is null ? retention.FindStart(loop.Options, loop.Status, now) : promised;
         Promise(start);
         if (start == promised && KeepPromise())
         {
@@ -250,6 +250,11 @@ internal sealed class LogStartKeeper(
         if (loop.HasEnded)
         {
             return loop.CloseError;
+        }
+
+        if (commit.Frozen is { } frozen)
+        {
+            return frozen;
         }
 
         if (loop.Status.LeadingEpoch != epoch || loop.Status.NotLeaderError.Code != ErrorCode.None)

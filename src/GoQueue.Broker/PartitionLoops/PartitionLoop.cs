@@ -196,7 +196,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
 
     public ImmutableSortedDictionary<GroupId, GroupCursor> PurgingCursors => fold.State.Cursors.Purging;
 
-    public string? CheckEnoughReplicas() => Synchronized.CheckEnoughReplicas(Now);
+    public string? CheckWritable() => commit.Frozen?.Detail ?? Synchronized.CheckEnoughReplicas(Now);
 
     /// <summary>The number of groups that have read the partition. Other threads see an approximate value.</summary>
     public int CursorCount => fold.State.Cursors.Count;
@@ -460,7 +460,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
     {
         Error? bad = new PublishValidation(Topic, time, registeredIn is not null, isRepublished).Apply(ref batch, out BatchIds? ids)
             ?? (options.Memory.HasRoom() ? (Error?)null : MemoryBudget.Refusal)
-            ?? (acks == Acks.None ? split.CheckRouting(knownPartitions) : null); // other acks levels are checked on the partition loop
+            ?? (acks == Acks.None ? commit.Frozen ?? split.CheckRouting(knownPartitions) : null); // the loop checks other acks levels
         if (bad is { } error)
         {
             batch.Release();

@@ -43,6 +43,9 @@ public sealed record ClusterRole(long Revision, ClusterMode Mode)
     /// <summary>The retriable error for a change. Clients of all releases know its code.</summary>
     public Error? Rejection => Reason is { } reason ? new Error(ErrorCode.MetadataUnavailable, reason) : null;
 
+    /// <summary>The error for a write to a partition of a cluster that is not active. Producers retry it in sequence.</summary>
+    public Error? WriteRejection => Reason is { } reason ? new Error(ErrorCode.NotEnoughReplicas, reason) : null;
+
     /// <summary>The error that replaces "not found" while the cluster has yet to get its topics and groups.</summary>
     public Error? Unrestored => IsFrozen ? null : Rejection;
 

@@ -1,4 +1,6 @@
+using GoQueue.Broker.Backups.Standby;
 using GoQueue.Core;
+using GoQueue.Metadata.Backups;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
@@ -23,6 +25,10 @@ internal sealed class BackupJob(
                 {
                     BackupJobKind.Create => CreateAsync(store),
                     BackupJobKind.Verify => VerifyAsync(store),
+                    BackupJobKind.Freeze => new ClusterFreeze(services, continuous, store, cancellationToken).FreezeAsync(progress),
+                    BackupJobKind.Unfreeze => new ClusterFreeze(services, continuous, store, cancellationToken).UndoAsync(
+                        request.TakesOver
+                    ),
                     BackupJobKind.Delete or BackupJobKind.Pin when store.IsTieringStore && !request.IsPreview => continuous.ChangeAsync(
                         store,
                         () => ChangeAsync(store),
@@ -58,6 +64,7 @@ internal sealed class BackupJob(
 
         if (request.TakesOver)
         {
+            services.RequireMode(ClusterMode.Active);
             await services.Claims.SeizeAsync(store, cancellationToken);
         }
 

@@ -19,4 +19,8 @@ public enum BackupJobKind
 
     /// <summary>Exempts an existing backup from retention. This kind and the following ones need format level 4.</summary>
     Pin = 6,
+
+    /// <summary>Stops all writes, and takes a final backup.</summary>
+    Freeze = 7,
+    Unfreeze = 8,
 }

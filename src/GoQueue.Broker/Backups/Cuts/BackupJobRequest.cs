@@ -23,7 +23,7 @@ public sealed record BackupJobRequest(BackupJobKind Kind, string Url)
     /// <summary>The name of the restored topic; empty keeps its name.</summary>
     public string NewName { get; init; } = string.Empty;
 
-    /// <summary>Whether to claim the location even if its owner is still running.</summary>
+    /// <summary>Whether to claim the location even if its owner is still running. Also forces an undo or a promotion.</summary>
     public bool TakesOver { get; init; }
 
     /// <summary>Whether to go on without the partitions that are unavailable or damaged.</summary>

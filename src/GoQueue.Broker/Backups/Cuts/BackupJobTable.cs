@@ -131,9 +131,14 @@ internal sealed class BackupJobTable(
         };
     }
 
-    /// <summary>A check whose client has gone yields to a new one.</summary>
+    /// <summary>A check whose client has gone yields to a new one. A job that may hang on a lost store yields to its remedy.</summary>
     private bool MayReplace(BackupJobRequest request, Job running) =>
-        request.IsReadOnly && running.Request.IsReadOnly && services.Time.GetElapsedTime(running.PolledAt) > 2 * MaxWait;
+        (request, running.Request) switch
+        {
+            ({ IsReadOnly: true }, { IsReadOnly: true }) => services.Time.GetElapsedTime(running.PolledAt) > 2 * MaxWait,
+            ({ Kind: BackupJobKind.Unfreeze }, { Kind: BackupJobKind.Freeze or BackupJobKind.Unfreeze, TakesOver: false }) => true,
+            _ => false,
+        };
 
     /// <summary>Never throws.</summary>
     private async Task CompleteAsync(Job job, List<Job> replaced)

@@ -1,3 +1,4 @@
+using GoQueue.Metadata.Backups;
 using Microsoft.Extensions.Logging;
 
 namespace GoQueue.Broker.Backups.Cuts;
@@ -31,4 +32,7 @@ internal static partial class BackupLog
 
     [LoggerMessage(2348, LogLevel.Warning, "Recovery from the object store: {Detail}")]
     public static partial void Recovered(ILogger logger, string detail);
+
+    [LoggerMessage(2349, LogLevel.Information, "The role of the cluster is now {Mode}")]
+    public static partial void RoleChanged(ILogger logger, ClusterMode mode);
 }

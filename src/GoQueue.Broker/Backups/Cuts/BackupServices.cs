@@ -110,8 +110,11 @@ internal sealed record BackupServices(
     }
 
     /// <summary>Fails if another command has changed the role first. Has no effect below format level 4.</summary>
-    public Task ChangeRoleAsync(ClusterRole next, CancellationToken cancellationToken) =>
-        ImportAsync([BackupEntries.Of(next)], cancellationToken);
+    public async Task ChangeRoleAsync(ClusterRole next, CancellationToken cancellationToken)
+    {
+        await ImportAsync([BackupEntries.Of(next)], cancellationToken);
+        BackupLog.RoleChanged(Environment.Logger, Role.Mode);
+    }
 
     public ClusterRole RequireMode(params ClusterMode[] modes) =>
         Role is var role && modes.Contains(role.Mode)

@@ -10,6 +10,8 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
 {
     private const int ConcurrentDeletes = 16;
 
+    private static readonly byte[] RemoteClaim = "remote\n"u8.ToArray();
+
     public IObjectStore Objects => store;
 
     public string Url => store.Url.TrimEnd('/');
@@ -25,6 +27,18 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
                 .OfType<Generation>()
                 .DistinctBy(static one => one.Number),
         ];
+
+    /// <summary>Returns whether a generation's owner uses another location, so that this one has at most copies of its backups.</summary>
+    public async Task<bool> IsRemoteAsync(Generation generation, CancellationToken cancellationToken)
+    {
+        // The listed size identifies such a claim, so one corrupt read cannot change the result.
+        StoredObject[] claim = await ListPageAsync(Generation.Root + generation, null, 1, cancellationToken);
+        return claim is [var listed] && listed.Size == RemoteClaim.Length;
+    }
+
+    /// <summary>Needs format level 4.</summary>
+    public Task ClaimRemoteAsync(Generation generation, CancellationToken cancellationToken) =>
+        PutAsync(Generation.Root + generation, RemoteClaim, cancellationToken);
 
     /// <summary>Returns the complete backups, oldest first.</summary>
     public async Task<CutName[]> ListCutsAsync(CancellationToken cancellationToken)

@@ -1,5 +1,5 @@
-using GoQueue.Broker.Delayed;
 using GoQueue.Core;
+using GoQueue.Metadata.Backups;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
@@ -16,7 +16,7 @@ internal sealed class ContinuousBackup(BackupServices services)
 
     private static readonly TimeSpan LongestTick = TimeSpan.FromSeconds(1);
 
-    private readonly StripedLocks writing = new();
+    private readonly SemaphoreSlim writing = new(1, 1);
     private readonly Lock gate = new();
     private bool listsReusedParts = true;
     private bool hasCheckedRanges;
@@ -36,6 +36,7 @@ internal sealed class ContinuousBackup(BackupServices services)
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using PeriodicTimer timer = new(Tick, services.Time);
+        ClusterMode mode = services.Role.Mode;
         long? attempted = null;
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
@@ -49,9 +50,13 @@ internal sealed class ContinuousBackup(BackupServices services)
                 attempted = null;
                 Update(health => Started(health) with { Failure = CutWriter.Restoring.Detail });
             }
-            else if (attempted is null || services.Time.GetElapsedTime(attempted.Value) + (Tick / 2) >= services.Interval)
+            else if (
+                attempted is null
+                || mode != services.Role.Mode
+                || services.Time.GetElapsedTime(attempted.Value) + (Tick / 2) >= services.Interval
+            )
             {
-                attempted = services.Time.GetTimestamp();
+                (attempted, mode) = (services.Time.GetTimestamp(), services.Role.Mode);
                 BackupJobRequest request = new(BackupJobKind.Create, string.Empty)
                 {
                     AllowsPartial =
@@ -133,20 +138,28 @@ internal sealed class ContinuousBackup(BackupServices services)
     /// <summary>Deletes or pins backups while no continuous backup is being written.</summary>
     public async Task<BackupReport> ChangeAsync(BackupStore store, Func<Task<BackupReport>> change, CancellationToken cancellationToken)
     {
-        using IDisposable entered = await writing.EnterAsync([0u]);
-        BackupReport report = await change();
-        await ForgetDeletedAsync(store, cancellationToken);
-        return report;
+        await writing.EnterAsync(cancellationToken);
+        try
+        {
+            BackupReport report = await change();
+            await ForgetDeletedAsync(store, cancellationToken);
+            return report;
+        }
+        finally
+        {
+            writing.Release();
+        }
     }
 
     public async Task<BackupReport> BackUpAsync(BackupJobRequest request, BackupProgress progress, CancellationToken cancellationToken)
     {
         BackupStore store = services.Locations.Resolve(string.Empty).OrThrow();
-        using IDisposable entered = await writing.EnterAsync([0u]);
+        await writing.EnterAsync(cancellationToken);
         try
         {
             Update(Started);
-            if (!Health.IsLoaded && await services.Claims.FindAsync(store, cancellationToken) is { } own)
+            bool ownsStore = services.Role.Mode != ClusterMode.Superseded;
+            if (ownsStore && !Health.IsLoaded && await services.Claims.FindAsync(store, cancellationToken) is { } own)
             {
                 await LoadAsync(store, own, cancellationToken);
             }
@@ -174,7 +187,11 @@ internal sealed class ContinuousBackup(BackupServices services)
             }
 
             BackupHealth after = Update(health => health.With(cut, damaged));
-            await CollectAsync(store, cut.Name, cancellationToken);
+            if (ownsStore)
+            {
+                await CollectAsync(store, cut.Name, cancellationToken);
+            }
+
             return BackupReport.Of(cut) with
             {
                 Damage = [.. after.Outdated, .. BackupReport.Shorten(Array.ConvertAll(after.Damage, static one => one.Text))],
@@ -190,6 +207,10 @@ internal sealed class ContinuousBackup(BackupServices services)
 
             Update(health => health with { Failure = failure.Message });
             throw;
+        }
+        finally
+        {
+            writing.Release();
         }
     }
 

@@ -21,6 +21,9 @@ internal enum CopyStep
 
     /// <summary>Uploads the tiered range that contains the mark again, from the local log. Needs format level 3.</summary>
     Repair = 4,
+
+    /// <summary>Like <see cref="Begin"/>, once the leader is frozen and all its writes are committed. Needs format level 4.</summary>
+    Drain = 5,
 }
 
 /// <summary>A request to a <see cref="PartitionCopier"/>, or its response. The leader keeps no state between requests.</summary>
@@ -79,7 +82,7 @@ internal sealed record CopyCall(CopyStep Step, string Url, Generation Generation
             SkipsDamage = !from.IsAtEnd && from.ReadBoolean(),
             HasSkipped = !from.IsAtEnd && from.ReadBoolean(),
         };
-        return from.IsAtEnd && call.Step is >= CopyStep.Begin and <= CopyStep.Repair
+        return from.IsAtEnd && call.Step is >= CopyStep.Begin and <= CopyStep.Drain
             ? call
             : new Error(ErrorCode.MalformedRequest, "a backup message is malformed");
     }

@@ -28,6 +28,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     private readonly ConcurrentDictionary<TopicPartition, bool> skipped = new();
     private readonly ConcurrentDictionary<TopicPartition, bool> damaged = new();
     private PackWriter packs = null!;
+    private ClusterRole role = ClusterRole.Initial;
     private bool isPacking;
     private bool skipsFailures;
 
@@ -56,6 +57,11 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     /// <summary>The partitions whose copies lack a tiered range.</summary>
     public ICollection<TopicPartition> Damaged => damaged.Keys;
 
+    private bool IsDraining => role.IsFrozen && store.IsTieringStore;
+
+    /// <summary>Whether the cluster saves what its promoted standby lacks, in the generation that it has lost.</summary>
+    private bool IsLast => role.Mode == ClusterMode.Superseded && store.IsTieringStore;
+
     /// <param name="findDamage">Returns the partitions whose copies in the previous backup must not be reused.</param>
     public async Task<StoredCut> WriteAsync(Func<StoredCut, Task<IEnumerable<TopicPartition>>> findDamage)
     {
@@ -64,9 +70,15 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
             throw new BackupException(Restoring);
         }
 
-        isPacking = services.HasLevelThree;
-        generation = await services.Claims.RequireAsync(store, cancellationToken);
-        await LoadPreviousAsync(findDamage);
+        (isPacking, role) = (services.HasLevelThree, services.Role);
+        generation = await RequireGenerationAsync();
+        StoredCut? previous = await LoadPreviousAsync(findDamage);
+        long? finalAt = previous?.Manifest is { Details.IsFinal: true, Image.Role: var frozen } ? frozen.Revision : null;
+        if (IsLast && finalAt == role.Revision)
+        {
+            return previous!;
+        }
+
         Result<CutManifest> cut = await BackupSteps.CatchAsync(() => BackupSteps.RetryAsync(CutAsync, services.Time, cancellationToken));
         skipsFailures = AllowsPartial;
         CutManifest manifest = cut.IsOk || !AllowsPartial ? cut.OrThrow() : await CutAsync();
@@ -81,34 +93,41 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
         }
 
         MetadataImage stored = CutMetadata.WithSchemasOf(manifest.Image, await services.ReadMetadataAsync(cancellationToken));
-        CutDetails? details =
-            stored.Level < FormatLevel.Four ? null : new(UnixMillis.From(services.Time), services.Interval, IsFinal: false);
+        bool isIncomplete = manifest.Outdated.Length > 0 || !damaged.IsEmpty;
+        bool isFinal = IsDraining && stored.Role == role && !isIncomplete;
+        CutDetails? details = stored.Level < FormatLevel.Four ? null : new(UnixMillis.From(services.Time), services.Interval, isFinal);
         ReadOnlyMemory<byte> bytes = (manifest with { Image = stored, Details = details }).Encode();
         CutName name = new(generation, number, passStarted, manifest.Image.Version, Crc32C.Compute(bytes.Span))
         {
-            IsPinned = Pins,
-            IsIncomplete = manifest.Outdated.Length > 0 || !damaged.IsEmpty,
+            // One backup of each freeze is pinned. Writes between two frozen roles need a third role.
+            IsPinned = Pins || (isFinal ? finalAt is null || finalAt < role.Revision - 1 : IsLast && previous?.Manifest.Image.Role != role),
+            IsIncomplete = isIncomplete,
         };
-        await services.Claims.RequireAsync(store, cancellationToken);
+        await RequireGenerationAsync();
         await store.PutAsync(name.Key, bytes, cancellationToken);
         return await StoredCut.OpenAsync(store, name, cancellationToken);
     }
 
-    private async Task LoadPreviousAsync(Func<StoredCut, Task<IEnumerable<TopicPartition>>> findDamage)
+    private async Task<Generation> RequireGenerationAsync() =>
+        IsLast
+            ? (await services.Claims.FindSupersededAsync(store, cancellationToken)) ?? throw new BackupException(role.Rejection!.Value)
+            : await services.Claims.RequireAsync(store, cancellationToken);
+
+    private async Task<StoredCut?> LoadPreviousAsync(Func<StoredCut, Task<IEnumerable<TopicPartition>>> findDamage)
     {
         CutName? name = (await store.ListCutsAsync(generation, cancellationToken)).LastOrDefault();
         number = (name?.Number ?? 0) + 1;
         packs = new PackWriter(store, generation, number, services.Environment.NewId);
         if (name is null)
         {
-            return;
+            return null;
         }
 
         // A corrupt backup must not prevent the next one, which then reuses nothing.
         Result<StoredCut> opened = await BackupSteps.CatchAsync(() => StoredCut.OpenAsync(store, name, cancellationToken));
         if (opened.Error.Code == ErrorCode.CorruptLog)
         {
-            return;
+            return null;
         }
 
         StoredCut previous = opened.OrThrow();
@@ -122,6 +141,8 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
         {
             packs.Slots[part] = slot;
         }
+
+        return previous;
     }
 
     private async Task<CutManifest> CutAsync()
@@ -229,7 +250,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
 
     private async Task MarkAsync(TopicPartition partition)
     {
-        CopyCall response = await CallAsync(CopyStep.Begin, partition);
+        CopyCall response = await CallAsync(IsDraining ? CopyStep.Drain : CopyStep.Begin, partition);
         while (!response.Copy.HasReachedMark)
         {
             response = await CallAsync(CopyStep.Continue, partition);
@@ -283,7 +304,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     private TopicPartition[] PartitionsOf(MetadataImage image) =>
         [
             .. from topic in image.Topics
-            where !store.IsTieringStore || services.Covers(topic)
+            where !store.IsTieringStore || IsDraining || services.Covers(topic)
             from partition in topic.Partitions
             select new TopicPartition(topic.Id, partition.Index),
         ];

@@ -73,7 +73,7 @@ internal sealed class PartitionCopier(
         }
 
         long started = environment.Time.GetTimestamp();
-        if (call.Step == CopyStep.Begin)
+        if (call.Step is CopyStep.Begin or CopyStep.Drain)
         {
             await BeginAsync();
         }
@@ -115,7 +115,7 @@ internal sealed class PartitionCopier(
     {
         LeaderEpoch epoch = loop.LeadingEpoch;
         BackupSteps.ThrowIfFailed(epoch == LeaderEpoch.None ? loop.Status.NotLeaderError : null);
-        await TierTailAsync();
+        await (call.Step == CopyStep.Drain ? DrainAsync() : TierTailAsync());
         LeaderSnapshot snapshot = (await LogExport.SnapshotAsync(loop, epoch)).OrThrow();
         PartitionState state = snapshot.At.IsNone
             ? new PartitionState()
@@ -142,9 +142,24 @@ internal sealed class PartitionCopier(
         };
     }
 
+    /// <summary>A turn that starts after the quorum read sees the freeze. The wait covers the writes with acks=leader.</summary>
+    private async Task DrainAsync()
+    {
+        BackupSteps.ThrowIfFailed(await environment.CatchUpAsync(cancellationToken));
+        Offset end = (await loop.InspectAsync(_ => loop.LogEnd)).OrThrow();
+        await AwaitCommitAsync(end);
+        if (loop.HighWatermark < end)
+        {
+            throw Outdated("its last writes are not replicated yet");
+        }
+    }
+
+    private ValueTask AwaitCommitAsync(Offset end) =>
+        loop.HighWatermark < end ? loop.WaitForCommitAsync(new Offset(end.Value - 1), CommitWait, cancellationToken) : default;
+
     private async Task TierTailAsync()
     {
-        if (!loop.Topic.Tiered || environment.Tiering is not { } tiering || HasBacklog(tiering))
+        if (!loop.Topic.Tiered || environment.Tiering is not { } tiering || loop.CheckWritable() is not null || HasBacklog(tiering))
         {
             return;
         }
@@ -158,7 +173,7 @@ internal sealed class PartitionCopier(
             BackupSteps.ThrowIfFailed(store.IsTieringStore ? error : null);
 
             // The snapshot that lists the new ranges is usable once it is committed.
-            await loop.WaitForCommitAsync(new Offset(loop.LogEnd.Value - 1), CommitWait, cancellationToken);
+            await AwaitCommitAsync(loop.LogEnd);
         }
     }
 

@@ -68,6 +68,16 @@ internal sealed class StoreClaims(
             );
     }
 
+    /// <summary>Returns this cluster's generation if a promoted standby has claimed the next one.</summary>
+    public async Task<Generation?> FindSupersededAsync(BackupStore store, CancellationToken cancellationToken)
+    {
+        Generation[] generations = await store.ListGenerationsAsync(cancellationToken);
+        int own = Array.FindLastIndex(generations, one => one.Owner == metadata.Image.Backup?.Owner);
+        return own >= 0 && own < generations.Length - 1 && await store.IsRemoteAsync(generations[own + 1], cancellationToken)
+            ? generations[own]
+            : null;
+    }
+
     /// <summary>Returns the newest generation if it belongs to this cluster, or if a predecessor wrote this one-off location.</summary>
     public async Task<Generation> RequireRightToDeleteAsync(BackupStore store, CancellationToken cancellationToken)
     {
@@ -122,6 +132,11 @@ internal sealed class StoreClaims(
     /// <summary>Implements <see cref="TieredStorage.Ownership"/>.</summary>
     public async ValueTask<Result<TierOwnership>> OwnershipAsync(CancellationToken cancellationToken)
     {
+        if (metadata.Image.Role.WriteRejection is { } inactive)
+        {
+            return inactive; // an upload could not be recorded, and a standby does not own its store
+        }
+
         Checked? known = cached;
         if (
             (known is null || known.State != metadata.Image.Backup || environment.Time.GetElapsedTime(known.At) >= CacheTime)
@@ -191,7 +206,8 @@ internal sealed class StoreClaims(
         return cached = new Checked(started, metadata.Image.Backup, generation, cuts);
     }
 
-    private async Task<Generation> ClaimAsync(BackupStore store, int number, CancellationToken cancellationToken)
+    /// <summary>Starts a generation unconditionally.</summary>
+    public async Task<Generation> ClaimAsync(BackupStore store, int number, CancellationToken cancellationToken)
     {
         Generation claim = new(number, await OwnerAsync(cancellationToken));
         Heartbeat first = new(UnixMillis.From(environment.Time), heartbeatPeriod(), default);
@@ -211,7 +227,7 @@ internal sealed class StoreClaims(
         string problem =
             Array.Exists(generations, one => one.Owner == owner)
                 ? "was taken over by another cluster, so this cluster no longer writes to it; "
-                    + "to take it back, stop that cluster and run `goqueue backup create --take-over`"
+                    + "unless that is its promoted standby, take it back by stopping that cluster and running `goqueue backup create --take-over`"
             : !store.IsTieringStore ? "belongs to another cluster; use a new path, or add --take-over if this cluster replaces that one"
             : generations[^1].Owner == metadata.Image.Backup?.Predecessor
                 ? "belongs to the cluster that this one replaces; this cluster takes it over if that cluster stays silent"

@@ -82,7 +82,11 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
         }
 
         Volatile.Write(ref waitingSince, services.Time.GetTimestamp());
-        if (!services.IsInUse || await services.Claims.FindAsync(store, cancellationToken) is not { } own)
+        if (
+            !services.IsInUse
+            || services.Role.Mode == ClusterMode.Superseded
+            || await services.Claims.FindAsync(store, cancellationToken) is not { } own
+        )
         {
             return false;
         }

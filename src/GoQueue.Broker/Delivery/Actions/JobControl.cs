@@ -43,9 +43,9 @@ internal sealed class JobControl(DeliveryState state, MessageEnder ender)
     )
     {
         using DeliveryUsage.Pin pin = state.Usage.Hold();
-        if (partition.CheckEnoughReplicas() is { } tooFew)
+        if (partition.CheckWritable() is { } unwritable)
         {
-            return new Error(ErrorCode.NotEnoughReplicas, tooFew);
+            return new Error(ErrorCode.NotEnoughReplicas, unwritable);
         }
 
         RunningAction action = new(command, new(ChangeKinds.Claimed, MessageRun.Of(messages)), [], [], []);

@@ -342,6 +342,11 @@ internal sealed class GroupDelivery : IHeldMessages
     /// <summary>Admits a request, and owns its delivery id until it has a response.</summary>
     private async ValueTask<OperationReply> BeginAsync(LeaseRequest request)
     {
+        if (services.Image.Role.WriteRejection is { } frozen)
+        {
+            return OperationReply.Refused(frozen); // the consumer could not acknowledge its work
+        }
+
         if (!request.IsSweep && await committer.TakeEpochAsync(request.Epoch) is { Code: not ErrorCode.None } fenced)
         {
             return OperationReply.Refused(fenced);

@@ -34,10 +34,10 @@ internal sealed class LeaseSettler(DeliveryState state, DurableState durable, Me
             return [new SettleOutcome(SettleRequest.NeedsHistory, UnixMillis.None)];
         }
 
-        if (!request.IsRenewal && state.Partition.CheckEnoughReplicas() is { } tooFew)
+        if (!request.IsRenewal && state.Partition.CheckWritable() is { } unwritable)
         {
             // The leases stay, so that the consumer can retry and no other consumer repeats the job.
-            Array.Fill(outcomes, new SettleOutcome(new Error(ErrorCode.NotEnoughReplicas, tooFew), UnixMillis.None));
+            Array.Fill(outcomes, new SettleOutcome(new Error(ErrorCode.NotEnoughReplicas, unwritable), UnixMillis.None));
             return outcomes;
         }
 

@@ -63,7 +63,7 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
 
     private bool ReadsUncommitted => IgnoresIsolation || services.SettingsOf(group).ReadUncommitted;
 
-    public string? CheckEnoughReplicas() => partition.CheckEnoughReplicas();
+    public string? CheckWritable() => partition.CheckWritable();
 
     /// <summary>Reads the messages that a group may receive, which excludes the messages that were redriven for other groups.</summary>
     public async ValueTask<FetchResult> ReadAsync(Offset from, int maxBytes)
