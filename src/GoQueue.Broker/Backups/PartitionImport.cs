@@ -161,7 +161,7 @@ internal sealed class PartitionImport(
             PartitionLog.KeepIncomingState(directory, Identity, source.StateAt, state.WrittenSpan);
         }
 
-        if (source.Before.Epoch != LeaderEpoch.None)
+        if (source.Before.Epoch != LeaderEpoch.None && options.Cut?.Staged is null)
         {
             Require(
                 source.Before.StartOffset >= Offset.Zero && source.Before.StartOffset <= source.First,
@@ -178,7 +178,9 @@ internal sealed class PartitionImport(
             TailCacheBytes = 0,
             WriteThrough = false,
         };
-        return PartitionLog.Open(directory, Identity, logOptions, UnixMillis.From(time));
+        PartitionLog opened = PartitionLog.Open(directory, Identity, logOptions, UnixMillis.From(time));
+        Epoch = new LeaderEpoch(Math.Max(Epoch.Value, opened.Epochs.Before(opened.EndOffset).Epoch.Value));
+        return opened;
     }
 
     private void Append(PartitionLog target, ReadOnlySpan<byte> batches)

@@ -2,8 +2,10 @@ using System.Buffers.Binary;
 using System.Text;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
+using GoQueue.Core.Fields;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Backups;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
 
@@ -15,6 +17,7 @@ namespace GoQueue.Broker.Backups;
 /// <remarks>
 /// <code>
 /// directory                     state                   after a restart of the node
+/// {partition}.standby           follows a backup        kept
 /// {partition}.restore.incoming  being uploaded          deleted, like every directory that ends in .incoming
 /// {partition}.restored          complete                kept
 /// {partition}                   ready for the commit    kept; opened when the metadata has the topic
@@ -84,6 +87,7 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
                         Crc32C.Compute(call.Data.Span)
                     ),
                     StagingStep.Write => Write(uploads, call),
+                    StagingStep.Extend => Extend(uploads, call),
                     StagingStep.Install => Install(call.Partition),
                     _ => new Error(ErrorCode.InvalidArgument, "the restore request is malformed"),
                 };
@@ -140,6 +144,11 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
 
         PartitionLog.Delete(directory, partition + CompleteSuffix);
         PartitionLog.Delete(directory, partition + UploadSuffix);
+        if (options.Cut?.Staged is { } staged && !StandbyOf(staged, options.SegmentBytes).TryMoveTo(partition + UploadSuffix))
+        {
+            return new Error(ErrorCode.OffsetNotAvailable, $"the standby's log of partition {partition} is incomplete");
+        }
+
         ILogDirectory own = directory.Subdirectory(partition + UploadSuffix);
         PartitionImport import = new(partition, own, options, environment.Time, environment.Logger)
         {
@@ -153,15 +162,12 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
     {
         if (uploads.Find(one => one.Partition == call.Partition) is not { } upload || call.Position > upload.Import.Position)
         {
-            return directory.Exists(call.Partition + CompleteSuffix) || directory.Exists(call.Partition.ToString())
-                ? Complete
-                : Missing(call.Partition);
+            return IsComplete(call.Partition) ? Complete : Missing(call.Partition);
         }
 
-        // A restore stops well before the reserve, where publishes to other topics would fail.
-        if (!environment.Disk.AllowsPreallocation(call.Data.Length) || !environment.Disk.TryAcquire(call.Data.Length))
+        if (Reserve(call) is { } full)
         {
-            return new Error(ErrorCode.DiskFull, "its disk has too little free space; free disk space and repeat the restore");
+            return full;
         }
 
         bool continues = false;
@@ -181,6 +187,49 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
             }
         }
     }
+
+    private Result<long> Extend(List<Upload> uploads, StagingCall call)
+    {
+        FieldReader from = new(call.Data.Span);
+        (StagedLog staged, int segmentBytes, Offset end) = (StagedLog.Read(ref from), from.ReadInt32(), new Offset(from.ReadNumber()));
+        ReadOnlyMemory<byte> batches = call.Data[^from.ReadRest().Length..];
+        if (from.IsBroken || staged.Head.Source != call.Partition)
+        {
+            return new Error(ErrorCode.InvalidArgument, "the restore request is malformed");
+        }
+
+        bool isImported = uploads.Exists(one => one.Partition == call.Partition) || IsComplete(call.Partition);
+        if (isImported && metadata.Image.Role.Mode != ClusterMode.Standby)
+        {
+            return Complete;
+        }
+
+        if (!batches.IsEmpty && Reserve(call) is { } full)
+        {
+            return full;
+        }
+
+        try
+        {
+            return StandbyOf(staged, segmentBytes).Extend(new OffsetRange(new Offset(call.Position), end), batches).Value;
+        }
+        finally
+        {
+            environment.Disk.Release(batches.IsEmpty ? 0 : call.Data.Length);
+        }
+    }
+
+    private StandbyDirectory StandbyOf(StagedLog staged, int segmentBytes) =>
+        new(directory, staged, segmentBytes, UnixMillis.From(environment.Time));
+
+    /// <summary>A restore stops well before the reserve, where publishes to other topics would fail.</summary>
+    private Error? Reserve(StagingCall call) =>
+        environment.Disk.AllowsPreallocation(call.Data.Length) && environment.Disk.TryAcquire(call.Data.Length)
+            ? null
+            : new Error(ErrorCode.DiskFull, "its disk has too little free space; free disk space and repeat the restore");
+
+    private bool IsComplete(TopicPartition partition) =>
+        directory.Exists(partition + CompleteSuffix) || directory.Exists(partition.ToString());
 
     private long Seal(Upload upload)
     {
@@ -218,7 +267,14 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
         Abandon(upload => IsKnown(upload.Partition.Topic));
         foreach (string name in directory.List().Select(static entry => entry.Name))
         {
-            if (
+            if (name.EndsWith(StandbyDirectory.Suffix, StringComparison.Ordinal))
+            {
+                if (metadata.Image.Backup is { IsRestoring: false, RestoredCut.Length: > 0 })
+                {
+                    Delete(name);
+                }
+            }
+            else if (
                 TopicId.TryParse(name.Split('-')[0], out TopicId topic)
                 && (
                     name.EndsWith(CompleteSuffix, StringComparison.Ordinal)
@@ -238,16 +294,20 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
         foreach (LogDirectoryEntry entry in directory.List())
         {
             string name = entry.Name.Split('.')[0];
-            if (
-                entry.Name[name.Length..] is CompleteSuffix
-                && !kept.Contains(name)
-                && PartitionDirectories.TryParse(name, out TopicPartition id)
-            )
+            if (entry.Name[name.Length..] is CompleteSuffix or StandbyDirectory.Suffix && !kept.Contains(name))
             {
-                lock (stripes[StripeOf(id)])
-                {
-                    PartitionLog.Delete(directory, entry.Name);
-                }
+                Delete(entry.Name);
+            }
+        }
+    }
+
+    private void Delete(string name)
+    {
+        if (PartitionDirectories.TryParse(name.Split('.')[0], out TopicPartition partition))
+        {
+            lock (stripes[StripeOf(partition)])
+            {
+                PartitionLog.Delete(directory, name);
             }
         }
     }

@@ -17,6 +17,9 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
     /// <summary>Whether the topic is restored without its logs.</summary>
     public bool IsEmpty { get; init; }
 
+    /// <summary>Whether a standby has stored the logs in advance. Their nodes are then fixed, and their segments can be old.</summary>
+    public bool IsStaged { get; init; }
+
     /// <summary>The sources of the backup's dead-letter topics.</summary>
     public DeadLetterSources Sources { get; init; } = DeadLetterSources.Empty;
 
@@ -47,9 +50,11 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
         }
 
         int factor = Math.Clamp(image.Brokers.Count(static broker => !broker.IsDraining), 1, Topic.Settings.ReplicationFactor);
-        return Placement
-            .Place(image, 0, [.. Topic.Partitions.Select(static partition => partition.Keys)], factor, id.Value.GetHashCode())
-            .TryGet(out IReadOnlyList<PartitionImage>? placed, out Error error)
+        (HashRange[] keys, int seed) = ([.. Topic.Partitions.Select(static partition => partition.Keys)], id.Value.GetHashCode());
+        return (IsStaged ? Placement.PlaceStably(image, keys, factor, seed) : Placement.Place(image, 0, keys, factor, seed)).TryGet(
+            out IReadOnlyList<PartitionImage>? placed,
+            out Error error
+        )
             ? placed.Select(static partition => new RestoreReplicas(partition.Replicas, partition.InSync)).ToArray()
             : error;
     }
@@ -74,7 +79,7 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
     /// </summary>
     /// <param name="epoch">Higher than every leader epoch in the restored logs.</param>
     public MetadataImage ToEntry(TopicId id, IReadOnlyList<RestoreReplicas> placement, LeaderEpoch epoch, UnixMillis now) =>
-        Topic.Settings is { Tiered: true } or { TimestampType: TimestampType.Append }
+        IsStaged || Topic.Settings is { Tiered: true } or { TimestampType: TimestampType.Append }
             ? BackupEntries.WithPause(EntryOf(id, placement, epoch), new RetentionPause(now.Value, now))
             : EntryOf(id, placement, epoch);
 

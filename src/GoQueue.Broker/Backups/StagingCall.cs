@@ -26,6 +26,12 @@ internal enum StagingStep
 
     /// <summary>Deletes the uncommitted replicas, except those in the data, which lists partition names. Needs format level 4.</summary>
     Prune = 6,
+
+    /// <summary>
+    /// Extends a standby's log from the offset in the position. The data is a <see cref="StagedLog"/>, the segment size, an end offset
+    /// and the batches. Returns the end of the log. Needs format level 4.
+    /// </summary>
+    Extend = 7,
 }
 
 /// <summary>A request to the <see cref="RestoreStaging"/> of a replica.</summary>

@@ -113,6 +113,13 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
         KeepStart(manifest);
     }
 
+    /// <summary>Takes a state snapshot for a backup, and returns its offset. </summary>
+    public Offset SaveState(Offset committed)
+    {
+        fold.Save(committed);
+        return log.EndOffset;
+    }
+
     /// <summary>Lets the log start offset stay below the first local segment.</summary>
     public void KeepStart(TierManifest manifest) =>
         log.TieredStart = manifest.Last is null ? log.TieredStart : Offset.Min(log.TieredStart, manifest.Start);

@@ -111,6 +111,27 @@ public static class Placement
         return partitions;
     }
 
+    /// <summary>Like <see cref="Place"/>, but an outage moves no replica, unless it affects all replicas of a partition.</summary>
+    public static Result<IReadOnlyList<PartitionImage>> PlaceStably(
+        MetadataImage image,
+        IReadOnlyList<HashRange> ranges,
+        int replicationFactor,
+        int seed
+    )
+    {
+        MetadataImage idle = MetadataImage.Empty with
+        {
+            BrokerRegistry = image.Brokers.Aggregate(BrokerRegistry.Empty, static (all, broker) =>
+                all.With(broker with { IsFenced = false, IsStopping = false })
+            ),
+        };
+        return
+            Place(idle, 0, ranges, replicationFactor, seed) is { IsOk: true } planned
+            && Assign(image, 0, ranges, replicationFactor, [.. planned.Value.Select(static one => one.Replicas)]) is { IsOk: true } assigned
+            ? assigned
+            : Place(image, 0, ranges, replicationFactor, seed);
+    }
+
     /// <summary>Divides the hash space into equal ranges.</summary>
     public static IReadOnlyList<HashRange> EqualRanges(int count)
     {

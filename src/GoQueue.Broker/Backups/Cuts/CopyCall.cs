@@ -61,6 +61,11 @@ internal sealed record CopyCall(CopyStep Step, string Url, Generation Generation
             to.WriteBoolean(HasSkipped);
         }
 
+        if (Copy.Lineage != Guid.Empty)
+        {
+            to.WriteGuid(Copy.Lineage);
+        }
+
         return to.WrittenMemory;
     }
 
@@ -82,6 +87,7 @@ internal sealed record CopyCall(CopyStep Step, string Url, Generation Generation
             SkipsDamage = !from.IsAtEnd && from.ReadBoolean(),
             HasSkipped = !from.IsAtEnd && from.ReadBoolean(),
         };
+        call = from.IsAtEnd ? call : call with { Copy = call.Copy with { Lineage = from.ReadGuid() } };
         return from.IsAtEnd && call.Step is >= CopyStep.Begin and <= CopyStep.Drain
             ? call
             : new Error(ErrorCode.MalformedRequest, "a backup message is malformed");

@@ -16,6 +16,9 @@ internal sealed record CutImport(uint Checksum, Offset Mark, LeaderEpoch Epoch, 
     /// <summary>Whether the partition gets a new topic id, new group ids and local copies of its ranges. Needs format level 3.</summary>
     public bool IsDetached { get; init; }
 
+    /// <summary>If set, the import continues the log of a standby. Needs format level 4.</summary>
+    public StagedLog? Staged { get; init; }
+
     public bool IsCommitted(ProducerId producer, short epoch) => Array.IndexOf(Commits, new TransactionId(producer, epoch)) >= 0;
 
     public void Write(IBufferWriter<byte> to)
@@ -25,9 +28,10 @@ internal sealed record CutImport(uint Checksum, Offset Mark, LeaderEpoch Epoch, 
         to.WriteInt32(Epoch.Value);
         to.WriteBoolean(ExpiresProducers);
         to.WriteList(Commits, to.WriteMarker);
-        if (IsDetached)
+        if (IsDetached || Staged is not null)
         {
             to.WriteBoolean(IsDetached);
+            Staged?.Write(to);
         }
     }
 
@@ -41,5 +45,6 @@ internal sealed record CutImport(uint Checksum, Offset Mark, LeaderEpoch Epoch, 
         )
         {
             IsDetached = !from.IsAtEnd && from.ReadBoolean(),
+            Staged = from.IsAtEnd ? null : StagedLog.Read(ref from),
         };
 }

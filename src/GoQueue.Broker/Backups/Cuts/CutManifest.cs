@@ -68,7 +68,12 @@ internal sealed record CutManifest(MetadataImage Image, PartitionCopy[] Partitio
             });
         }
 
-        Details?.Write(to);
+        if (Details is not null)
+        {
+            Details.Write(to);
+            Array.ForEach(Partitions, copy => to.WriteGuid(copy.Lineage));
+        }
+
         return to.WrittenMemory;
     }
 
@@ -101,6 +106,11 @@ internal sealed record CutManifest(MetadataImage Image, PartitionCopy[] Partitio
                     static (ref FieldReader item) => new TopicPartition(new TopicId(item.ReadGuid()), new PartitionIndex(item.ReadInt32()))
                 );
         CutDetails? details = from.IsAtEnd ? null : CutDetails.Read(ref from);
+        for (int i = 0; details is not null && i < copies.Length; i++)
+        {
+            copies[i] = copies[i] with { Lineage = from.ReadGuid() };
+        }
+
         bool hasWholeTopics = copies
             .GroupBy(static copy => copy.Partition.Topic, static copy => copy.Partition.Partition)
             .All(found =>

@@ -261,13 +261,13 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
 
     private async Task<CopyCall> CallAsync(CopyStep step, TopicPartition partition)
     {
-        CopyCall call = new(
-            step,
-            store.IsTieringStore ? string.Empty : store.Url,
-            generation,
-            number,
-            copies.GetOrAdd(partition, PartitionCopy.Empty)
-        )
+        PartitionCopy copy = copies.GetOrAdd(partition, PartitionCopy.Empty);
+        if (copy.Lineage == Guid.Empty && isPacking && services.HasLevelFour)
+        {
+            copy = copy with { Lineage = services.Environment.NewId() };
+        }
+
+        CopyCall call = new(step, store.IsTieringStore ? string.Empty : store.Url, generation, number, copy)
         {
             SmallParts = isPacking ? [] : null,
             SkipsDamage = AllowsPartial,

@@ -1,4 +1,5 @@
 using System.Buffers;
+using GoQueue.Broker.Controller;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Tiering;
@@ -37,6 +38,8 @@ internal sealed class PartitionCopier(
 
     /// <summary>The parts at the end of a copy are merged once their total is this multiple of the largest.</summary>
     private const int MergeFactor = 6;
+
+    private const int MaxReplayBytes = 1 << 20;
 
     /// <summary>Limits the small parts in one response. Further parts get their own objects.</summary>
     private const int MaxSmallBytes = 1 << 20;
@@ -116,7 +119,7 @@ internal sealed class PartitionCopier(
         LeaderEpoch epoch = loop.LeadingEpoch;
         BackupSteps.ThrowIfFailed(epoch == LeaderEpoch.None ? loop.Status.NotLeaderError : null);
         await (call.Step == CopyStep.Drain ? DrainAsync() : TierTailAsync());
-        LeaderSnapshot snapshot = (await LogExport.SnapshotAsync(loop, epoch)).OrThrow();
+        LeaderSnapshot snapshot = await FindSnapshotAsync(epoch);
         PartitionState state = snapshot.At.IsNone
             ? new PartitionState()
             : PartitionState.ReadSnapshot(snapshot.State, snapshot.At).OrThrow();
@@ -131,15 +134,30 @@ internal sealed class PartitionCopier(
             UnixMillis.From(environment.Time)
         );
         Offset tieredEnd = state.Tier.Manifest.End;
+        (OffsetRange, BackupPart)[]? reused = ReusableParts(head, offsets.HighWatermark);
         copy = copy with
         {
             Head = head,
+            Lineage = reused is null && copy.Lineage != Guid.Empty ? environment.NewId() : copy.Lineage,
             Epoch = epoch,
             Mark = offsets.HighWatermark,
-            Log = ReusableParts(head, offsets.HighWatermark),
+            Log = reused ?? [],
             LastRange = tieredEnd > head.LogStart ? state.Tier.Manifest.Last : null,
             RangesEnd = store.IsTieringStore ? tieredEnd : Offset.Max(head.LogStart, copy.Epoch == epoch ? copy.RangesEnd : Offset.Zero),
         };
+    }
+
+    /// <summary>A promotion replays the log after the snapshot, so an old snapshot is renewed. A large one is renewed less often.</summary>
+    private async Task<LeaderSnapshot> FindSnapshotAsync(LeaderEpoch epoch)
+    {
+        LeaderSnapshot snapshot = (await LogExport.SnapshotAsync(loop, epoch)).OrThrow();
+        if (loop.Tier.Log.EstimateBytes(snapshot.At, loop.HighWatermark) <= MaxReplayBytes + (MergeFactor * (long)snapshot.State.Length))
+        {
+            return snapshot;
+        }
+
+        await AwaitCommitAsync((await loop.InspectAsync(_ => loop.Tier.SaveState(loop.Status.HighWatermark))).OrThrow());
+        return (await LogExport.SnapshotAsync(loop, epoch)).OrThrow();
     }
 
     /// <summary>A turn that starts after the quorum read sees the freeze. The wait covers the writes with acks=leader.</summary>
@@ -189,7 +207,8 @@ internal sealed class PartitionCopier(
             || log.EstimateBytes(uploaded, copy.End) > RangeBuilder.TargetBytes;
     }
 
-    private (OffsetRange Offsets, BackupPart Part)[] ReusableParts(ExportHead head, Offset highWatermark)
+    /// <summary>Returns null if the log does not continue the previous copy.</summary>
+    private (OffsetRange Offsets, BackupPart Part)[]? ReusableParts(ExportHead head, Offset highWatermark)
     {
         (OffsetRange Offsets, BackupPart Part)[] parts = Array.FindAll(copy.Log, one => one.Offsets.End > head.First);
         bool isPrefix =
@@ -202,7 +221,7 @@ internal sealed class PartitionCopier(
             loop.Topic.CleanupPolicy.Compacts() && (copy.Epoch != loop.LeadingEpoch || loop.Maintenance.CompactedAt >= copy.Head.Time);
         if (parts.Length == 0 || parts[0].Offsets.First > head.First || !isPrefix || isStale)
         {
-            return [];
+            return null;
         }
 
         // A part is merged only into one that is several times as large, which keeps the parts and the repeated uploads logarithmic.

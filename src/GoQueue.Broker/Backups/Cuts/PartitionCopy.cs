@@ -20,6 +20,12 @@ internal sealed record PartitionCopy(ExportHead Head)
     /// <summary>The epoch of the last copied batch, by which a later leader detects that the copy diverges from its log.</summary>
     public LeaderEpoch LastEpoch { get; init; } = LeaderEpoch.None;
 
+    /// <summary>
+    /// Copies with the same lineage extend one log. It changes when the log is copied from its start, as after a compaction. Empty below
+    /// format level 4, and encoded by the manifest or the peer message.
+    /// </summary>
+    public Guid Lineage { get; init; }
+
     /// <summary>A high watermark from before the cut's metadata was read.</summary>
     public Offset Mark { get; init; }
 

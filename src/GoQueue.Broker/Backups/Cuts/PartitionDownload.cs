@@ -76,9 +76,10 @@ internal sealed class PartitionDownload(
             await earlier.CopyAsync(head.First, batches => AddBatchesAsync(Between(batches, head.First, copy.Head.First), markers));
         }
 
-        foreach ((_, BackupPart part) in copy.Log.Where(one => one.Offsets.First < copy.CutEnd))
+        Offset from = options.Cut?.Staged?.Head.StateAt ?? copy.Head.First;
+        foreach ((_, BackupPart part) in copy.Log.Where(one => one.Offsets.End > from && one.Offsets.First < copy.CutEnd))
         {
-            await AddBatchesAsync(Between(await download(part), copy.Head.First, copy.CutEnd), markers);
+            await AddBatchesAsync(Between(await download(part), from, copy.CutEnd), markers);
         }
 
         await AddAsync(FrameType.Batches, markers.Below(copy.CutEnd));
@@ -89,7 +90,7 @@ internal sealed class PartitionDownload(
     private static RangeFooter FooterOf((TieredRange Range, byte[] Bytes) verified) =>
         RangeFooter.Read(verified.Bytes.AsSpan(verified.Range.DataBytes))!;
 
-    private static ReadOnlyMemory<byte> Between(ReadOnlyMemory<byte> batches, Offset first, Offset last)
+    public static ReadOnlyMemory<byte> Between(ReadOnlyMemory<byte> batches, Offset first, Offset last)
     {
         (int start, int end) = (0, 0);
         foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(batches.Span))

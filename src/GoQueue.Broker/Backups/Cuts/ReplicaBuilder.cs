@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups.Standby;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Tiering;
@@ -47,8 +48,25 @@ internal sealed class ReplicaBuilder(BackupServices services, StoredCut stored, 
         bool hadProducers = BackupState.HadProducersBefore(services.Metadata.Image, stored.Name.Key);
         ImportOptions options = new(topic.Plan.SegmentBytes, KeepsSchedules: true, new Dictionary<string, GroupId>(StringComparer.Ordinal))
         {
-            Cut = new CutImport(stored.Name.Checksum, copy.Mark, topic.Epoch, hadProducers, [.. commits[copy.Partition]]),
+            Cut = new CutImport(stored.Name.Checksum, copy.Mark, topic.Epoch, hadProducers, [.. commits[copy.Partition]])
+            {
+                Staged = topic.Saved.IsStaged ? StagedLog.Of(copy) : null,
+            },
         };
+        if (options.Cut.Staged is not null)
+        {
+            // Opening the import fails if the staged log is too short. It also discards the import of another backup.
+            Result<long> opened = await services.Restores.Nodes.CallAsync(
+                nodes,
+                new StagingCall(StagingStep.Open, copy.Partition, Data: options.Encode()),
+                cancellationToken
+            );
+            if (!opened.IsOk)
+            {
+                await new LogStager(services).ExtendAsync(stored, copy, topic.Plan, ClusterMode.Promoting, cancellationToken);
+            }
+        }
+
         await new PartitionDownload(
             copy,
             part => stored.ReadAsync(part, cancellationToken),
