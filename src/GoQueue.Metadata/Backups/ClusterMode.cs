@@ -4,7 +4,7 @@ namespace GoQueue.Metadata.Backups;
 /// <remarks>
 /// <code>
 /// Active    -> Restoring -> Active      restore
-/// Restoring -> Standby                  restore --follow
+/// Active    -> Standby                  restore --follow
 /// Standby   -> Promoting -> Active      promote; back to Standby if the backup is damaged
 /// Active    -> Frozen    -> Active      freeze, and freeze --undo
 /// Active or Frozen -> Superseded        the cluster sees the promotion of its standby

@@ -67,6 +67,16 @@ public sealed record ClusterRole(long Revision, ClusterMode Mode)
             _ => Rejection,
         };
 
+    /// <summary>Returns an error if the cluster has anything that could conflict with a backup at its promotion.</summary>
+    public static Error? CheckUnused(MetadataImage image) =>
+        image is { TopicCount: 0, Groups.Count: 0, Schemas.SchemaCount: 0, Backup: null or { RestoredCut: "" } }
+        && !image.TopicsDeletedSince(0).Any()
+            ? null
+            : new Error(
+                ErrorCode.PreconditionFailed,
+                "a standby needs a new cluster, but this cluster has or had topics, groups or schemas; nothing was changed"
+            );
+
     /// <summary>Returns the role after an import. A cluster that is in use can never begin a restore.</summary>
     internal static Result<ClusterRole> Merge(MetadataImage image, ClusterRole imported) =>
         imported.Revision == 0 ? image.Role
@@ -74,6 +84,7 @@ public sealed record ClusterRole(long Revision, ClusterMode Mode)
             ? new Error(ErrorCode.MetadataUnavailable, "another command has changed the cluster's role; retry")
         : imported.Mode == ClusterMode.Restoring && image is { TopicCount: > 0, Backup: not { IsRestoring: true } }
             ? new Error(ErrorCode.PreconditionFailed, "a restore needs a new cluster, but this cluster has topics")
+        : imported.Mode == ClusterMode.Standby && CheckUnused(image) is { } used ? used
         : imported;
 
     internal void Write(IBufferWriter<byte> to, byte level)

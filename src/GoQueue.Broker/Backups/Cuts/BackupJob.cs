@@ -8,6 +8,7 @@ namespace GoQueue.Broker.Backups.Cuts;
 internal sealed class BackupJob(
     BackupServices services,
     ContinuousBackup continuous,
+    StandbyLoops standby,
     BackupJobRequest request,
     BackupProgress progress,
     CancellationToken cancellationToken
@@ -16,7 +17,13 @@ internal sealed class BackupJob(
     public async Task<BackupReport> RunAsync()
     {
         BackupStore store = services.Locations.Resolve(request.Url).OrThrow();
-        int readers = store.IsTieringStore && (request.IsReadOnly || request.Kind == BackupJobKind.Restore) ? 1 : 0;
+        if (request.Kind is BackupJobKind.Create or BackupJobKind.Delete or BackupJobKind.Pin)
+        {
+            await CheckWritableAsync(store);
+        }
+
+        int readers =
+            store.IsTieringStore && (request.IsReadOnly || request.Kind is BackupJobKind.Restore or BackupJobKind.Promote) ? 1 : 0;
         continuous.AddReaders(readers);
         try
         {
@@ -25,6 +32,11 @@ internal sealed class BackupJob(
                 {
                     BackupJobKind.Create => CreateAsync(store),
                     BackupJobKind.Verify => VerifyAsync(store),
+                    BackupJobKind.Follow => new StandbySetup(services, continuous, store, cancellationToken).RunAsync(request),
+                    BackupJobKind.Promote => new Promotion(services, standby, store, request, cancellationToken).RunAsync(
+                        continuous.Health,
+                        progress
+                    ),
                     BackupJobKind.Freeze => new ClusterFreeze(services, continuous, store, cancellationToken).FreezeAsync(progress),
                     BackupJobKind.Unfreeze => new ClusterFreeze(services, continuous, store, cancellationToken).UndoAsync(
                         request.TakesOver
@@ -48,6 +60,23 @@ internal sealed class BackupJob(
         finally
         {
             continuous.AddReaders(-readers);
+        }
+    }
+
+    /// <summary>The claims in a standby's store name its primary, which must not write there.</summary>
+    private async Task CheckWritableAsync(BackupStore store)
+    {
+        services.RequireMode(ClusterMode.Active, ClusterMode.Restoring, ClusterMode.Frozen, ClusterMode.Superseded);
+        if (
+            !store.IsTieringStore
+            && await store.ListGenerationsAsync(cancellationToken) is [.., var newest]
+            && await store.IsRemoteAsync(newest, cancellationToken)
+        )
+        {
+            throw new BackupException(
+                ErrorCode.PreconditionFailed,
+                $"{store.Url} belongs to a standby or to a former primary, so this cluster only reads it"
+            );
         }
     }
 
@@ -115,7 +144,7 @@ internal sealed class BackupJob(
             .. (await StoredCut.SelectAsync(store, request, cancellationToken)).DistinctBy(static cut => cut with { IsPinned = false }),
         ];
         BackupAudit audit = await BackupAudit.RunAsync(verifier, store, cuts, progress, cancellationToken);
-        if (isOwn)
+        if (isOwn || (store.IsTieringStore && services.Role.IsStandby))
         {
             continuous.Record(audit);
         }
@@ -148,7 +177,7 @@ internal sealed class BackupJob(
             : collector.DeleteAsync(request.Backup.Trim());
     }
 
-    /// <summary>Stores the manifest under a second key. Retention deletes the first, so a concurrent listing always has one of them.</summary>
+    /// <summary>Stores the manifest under a second key. A concurrent listing could miss a renamed key.</summary>
     private async Task<BackupReport> PinAsync(BackupStore store)
     {
         await services.Claims.RequireRightToDeleteAsync(store, cancellationToken);

@@ -23,4 +23,8 @@ public enum BackupJobKind
     /// <summary>Stops all writes, and takes a final backup.</summary>
     Freeze = 7,
     Unfreeze = 8,
+
+    /// <summary>Makes the cluster a standby. The job ends once the standby has begun to follow.</summary>
+    Follow = 9,
+    Promote = 10,
 }

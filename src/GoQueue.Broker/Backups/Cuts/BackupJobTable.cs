@@ -137,6 +137,10 @@ internal sealed class BackupJobTable(
         {
             ({ IsReadOnly: true }, { IsReadOnly: true }) => services.Time.GetElapsedTime(running.PolledAt) > 2 * MaxWait,
             ({ Kind: BackupJobKind.Unfreeze }, { Kind: BackupJobKind.Freeze or BackupJobKind.Unfreeze, TakesOver: false }) => true,
+            (
+                { Kind: BackupJobKind.Promote, TakesOver: true, IsPreview: false },
+                { Kind: BackupJobKind.Promote or BackupJobKind.Follow, TakesOver: false }
+            ) => true,
             _ => false,
         };
 

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Backups.Standby;
 using GoQueue.Broker.Maintenance;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
@@ -14,6 +15,7 @@ public sealed class BackupJobs
     private readonly BackupServices services;
     private readonly ContinuousBackup continuous;
     private readonly StoreWatch watch;
+    private readonly StandbyLoops standby;
     private readonly BackupJobTable jobs;
 
     internal BackupJobs(BackupServices services)
@@ -21,9 +23,10 @@ public sealed class BackupJobs
         this.services = services;
         continuous = new ContinuousBackup(services);
         watch = new StoreWatch(services, continuous);
-        Monitor = new BackupMonitor(services, continuous, watch);
+        standby = new StandbyLoops(services, continuous, watch);
+        Monitor = new BackupMonitor(services, continuous, watch, standby);
         jobs = new BackupJobTable(services, (request, progress, token) =>
-            new BackupJob(services, continuous, request, progress, token).RunAsync()
+            new BackupJob(services, continuous, standby, request, progress, token).RunAsync()
         );
         Downloads = new BackupDownloads(services);
         if (services.Environment is { Tiering: { } tiering, Backup: not null })
@@ -127,6 +130,7 @@ public sealed class BackupJobs
         if (services.Environment is { Backup: not null, ObjectStore: not null })
         {
             background.Start("watching the object store", watch.RunAsync);
+            standby.Start(background);
         }
 
         if (services.Interval > TimeSpan.Zero)

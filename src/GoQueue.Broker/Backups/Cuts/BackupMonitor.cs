@@ -1,6 +1,8 @@
+using GoQueue.Broker.Backups.Standby;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata.Backups;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
@@ -15,12 +17,14 @@ public sealed class BackupMonitor
     private readonly BackupServices services;
     private readonly ContinuousBackup continuous;
     private readonly StoreWatch watch;
+    private readonly StandbyLoops standby;
 
-    internal BackupMonitor(BackupServices services, ContinuousBackup continuous, StoreWatch watch)
+    internal BackupMonitor(BackupServices services, ContinuousBackup continuous, StoreWatch watch, StandbyLoops standby)
     {
         this.services = services;
         this.continuous = continuous;
         this.watch = watch;
+        this.standby = standby;
         services.Environment.Peers?.OnCall(PeerMessageKind.BackupStatus, (_, _) => new(new PeerReply(Describe().Encode())));
         RegisterMetrics(services.Environment.Metrics);
     }
@@ -28,12 +32,20 @@ public sealed class BackupMonitor
     /// <summary>The time between continuous backups; zero if there are none.</summary>
     public TimeSpan Interval => services.Interval;
 
+    private bool TakesBackups => services.Role is { IsStandby: false, Mode: not ClusterMode.Superseded };
+
     private BackupHealth Health => services.IsController ? continuous.Health : BackupHealth.Unknown;
 
     private string? StoreProblem =>
         services.Environment.ObjectStore is null && services.Metadata.Image.Topics.Any(static topic => topic.Settings.Tiered)
             ? "the cluster has tiered topics, but tiering.url is not set on this node"
             : watch.Problem;
+
+    /// <summary>Returns the lag of a standby that has copied a backup; otherwise null.</summary>
+    public long? LagMillisOf(BackupStatus status) =>
+        services.Role.IsStandby && status.CompleteAt.Value > 0
+            ? Math.Max(0, UnixMillis.From(services.Time).Value - status.CompleteAt.Value)
+            : null;
 
     /// <summary>Returns the names of the topics whose messages continuous backups do not contain.</summary>
     public IEnumerable<string> OmittedTopics(BackupStatus status) =>
@@ -48,7 +60,8 @@ public sealed class BackupMonitor
     /// <summary>Combines the reports of the nodes that respond within a second.</summary>
     public async Task<BackupStatus> GetStatusAsync(CancellationToken cancellationToken)
     {
-        bool usesStore = services.Environment.ObjectStore is not null || services.Metadata.Image.Backup is not null;
+        bool usesStore =
+            services.Environment.ObjectStore is not null || services.Metadata.Image is { Backup: not null } or { Role.Revision: > 0 };
         NodeId[] others =
         [
             .. from broker in services.Metadata.Image.Brokers
@@ -62,7 +75,8 @@ public sealed class BackupMonitor
 
         // A controller that takes backups reports their delay itself.
         bool hasStopped =
-            AgeOf(completeAt) > (ToleratedIntervals * Interval).TotalSeconds + Heartbeat.LongestPeriod.TotalSeconds
+            TakesBackups
+            && AgeOf(completeAt) > (ToleratedIntervals * Interval).TotalSeconds + Heartbeat.LongestPeriod.TotalSeconds
             && Array.TrueForAll(all, static one => !one.Problems.Concat(one.Warnings).Any());
         return new BackupStatus
         {
@@ -100,7 +114,12 @@ public sealed class BackupMonitor
     {
         BackupHealth health = Health;
         (List<string> problems, List<string> warnings) = ([], []);
-        bool isStale = Interval > TimeSpan.Zero && AgeOf(health.CompleteAt) > ToleratedIntervals * Interval.TotalSeconds;
+        if (services.IsController)
+        {
+            standby.Describe(problems, warnings);
+        }
+
+        bool isStale = Interval > TimeSpan.Zero && TakesBackups && AgeOf(health.CompleteAt) > ToleratedIntervals * Interval.TotalSeconds;
         if (StoreProblem is { } problem)
         {
             problems.Add($"node {services.Options.Node} cannot use the object store: {problem}");
@@ -175,6 +194,15 @@ public sealed class BackupMonitor
         );
         metrics.Observe("goqueue.backup.interval", "s", "Time between continuous backups; 0 if they are disabled.", () =>
             (long)Math.Ceiling(Interval.TotalSeconds)
+        );
+        metrics.Observe(
+            "goqueue.standby.lag",
+            "s",
+            "Age of the newest backup that a standby has copied. Only its controller reports more than 0.",
+            () => (long)Math.Ceiling(standby.Lag.TotalSeconds)
+        );
+        metrics.Observe("goqueue.backup.frozen", null, "1 on the controller while the cluster is frozen.", () =>
+            services is { IsController: true, Role.IsFrozen: true } ? 1 : 0
         );
         metrics.ObserveCount("goqueue.backup.failures", "Continuous backups that failed.", () => continuous.Failures);
         metrics.Observe(

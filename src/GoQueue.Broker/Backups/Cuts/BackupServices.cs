@@ -44,7 +44,7 @@ internal sealed record BackupServices(
     public TimeSpan HeartbeatPeriod => HeartbeatPeriodOf(Options, Environment);
 
     /// <summary>A new cluster may be waiting for its restore, so it neither claims the store nor reports a conflict.</summary>
-    public bool IsInUse => Metadata.Image is { TopicCount: > 0 } or { Backup: not null };
+    public bool IsInUse => Metadata.Image is ({ TopicCount: > 0 } or { Backup: not null }) and { Role.IsStandby: false };
 
     public ClusterRole Role => Metadata.Image.Role;
 

@@ -93,18 +93,13 @@ internal sealed class BackupVerifier(BackupServices services, BackupStore store,
             BackupFrames.MaxPayloadBytes,
             bytes =>
             {
-                intact.UnionWith(contained.Where(part => IsIn(bytes, part)));
+                intact.UnionWith(contained.Where(part => cut.IsIn(bytes, part)));
                 return intact.Count == contained.Length;
             },
             cancellationToken
         );
         Array.ForEach(contained, part => parts[(key, part)] = intact.Contains(part) ? string.Empty : problem);
         await PaceAsync(contained.Sum(static part => (long)part.Size));
-
-        bool IsIn(byte[] bytes, BackupPart part) =>
-            cut.Manifest.Packed.TryGetValue(part, out PackSlot slot)
-                ? slot.Position + part.Size <= bytes.Length && BackupPart.Of(part.Cut, bytes.AsSpan(slot.Position, part.Size)) == part
-                : BackupPart.Of(part.Cut, bytes) == part;
     }
 
     public async Task<BackupDamage[]> VerifyRangesAsync(StoredCut cut, IReadOnlyCollection<PartitionCopy> copies, BackupProgress? progress)

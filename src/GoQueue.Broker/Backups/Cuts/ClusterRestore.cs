@@ -25,6 +25,7 @@ internal sealed class ClusterRestore(
 
     private IReadOnlySet<TopicId> lost = new HashSet<TopicId>();
     private OwnerActivity? owner;
+    private bool isStaged;
     private LaterHistory later = null!;
 
     private MetadataImage Image => services.Metadata.Image;
@@ -33,7 +34,14 @@ internal sealed class ClusterRestore(
 
     public async Task<BackupReport> RunAsync()
     {
-        await services.ReadMetadataAsync(cancellationToken);
+        if ((await services.ReadMetadataAsync(cancellationToken)).Role.IsStandby)
+        {
+            throw new BackupException(
+                ErrorCode.PreconditionFailed,
+                "the cluster is a standby; to make it the active cluster, run `goqueue backup promote`"
+            );
+        }
+
         CutName[] cuts = await StoredCut.SelectAsync(source, request, cancellationToken);
         string? chosen = Image.Role.Cut.Length > 0 ? Image.Role.Cut : Image.Backup?.RestoredCut; // by an earlier run
         CutName cut = Array.Find(cuts, one => one.Key == chosen && request.At is null) ?? cuts[^1];
@@ -44,9 +52,7 @@ internal sealed class ClusterRestore(
             return await ReportRepeatAsync(stored, BackupReport.Of(stored));
         }
 
-        BackupSteps.ThrowIfFailed(manifest.Image.Level > Image.Level ? services.UpgradeRequired() : null);
-        later = await LaterHistory.ReadAsync(stored, Image.Backup?.Owner, cancellationToken);
-        PlannedTopic[] topics = await BackupSteps.RetryAsync(() => Task.FromResult(Plan(cut, manifest)), services.Time, cancellationToken);
+        PlannedTopic[] topics = await PrepareAsync(stored);
         BackupStore? own =
             source.IsTieringStore || (request.TakesOver && services.Environment.ObjectStore is not null) || HasTieredTopics(manifest)
                 ? TieringStore()
@@ -69,6 +75,26 @@ internal sealed class ClusterRestore(
         }
     }
 
+    /// <summary>Restores a backup that a standby has copied to its store, from the logs that its nodes have staged.</summary>
+    /// <param name="isSuspect">Whether to read every object first. The standby has verified each one when it copied it.</param>
+    public async Task<BackupReport> PromoteAsync(StoredCut stored, bool isSuspect)
+    {
+        isStaged = true;
+        PlannedTopic[] topics = await PrepareAsync(stored);
+        RestoreCheck check =
+            isSuspect || request.AllowsPartial
+                ? await RestoreCheck.RunAsync(services, stored, request, IsMissing, defers: false, cancellationToken)
+                : new RestoreCheck([], lost, [], []);
+        return await CompleteAsync(stored, source, topics, check);
+    }
+
+    private async Task<PlannedTopic[]> PrepareAsync(StoredCut stored)
+    {
+        BackupSteps.ThrowIfFailed(stored.Manifest.Image.Level > Image.Level ? services.UpgradeRequired() : null);
+        later = await LaterHistory.ReadAsync(stored, Image.Backup?.Owner, cancellationToken);
+        return await BackupSteps.RetryAsync(() => Task.FromResult(Plan(stored.Name, stored.Manifest)), services.Time, cancellationToken);
+    }
+
     /// <summary>Accepts client changes again, unless the restore has changed the cluster.</summary>
     private async Task AbandonAsync()
     {
@@ -82,7 +108,7 @@ internal sealed class ClusterRestore(
     private async Task<BackupReport> CheckAndRestoreAsync(StoredCut stored, BackupStore? own, PlannedTopic[] topics)
     {
         (_, CutName cut, CutManifest manifest) = stored;
-        BackupReport report = BackupReport.Of(stored);
+
         string[] takeover = own is null ? [] : await CheckOwnerAsync(own, cut);
         RestoreCheck check = await RestoreCheck.RunAsync(
             services,
@@ -92,7 +118,6 @@ internal sealed class ClusterRestore(
             defers: !IsDryRun && !request.AllowsPartial,
             cancellationToken
         );
-        lost = check.Lost;
 
         if (IsDryRun)
         {
@@ -100,12 +125,20 @@ internal sealed class ClusterRestore(
             await RestoreSpace.CheckAsync(
                 services,
                 from copy in manifest.Partitions
-                where plans.ContainsKey(copy.Partition.Topic) && !lost.Contains(copy.Partition.Topic)
+                where plans.ContainsKey(copy.Partition.Topic) && !check.Lost.Contains(copy.Partition.Topic)
                 select (plans[copy.Partition.Topic].Partitions[copy.Partition.Partition.Value].InSync, RestoreSpace.BytesOf(copy)),
                 cancellationToken
             );
         }
-        else
+
+        return await CompleteAsync(stored, own, topics, check with { Warnings = [.. takeover, .. check.Warnings] });
+    }
+
+    private async Task<BackupReport> CompleteAsync(StoredCut stored, BackupStore? own, PlannedTopic[] topics, RestoreCheck check)
+    {
+        BackupReport report = BackupReport.Of(stored);
+        lost = check.Lost;
+        if (!IsDryRun)
         {
             await BackupSteps.RetryAsync(() => RestoreAsync(stored, own), services.Time, cancellationToken);
         }
@@ -117,7 +150,6 @@ internal sealed class ClusterRestore(
             Warnings =
             [
                 .. report.Warnings,
-                .. takeover,
                 .. check.Warnings,
                 .. BackupReport.Shorten([.. later.Denials.Select(static rule => $"ACL added, so that access stays denied: {rule}")]),
                 .. BackupReport.Shorten([.. topics.SelectMany(static topic => topic.Plan.Warnings)]),
@@ -207,6 +239,7 @@ internal sealed class ClusterRestore(
             SavedTopic saved = new(topic, topic.Name, manifest.Image.NextProducerId)
             {
                 IsEmpty = empty.Contains(topic.Id),
+                IsStaged = isStaged,
                 Sources = manifest.Image.DeadLetterSources,
             };
             TopicId id = saved.IsEmpty ? saved.IdIn(image, cut.Key) : topic.Id;
@@ -270,7 +303,8 @@ internal sealed class ClusterRestore(
         }
         catch (BackupException failure) when (failure.IsAboutObject)
         {
-            await RestoreCheck.RunAsync(services, stored, request with { IsQuick = false }, IsMissing, defers: false, cancellationToken); // names all damage
+            // The full check names all damaged topics.
+            await RestoreCheck.RunAsync(services, stored, request with { IsQuick = false }, IsMissing, defers: false, cancellationToken);
             throw;
         }
 

@@ -29,7 +29,7 @@ internal sealed class ContinuousBackup(BackupServices services)
 
     public long Failures => Volatile.Read(ref failures);
 
-    private bool IsResponsible => services.IsController && services.IsInUse;
+    private bool IsResponsible => services.IsController && (services.IsInUse || services.Role.IsStandby);
 
     private TimeSpan Tick => services.Interval < LongestTick ? services.Interval : LongestTick;
 
@@ -44,6 +44,10 @@ internal sealed class ContinuousBackup(BackupServices services)
             {
                 (attempted, listsReusedParts) = (null, true);
                 Update(static _ => BackupHealth.Unknown);
+            }
+            else if (services.Role.IsStandby)
+            {
+                attempted = null; // a standby copies the backups of its primary
             }
             else if (services.Metadata.Image.Backup is { IsRestoring: true })
             {
@@ -92,7 +96,7 @@ internal sealed class ContinuousBackup(BackupServices services)
             BackupVerifier verifier = new(services, store, cancellationToken)
             {
                 BytesPerSecond = options.VerifyBytesPerSecond,
-                Repairs = services.HasLevelThree,
+                Repairs = services.HasLevelThree && !services.Role.IsStandby,
             };
             Result<BackupAudit> audit = await BackupSteps.CatchAsync(async () =>
                 await BackupAudit.RunAsync(verifier, store, await store.ListCutsAsync(cancellationToken), null, cancellationToken)
@@ -125,6 +129,9 @@ internal sealed class ContinuousBackup(BackupServices services)
 
     /// <summary>Starts the background verification early, because other backups may need an object that is damaged.</summary>
     public void Suspect() => isSuspect = true;
+
+    /// <inheritdoc cref="BackupHealth.With(StoredCut, string[])"/>
+    public void Record(StoredCut cut, string[] replaced) => Update(health => Started(health).With(cut, replaced));
 
     public void Record(BackupAudit audit)
     {
@@ -267,12 +274,14 @@ internal sealed class ContinuousBackup(BackupServices services)
             .Select(static copy => copy.Partition);
     }
 
-    private async Task CollectAsync(BackupStore store, CutName newest, CancellationToken cancellationToken)
+    /// <summary>Applies retention, unless a job is reading backups.</summary>
+    public async Task CollectAsync(BackupStore store, CutName newest, CancellationToken cancellationToken)
     {
         try
         {
             listsReusedParts =
-                Volatile.Read(ref readers) == 0 && await new CutCollector(services, store, cancellationToken).CollectAsync(newest);
+                Volatile.Read(ref readers) == 0
+                && await new CutCollector(services, store, cancellationToken) { IsMirror = services.Role.IsStandby }.CollectAsync(newest);
             if (listsReusedParts)
             {
                 await ForgetDeletedAsync(store, cancellationToken);

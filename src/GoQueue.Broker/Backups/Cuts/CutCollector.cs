@@ -16,6 +16,9 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
     /// <summary>Whether a deletion or an erasure only reports what it would remove.</summary>
     public bool IsDryRun { get; init; }
 
+    /// <summary>Whether the store belongs to a standby, which has no partition leaders that would delete ranges.</summary>
+    public bool IsMirror { get; init; }
+
     /// <summary>
     /// Applies retention after a continuous backup. Returns false if too few backups have expired to justify listing all parts.
     /// </summary>
@@ -27,7 +30,7 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
             return false; // another controller or cluster has taken over
         }
 
-        bool ownsEarlier = StoreClaims.OwnsEarlierGenerations(services.Metadata.Image);
+        bool ownsEarlier = IsMirror || StoreClaims.OwnsEarlierGenerations(services.Metadata.Image);
         BackupRetention retention = services.Environment.Backup!.Retention;
         CutName[] expired = DeletionPolicy.ExpiredBackups(cuts, retention, services.Options.Tiering.DeleteDelay, ownsEarlier);
         if (expired.Length * 10 < cuts.Count(cut => cut.Generation == newest.Generation))
@@ -36,7 +39,12 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
         }
 
         await store.DeleteAsync(expired.Select(static cut => cut.Key), cancellationToken);
-        await SweepAsync(newest.Generation, newest.Number, ownsEarlier);
+        BackupNeeds needs = await SweepAsync(newest.Generation, newest.Number, ownsEarlier);
+        if (IsMirror)
+        {
+            await DeleteExpiredRangesAsync(newest, needs);
+        }
+
         return true;
     }
 
@@ -179,6 +187,20 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
         }
     }
 
+    /// <summary>Spares the ranges that the primary retains, which a backup that is still being copied may need.</summary>
+    private async Task DeleteExpiredRangesAsync(CutName newest, BackupNeeds needs)
+    {
+        CutManifest manifest = await store.ReadAsync(newest, cancellationToken);
+        Dictionary<TopicPartition, Offset> starts = manifest.Partitions.ToDictionary(
+            static copy => copy.Partition,
+            static copy => copy.Head.LogStart
+        );
+        await DeleteRangesAsync(RangeName.Root, (partition, range) =>
+            (range.End <= starts.GetValueOrDefault(partition, Offset.Zero) || manifest.Image.IsRemoved(partition.Topic))
+            && RangeDeletionPolicy.MayDeleteRange(partition, range, newest.Generation.Number, needs)
+        );
+    }
+
     private static bool Exists(MetadataImage image, TopicId topic) =>
         image.TryGetTopic(topic, out _) || image.DeletedTopics.Contains(topic);
 
@@ -210,7 +232,7 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
             lock (used)
             {
                 used.UnionWith(stored.Manifest.Parts.Select(stored.KeyOf));
-                needs = store.IsTieringStore ? needs : needs.With(cut.Key, stored.Manifest.TieredOffsets());
+                needs = store.IsTieringStore && !IsMirror ? needs : needs.With(cut.Key, stored.Manifest.TieredOffsets());
             }
         });
 

@@ -24,8 +24,7 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
     {
         Signs signs = seen = await ObserveAsync();
 
-        // An owner of an earlier release writes only backups, probably at the interval that this cluster has.
-        TimeSpan period = signs.Period ?? services.Interval;
+        TimeSpan period = signs.Period ?? await ReadIntervalAsync(signs.Cut);
         TimeSpan window = (MissedHeartbeats * period) + Slack;
         long lastWrite = Math.Max(signs.HeartbeatAt?.Value ?? 0, signs.Cut?.Time.Value ?? 0);
         if (UnixMillis.From(services.Time).Value - lastWrite > (window + MaxSkew).TotalMilliseconds)
@@ -49,6 +48,13 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
     /// Returns whether any cluster has written since <see cref="IsRunningAsync"/> was called; false if it was not called.
     /// </summary>
     public async Task<bool> HasWrittenAsync() => seen is not null && await ObserveAsync() != seen;
+
+    /// <summary>A standby writes only backups. So does an earlier release, probably at the interval that this cluster has.</summary>
+    private async Task<TimeSpan> ReadIntervalAsync(CutName? cut) =>
+        cut is not null
+        && await BackupSteps.CatchAsync(() => store.ReadAsync(cut, cancellationToken)) is { IsOk: true, Value.Details: { } details }
+            ? details.Interval
+            : services.Interval;
 
     private async Task<Signs> ObserveAsync()
     {

@@ -52,6 +52,12 @@ internal sealed record StoredCut(BackupStore Store, CutName Name, CutManifest Ma
 
     public string KeyOf(BackupPart part) => Manifest.Locate(Name.Generation, part).Key;
 
+    /// <summary>Returns whether the content of an object has a part intact.</summary>
+    public bool IsIn(byte[] bytes, BackupPart part) =>
+        Manifest.Packed.TryGetValue(part, out PackSlot slot)
+            ? slot.Position + part.Size <= bytes.Length && BackupPart.Of(part.Cut, bytes.AsSpan(slot.Position, part.Size)) == part
+            : BackupPart.Of(part.Cut, bytes) == part;
+
     public Task<byte[]> ReadAsync(BackupPart part, CancellationToken cancellationToken) =>
         Store.ReadAsync(Manifest.Locate(Name.Generation, part), part, cancellationToken);
 

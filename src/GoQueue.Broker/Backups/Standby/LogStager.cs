@@ -9,13 +9,14 @@ using GoQueue.Metadata.Brokers;
 
 namespace GoQueue.Broker.Backups.Standby;
 
-/// <summary>Keeps the replicas of a standby current with the backups in its store. Thread-safe. Throws <see cref="BackupException"/>.</summary>
+/// <summary>Updates a standby's replicas from the backups in its store. Thread-safe. Throws <see cref="BackupException"/>.</summary>
 internal sealed class LogStager(BackupServices services)
 {
-    /// <summary>What each partition's replicas had at their last call. This only saves calls, because a promotion checks the logs.</summary>
+    /// <summary>What each partition's replicas had at their last call. A promotion checks the logs itself.</summary>
     private readonly ConcurrentDictionary<TopicPartition, StagedLog> known = new();
     private IReadOnlyList<BrokerImage> brokers = [];
     private HashSet<TopicPartition> kept = [];
+    private CutName? staged;
     private long pendingBytes;
 
     /// <summary>About how much the running pass has yet to copy to the nodes.</summary>
@@ -24,6 +25,12 @@ internal sealed class LogStager(BackupServices services)
     public async Task StageAsync(StoredCut cut, CancellationToken cancellationToken)
     {
         MetadataImage image = services.Metadata.Image;
+        if (cut.Name == staged && brokers.SequenceEqual(image.Brokers))
+        {
+            return;
+        }
+
+        staged = null;
         PartitionCopy[] copies = Array.FindAll(cut.Manifest.Partitions, static copy => StagedLog.Of(copy) is not null);
         Dictionary<TopicId, RestorePlan> plans = cut.Manifest.Image.Topics.ToDictionary(
             static topic => topic.Id,
@@ -56,6 +63,7 @@ internal sealed class LogStager(BackupServices services)
                 }
             }
         );
+        staged = cut.Name;
     }
 
     /// <summary>Extends the logs of a partition's running replicas up to the copy's snapshot, while the cluster has this mode.</summary>

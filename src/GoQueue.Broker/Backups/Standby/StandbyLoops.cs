@@ -1,0 +1,199 @@
+using GoQueue.Broker.Backups.Cuts;
+using GoQueue.Broker.Maintenance;
+using GoQueue.Core;
+using GoQueue.Metadata.Backups;
+
+namespace GoQueue.Broker.Backups.Standby;
+
+/// <summary>Runs the background work that the cluster's role requires of the controller, and reports its state. Thread-safe.</summary>
+internal sealed class StandbyLoops(BackupServices services, ContinuousBackup continuous, StoreWatch watch)
+{
+    /// <summary>The lag is a problem once it exceeds this many of the primary's backup intervals and the slack.</summary>
+    private const int ToleratedIntervals = 3;
+
+    private const long ToleratedPendingBytes = 128 << 20;
+
+    private static readonly TimeSpan Slack = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Backoff = TimeSpan.FromSeconds(1);
+
+    private readonly Lock gate = new();
+    private Following? following;
+    private volatile string? copyFailure;
+    private volatile string? stagingFailure;
+    private bool hasDiscarded;
+
+    /// <summary>Null unless this node is the controller of a standby.</summary>
+    public BackupMirror? Mirror => Current?.Mirror;
+
+    /// <summary>The age of the newest copied backup, or else the time since this controller began to follow.</summary>
+    public TimeSpan Lag =>
+        Current is { } current
+            ? TimeSpan.FromMilliseconds(
+                Math.Max(0, UnixMillis.From(services.Time).Value - (current.Mirror.Newest?.Name.Time ?? current.Since).Value)
+            )
+            : TimeSpan.Zero;
+
+    private BackupStore Own => services.Locations.Resolve(string.Empty).OrThrow();
+
+    private Following? Current
+    {
+        get
+        {
+            lock (gate)
+            {
+                ClusterRole role = services.Role;
+                return following =
+                    role.Mode != ClusterMode.Standby || services is not { IsController: true, Environment.ObjectStore: not null } ? null
+                    : following?.Role == role ? following
+                    : new Following(
+                        role,
+                        new BackupMirror(services, continuous, Own, role.Source),
+                        new LogStager(services),
+                        UnixMillis.From(services.Time)
+                    );
+            }
+        }
+    }
+
+    /// <summary>The loops are separate, so that a slow node does not delay the copies, and a lost region does not delay the rest.</summary>
+    public void Start(BackgroundWork background)
+    {
+        background.Start("following the primary", token => RepeatAsync(UseSourceAsync, failure => copyFailure = failure, token));
+        background.Start("preparing for a promotion", token => RepeatAsync(UseOwnStoreAsync, failure => stagingFailure = failure, token));
+    }
+
+    /// <summary>Adds the controller's findings to the health report.</summary>
+    public void Describe(List<string> problems, List<string> warnings)
+    {
+        ClusterRole role = services.Role;
+        if (role.MustFence && copyFailure is { } failure)
+        {
+            warnings.Add($"the old primary can still accept writes, because the promotion is not recorded in {role.Source}: {failure}");
+        }
+
+        string? problem = role.Mode switch
+        {
+            ClusterMode.Restoring => CutWriter.Restoring.Detail,
+            ClusterMode.Promoting => "the promotion is unfinished; if it was interrupted, run `goqueue backup promote` again",
+            ClusterMode.Frozen => "the cluster is frozen; promote its standby, or run `goqueue cluster freeze --undo`",
+            ClusterMode.Standby => DescribeStandby(problems, warnings),
+            _ => role.Reason,
+        };
+        problems.AddRange(problem is null ? [] : [problem]);
+    }
+
+    private string? DescribeStandby(List<string> problems, List<string> warnings)
+    {
+        string cause = copyFailure is { } failure ? $": {failure}" : string.Empty;
+        if (Current is not { Mirror.Newest: { } newest, Stager: var stager })
+        {
+            return $"the standby has not copied a complete backup yet{cause}";
+        }
+
+        warnings.AddRange(BackupReport.Of(newest).Warnings);
+        if (stagingFailure is { } reason)
+        {
+            problems.Add($"the standby cannot update its replicas: {reason}");
+        }
+        else if (stager.PendingBytes > ToleratedPendingBytes)
+        {
+            warnings.Add($"the standby's replicas lack up to {stager.PendingBytes >> 20} MiB, which a promotion would first copy");
+        }
+
+        if (Lag > (ToleratedIntervals * (newest.Manifest.Details?.Interval ?? services.Interval)) + Slack)
+        {
+            return $"the standby's lag is {(long)Lag.TotalSeconds} s: {copyFailure ?? "check the primary's backups and both stores"}";
+        }
+
+        warnings.AddRange(cause.Length > 0 ? [$"the standby's last copy failed{cause}"] : []);
+        return null;
+    }
+
+    private async Task RepeatAsync(Func<CancellationToken, Task> step, Action<string?> report, CancellationToken cancellationToken)
+    {
+        for (string? failure = null; ; report(failure))
+        {
+            await Task.Delay(failure is null && Current is not null ? Tick : Backoff, services.Time, cancellationToken);
+            try
+            {
+                await step(cancellationToken);
+                failure = null;
+            }
+            catch (BackupException cause)
+            {
+                if (failure is null && Current is not null)
+                {
+                    BackupLog.BackupFailed(services.Environment.Logger, cause.Message);
+                }
+
+                failure = cause.Message;
+            }
+        }
+    }
+
+    private async Task UseSourceAsync(CancellationToken cancellationToken)
+    {
+        if (Current is { } current)
+        {
+            await current.Mirror.UpdateAsync(isRoutine: true, cancellationToken);
+        }
+        else if (
+            services is { IsController: true, Role: { MustFence: true, IsStandby: false } role }
+            && services.Locations.Resolve(role.Source) is { IsOk: true } source
+        )
+        {
+            await FenceAsync(role, source.Value, cancellationToken);
+        }
+    }
+
+    private async Task UseOwnStoreAsync(CancellationToken cancellationToken)
+    {
+        if (Current is { Mirror.Newest: { } cut } current)
+        {
+            try
+            {
+                await current.Stager.StageAsync(cut, cancellationToken);
+            }
+            catch (BackupException failure) when (failure.IsAboutObject)
+            {
+                continuous.Suspect();
+                throw;
+            }
+        }
+        else if (services.IsController && (continuous.Health.Failure ?? watch.Problem) is not null)
+        {
+            await new ClusterFreeze(services, continuous, Own, cancellationToken).YieldAsync();
+        }
+        else if (!hasDiscarded && services.Role is { Mode: ClusterMode.Active, Source.Length: > 0 })
+        {
+            // A node that was down during the promotion still has its staged logs.
+            StagingCall discard = new(StagingStep.Discard, default);
+            hasDiscarded = (await services.Restores.Nodes.CallAsync(NodeList.Of(services.Options.Node), discard, cancellationToken)).IsOk;
+        }
+    }
+
+    /// <summary>Claims the old primary's store, which freezes that cluster. A store that has changed its owner is left alone.</summary>
+    private async Task FenceAsync(ClusterRole role, BackupStore source, CancellationToken cancellationToken)
+    {
+        Generation own = await services.Claims.RequireAsync(Own, cancellationToken);
+        Generation[] generations = await source.ListGenerationsAsync(cancellationToken);
+        if (!generations.Contains(own))
+        {
+            Generation[] followed = await Own.ListGenerationsAsync(cancellationToken);
+            if (generations is not [.., var primary] || !followed.Contains(primary))
+            {
+                throw new BackupException(
+                    ErrorCode.PreconditionFailed,
+                    "it is empty, or has a new owner; if the old primary is gone, remove the location from backup.locations"
+                );
+            }
+
+            await source.ClaimRemoteAsync(own, cancellationToken);
+        }
+
+        await services.ChangeRoleAsync(role.Next(role.Mode) with { MustFence = false }, cancellationToken);
+    }
+
+    private sealed record Following(ClusterRole Role, BackupMirror Mirror, LogStager Stager, UnixMillis Since);
+}
