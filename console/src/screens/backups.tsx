@@ -22,7 +22,7 @@ export function BackupsScreen({ session }: { session: Session }) {
         {(status) => status.url ? (
           <>
             <Summary status={status} />
-            <BackupList mayCreate={session.console === 'write'} />
+            <BackupList mayCreate={session.console === 'write' && !status.sourceUrl} />
           </>
         ) : (
           <Empty
@@ -45,9 +45,18 @@ function Summary({ status }: { status: Status }) {
           Set backup.topics to all to back up {status.omittedTopics.join(', ')}.
         </Notice>
       )}
+      {status.sourceUrl && (
+        <Facts
+          facts={[
+            ['Follows', status.sourceUrl],
+            ['Standby lag', status.lastCompleteMs > 0 ? duration(status.lagMs ?? 0) : 'No backup has been copied yet'],
+          ]}
+        />
+      )}
       <Facts
         facts={[
           ['Object store', status.url],
+          ['Role', status.role || 'active'],
           ['State', status.problems.length > 0 ? <State mood="bad">Unhealthy</State> : <State mood="good">Healthy</State>],
           ['Interval', status.intervalMs > 0 ? duration(status.intervalMs) : <State mood="warn">Continuous backups are off</State>],
           ['Last complete backup', ageOf(status.lastCompleteMs)],

@@ -24,12 +24,14 @@ internal static class BackupCommands
         AddList(tree, group);
         tree.Add(
             group,
-            new Command("status", "Show the state of the object store and the age of the backups."),
+            new Command("status", "Show the state of the object store, the age of the backups and the lag of a standby."),
             new CommandText("Exits with code 5 if the cluster is not protected."),
             static session => session.WithClientAsync(client => ShowStatusAsync(session, client))
         );
         AddVerify(tree, group);
         new BackupRestoreCommand().AddTo(tree, group);
+        StandbyCommands.AddPromote(tree, group);
+        AddPin(tree, group);
         AddDelete(tree, group);
         BackupDownloadCommand.AddTo(tree, group);
     }
@@ -138,14 +140,48 @@ internal static class BackupCommands
         );
     }
 
+    private static void AddPin(CommandTree tree, Command group)
+    {
+        Argument<string?> url = Location();
+        Option<string?> backup = NonEmpty("--backup", "A backup from `goqueue backup list`.", "ID");
+        tree.Add(
+            group,
+            new Command("pin", "Keep an existing backup until it is deleted by its id.") { url, backup },
+            new CommandText(
+                "Retention and wildcard deletions spare a pinned backup.",
+                ("goqueue backup pin --backup 0-42", "keep the state before an incident")
+            ),
+            session =>
+            {
+                BackupsPinRequest request = new()
+                {
+                    Url = session.Find(url) ?? string.Empty,
+                    BackupId = session.Get(backup) ?? throw CommandFailure.Usage("no backup is selected", "specify --backup ID"),
+                };
+                return session.WithClientAsync(async client =>
+                    BackupOutput.Write(
+                        session,
+                        await client.Backups.PinAsync(request, BackupOutput.Progress(session), session.Cancel),
+                        ExitCode.PartlyDone
+                    )
+                );
+            }
+        );
+    }
+
     private static void AddDelete(CommandTree tree, Command group)
     {
         Argument<string?> url = Location();
-        Option<string?> backup = NonEmpty("--backup", "The backup to delete, or all backups of a generation, such as '0-*'.", "ID");
+        Option<string?> backup = NonEmpty(
+            "--backup",
+            "The backup to delete, or the unpinned backups of a generation, such as '0-*'.",
+            "ID"
+        );
         Option<string?> topic = NonEmpty("--topic", "Erase the messages of this permanently deleted topic from all backups.", "TOPIC");
+        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show what would be deleted, and change nothing.");
         tree.Add(
             group,
-            new Command("delete", "Delete a backup, or erase a topic from all backups.") { url, backup, topic },
+            new Command("delete", "Delete a backup, or erase a topic from all backups.") { url, backup, topic, dryRun },
             new CommandText(
                 "This cannot be undone. The newest continuous backup cannot be deleted.",
                 ("goqueue backup delete --backup 0-42", "delete a pinned backup"),
@@ -159,6 +195,7 @@ internal static class BackupCommands
                     Url = session.Find(url) ?? string.Empty,
                     BackupId = session.Get(backup) ?? string.Empty,
                     Topic = session.Get(topic) ?? string.Empty,
+                    DryRun = session.Get(dryRun),
                 };
                 return request is { BackupId: "", Topic: "" }
                     ? throw CommandFailure.Usage("nothing is selected", "specify --backup or --topic")
@@ -170,11 +207,9 @@ internal static class BackupCommands
     private static async Task<ExitCode> DeleteAsync(Session session, GoQueueClient client, BackupsDeleteRequest request)
     {
         BackupJob job = await client.Backups.DeleteAsync(request, BackupOutput.Progress(session), session.Cancel);
-        ResultTable facts = new ResultTable("PROPERTY", "VALUE").Add("url", job.Url);
-        facts = request.Topic.Length > 0 ? facts.Add("erased topic", request.Topic) : facts.Add("deleted backup", job.BackupId);
-        session.Results.Write(new CommandResult(ClusterResult.Document(job), facts));
-        BackupOutput.Say(session, "warning", job.Warnings);
-        return ExitCode.Ok;
+        return request.Topic.Length > 0
+            ? BackupOutput.WriteBrief(session, job, request.DryRun ? "would erase topic" : "erased topic", request.Topic)
+            : BackupOutput.WriteBrief(session, job, request.DryRun ? "would delete backup" : "deleted backup", job.BackupId);
     }
 
     private static async Task<ExitCode> ShowStatusAsync(Session session, GoQueueClient client)
@@ -184,7 +219,15 @@ internal static class BackupCommands
             .Add("object store", status.Url.Length > 0 ? status.Url : "-")
             .Add("last complete backup", BackupOutput.TimeOf(status.LastCompleteMs))
             .Add("last verified backup", BackupOutput.TimeOf(status.LastVerifiedMs))
-            .Add("omitted topics", status.OmittedTopics.Count > 0 ? string.Join(", ", status.OmittedTopics) : "-");
+            .Add("omitted topics", status.OmittedTopics.Count > 0 ? string.Join(", ", status.OmittedTopics) : "-")
+            .Add("role", status.Role.Length > 0 ? status.Role : "-");
+        if (status.SourceUrl.Length > 0)
+        {
+            facts = facts
+                .Add("follows", status.SourceUrl)
+                .Add("lag", status.HasLagMs ? FormattableString.Invariant($"{status.LagMs / 1000.0:F1} s") : "-");
+        }
+
         session.Results.Write(new CommandResult(ClusterResult.Document(status), facts));
         BackupOutput.Say(
             session,

@@ -36,6 +36,15 @@ internal static class BackupOutput
         return job.Damage.Count > 0 ? whenDamaged : ExitCode.Ok;
     }
 
+    /// <summary>Shows the result of a job that describes no backup.</summary>
+    public static ExitCode WriteBrief(Session session, BackupJob job, string property, string value)
+    {
+        ResultTable facts = new ResultTable("PROPERTY", "VALUE").Add("url", job.Url).Add(property, value);
+        session.Results.Write(new CommandResult(ClusterResult.Document(job), facts));
+        Say(session, "warning", job.Warnings);
+        return ExitCode.Ok;
+    }
+
     public static void Say(Session session, string label, IEnumerable<string> texts)
     {
         foreach (string text in texts)

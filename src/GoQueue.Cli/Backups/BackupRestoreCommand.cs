@@ -44,6 +44,10 @@ internal sealed class BackupRestoreCommand
         "--quick",
         "Check that the tiered objects exist, but do not verify their messages."
     );
+    private readonly Option<bool> follow = OptionOf.Flag(
+        "--follow",
+        "Make this new cluster a standby of the cluster that writes to --from."
+    );
     private readonly Option<bool> dryRun = OptionOf.Flag("--dry-run", "Check the backup and the cluster, and change nothing.");
 
     public void AddTo(CommandTree tree, Command group) =>
@@ -52,11 +56,12 @@ internal sealed class BackupRestoreCommand
             group,
             "Restore one topic or a whole cluster from a backup.",
             new CommandText(
-                "The restore first verifies the objects that it needs. Without --topic, the cluster must have no topics, and it takes over "
+                "A damaged backup changes nothing. Without --topic, the cluster must have no topics, and it takes over "
                     + "its tiering.url once the previous owner has stopped. Run the command again to resume a restore.",
                 ("goqueue backup restore --topic orders --as orders-restored --at -1d", "get back yesterday's state of a topic"),
                 ("goqueue backup restore --dry-run", "see what a new cluster would restore"),
-                ("goqueue backup restore", "rebuild a lost cluster from its newest backup")
+                ("goqueue backup restore", "rebuild a lost cluster from its newest backup"),
+                ("goqueue backup restore --from s3://east/prod --follow", "keep a standby in another region")
             )
         );
 
@@ -71,7 +76,7 @@ internal sealed class BackupRestoreCommand
     private void Add(CommandTree tree, Command parent, string summary, CommandText text) =>
         tree.Add(
             parent,
-            new Command("restore", summary) { from, backup, at, topic, newName, takeOver, partial, quick, dryRun },
+            new Command("restore", summary) { from, backup, at, topic, newName, takeOver, partial, quick, follow, dryRun },
             text,
             session =>
             {
@@ -84,6 +89,7 @@ internal sealed class BackupRestoreCommand
     {
         session.Exclusive(backup, at);
         session.Exclusive(topic, takeOver);
+        Array.ForEach<Option>([backup, at, topic, takeOver, partial, quick], other => session.Exclusive(follow, other));
         if (session.IsGiven(newName) && !session.IsGiven(topic))
         {
             throw CommandFailure.Usage("--as needs the topic to restore", "add --topic");
@@ -99,6 +105,7 @@ internal sealed class BackupRestoreCommand
             TakeOver = session.Get(takeOver),
             AllowPartial = session.Get(partial),
             Quick = session.Get(quick),
+            Follow = session.Get(follow),
             DryRun = session.Get(dryRun),
         };
     }
@@ -117,6 +124,7 @@ internal sealed class BackupRestoreCommand
         string state = code == ExitCode.Ok ? "restored" : "partly restored";
         session.Notices.Info(
             request.DryRun ? "nothing was changed; run the command without --dry-run to restore"
+            : request.Follow ? "the cluster is a standby; `goqueue backup status` shows its lag"
             : request.Topic.Length > 0 ? $"topic {(request.NewName.Length > 0 ? request.NewName : request.Topic)} is {state}"
             : $"the cluster is {state}; restart its clients"
         );

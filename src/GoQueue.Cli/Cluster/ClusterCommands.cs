@@ -38,6 +38,7 @@ internal static class ClusterCommands
         ConvertCommand.AddTo(tree, group);
         RecoverCommand.AddTo(tree, group);
         BackupCommands.AddRestore(tree, group);
+        StandbyCommands.AddFreeze(tree, group);
     }
 
     /// <summary>Runs an action with the cluster admin API and adds CLI hints to cluster errors.</summary>

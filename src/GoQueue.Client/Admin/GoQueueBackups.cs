@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using GoQueue.Client.Transport;
 using GoQueue.Contracts.V1;
 using ErrorCode = GoQueue.Core.ErrorCode;
@@ -34,19 +35,11 @@ public sealed class GoQueueBackups
     {
         ArgumentNullException.ThrowIfNull(request);
         return FollowAsync(
+            "Create",
             request.JobId,
-            async id =>
-                (
-                    await caller
-                        .CallAsync(
-                            Service + "Create",
-                            new BackupsCreateRequest(request) { JobId = id },
-                            BackupsCreateResponse.Parser,
-                            isRepeatable: true,
-                            cancellationToken
-                        )
-                        .ConfigureAwait(false)
-                ).Job,
+            id => new BackupsCreateRequest(request) { JobId = id },
+            BackupsCreateResponse.Parser,
+            static response => response.Job,
             progress,
             cancellationToken
         );
@@ -70,19 +63,11 @@ public sealed class GoQueueBackups
     {
         ArgumentNullException.ThrowIfNull(request);
         return FollowAsync(
+            "Restore",
             request.JobId,
-            async id =>
-                (
-                    await caller
-                        .CallAsync(
-                            Service + "Restore",
-                            new BackupsRestoreRequest(request) { JobId = id },
-                            BackupsRestoreResponse.Parser,
-                            isRepeatable: true,
-                            cancellationToken
-                        )
-                        .ConfigureAwait(false)
-                ).Job,
+            id => new BackupsRestoreRequest(request) { JobId = id },
+            BackupsRestoreResponse.Parser,
+            static response => response.Job,
             progress,
             cancellationToken
         );
@@ -100,19 +85,11 @@ public sealed class GoQueueBackups
     {
         ArgumentNullException.ThrowIfNull(request);
         return FollowAsync(
+            "Verify",
             request.JobId,
-            async id =>
-                (
-                    await caller
-                        .CallAsync(
-                            Service + "Verify",
-                            new BackupsVerifyRequest(request) { JobId = id },
-                            BackupsVerifyResponse.Parser,
-                            isRepeatable: true,
-                            cancellationToken
-                        )
-                        .ConfigureAwait(false)
-                ).Job,
+            id => new BackupsVerifyRequest(request) { JobId = id },
+            BackupsVerifyResponse.Parser,
+            static response => response.Job,
             progress,
             cancellationToken
         );
@@ -130,19 +107,77 @@ public sealed class GoQueueBackups
     {
         ArgumentNullException.ThrowIfNull(request);
         return FollowAsync(
+            "Delete",
             request.JobId,
-            async id =>
-                (
-                    await caller
-                        .CallAsync(
-                            Service + "Delete",
-                            new BackupsDeleteRequest(request) { JobId = id },
-                            BackupsDeleteResponse.Parser,
-                            isRepeatable: true,
-                            cancellationToken
-                        )
-                        .ConfigureAwait(false)
-                ).Job,
+            id => new BackupsDeleteRequest(request) { JobId = id },
+            BackupsDeleteResponse.Parser,
+            static response => response.Job,
+            progress,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Keeps an existing backup until it is deleted by its id.</summary>
+    /// <param name="request">The location and the backup.</param>
+    /// <param name="progress">Called about every 5 seconds while the job runs.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the job.</param>
+    public Task<BackupJob> PinAsync(
+        BackupsPinRequest request,
+        Action<BackupJob>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return FollowAsync(
+            "Pin",
+            request.JobId,
+            id => new BackupsPinRequest(request) { JobId = id },
+            BackupsPinResponse.Parser,
+            static response => response.Job,
+            progress,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Stops all writes and takes a final backup, or resumes the writes.</summary>
+    /// <param name="request">Whether to undo a freeze.</param>
+    /// <param name="progress">Called about every 5 seconds while the job runs.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the job.</param>
+    public Task<BackupJob> FreezeAsync(
+        BackupsFreezeRequest request,
+        Action<BackupJob>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return FollowAsync(
+            "Freeze",
+            request.JobId,
+            id => new BackupsFreezeRequest(request) { JobId = id },
+            BackupsFreezeResponse.Parser,
+            static response => response.Job,
+            progress,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Makes a standby the active cluster. After a failure, another call resumes.</summary>
+    /// <param name="request">Whether to proceed without a final backup.</param>
+    /// <param name="progress">Called about every 5 seconds while the job runs.</param>
+    /// <param name="cancellationToken">Cancels the wait, but not the job.</param>
+    public Task<BackupJob> PromoteAsync(
+        BackupsPromoteRequest request,
+        Action<BackupJob>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return FollowAsync(
+            "Promote",
+            request.JobId,
+            id => new BackupsPromoteRequest(request) { JobId = id },
+            BackupsPromoteResponse.Parser,
+            static response => response.Job,
             progress,
             cancellationToken
         );
@@ -242,18 +277,38 @@ public sealed class GoQueueBackups
     ) => caller.CallAsync(Service + "CancelTopic", request, BackupsCancelTopicResponse.Parser, isRepeatable: true, cancellationToken);
 
     /// <summary>Polls a job. Once it has started, a failover of the controller is retried, which continues the job.</summary>
-    private static async Task<BackupJob> FollowAsync(
+    private async Task<BackupJob> FollowAsync<TResponse>(
+        string method,
         string id,
-        Func<string, Task<BackupJob>> poll,
+        Func<string, IMessage> requestOf,
+        MessageParser<TResponse> parser,
+        Func<TResponse, BackupJob> jobOf,
         Action<BackupJob>? progress,
         CancellationToken cancellationToken
     )
+        where TResponse : IMessage<TResponse>
     {
+        // An earlier release would ignore these fields, and delete or restore.
+        if (
+            requestOf(id) is BackupsDeleteRequest { DryRun: true } or BackupsRestoreRequest { Follow: true }
+            && await GetStatusAsync(cancellationToken).ConfigureAwait(false) is { Role: "" }
+        )
+        {
+            throw new GoQueueException(
+                ErrorCode.PreconditionFailed,
+                "this option needs format level 4; upgrade the cluster and finalize the upgrade"
+            );
+        }
+
         for (int retries = 0; ; )
         {
             try
             {
-                BackupJob job = await poll(id).ConfigureAwait(false);
+                BackupJob job = jobOf(
+                    await caller
+                        .CallAsync(Service + method, requestOf(id), parser, isRepeatable: true, cancellationToken)
+                        .ConfigureAwait(false)
+                );
                 if (job.Finished)
                 {
                     return job;

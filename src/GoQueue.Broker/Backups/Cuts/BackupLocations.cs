@@ -33,7 +33,7 @@ internal sealed class BackupLocations(BrokerEnvironment environment)
         {
             return new Error(
                 ErrorCode.PreconditionFailed,
-                "tiering.url is not set, so the cluster has no continuous backup; specify a URL"
+                "tiering.url is not set, so the cluster has no continuous backup; set it on every node, or specify a URL"
             );
         }
 

@@ -44,7 +44,29 @@ internal sealed class BackupCalls(BackupService backups, RestoreService restores
             .Unary<V1.BackupsDeleteRequest, V1.BackupsDeleteResponse>(jobs.DeleteAsync)
             .NeedsAdmin()
             .Rest("POST /v1/backups/delete", BackupDocs.Delete)
+            .AcceptsDryRunOnly()
             .FromBody()
+            .FromQuery(["dryRun"], static (request, query) => request.DryRun |= query.Flag("dryRun"))
+            .Returns(static response => response.Job);
+        calls
+            .Unary<V1.BackupsPinRequest, V1.BackupsPinResponse>(jobs.PinAsync)
+            .NeedsAdmin()
+            .Rest("POST /v1/backups/pin", BackupDocs.Pin)
+            .FromBody()
+            .Returns(static response => response.Job);
+        calls
+            .Unary<V1.BackupsFreezeRequest, V1.BackupsFreezeResponse>(jobs.FreezeAsync)
+            .NeedsAdmin()
+            .Rest("POST /v1/cluster/freeze", BackupDocs.Freeze)
+            .FromBody()
+            .Returns(static response => response.Job);
+        calls
+            .Unary<V1.BackupsPromoteRequest, V1.BackupsPromoteResponse>(jobs.PromoteAsync)
+            .NeedsAdmin()
+            .Rest("POST /v1/backups/promote", BackupDocs.Promote)
+            .AcceptsDryRunOnly()
+            .FromBody()
+            .FromQuery(["dryRun"], static (request, query) => request.DryRun |= query.Flag("dryRun"))
             .Returns(static response => response.Job);
         calls
             .Unary<V1.BackupsGetStatusRequest, V1.BackupsGetStatusResponse>(

@@ -48,6 +48,7 @@ internal static class BackupDocs
         "Restore the cluster or a topic from a backup",
         "Verifies a backup, and restores it into a cluster without topics. The cluster takes over its tiering.url unless the owner is "
             + "still running. With a topic, restores only that topic into a cluster that is in use. "
+            + "With follow, makes the cluster a standby. "
             + Polling,
         Tag,
         [new(200, typeof(V1.BackupJob), Job), Fails(400), Fails(403), Fails(412), Fails(503)]
@@ -77,7 +78,39 @@ internal static class BackupDocs
         [new(200, typeof(V1.BackupJob), Job), Fails(400), Fails(403), Fails(412), Fails(503)]
     )
     {
+        Parameters = [new("dryRun", "boolean", "Reports what would be deleted, and changes nothing.", "false")],
         Body = new Takes(typeof(V1.BackupsDeleteRequest), """{"backupId":"0-42"}"""),
+    };
+
+    public static readonly EndpointDoc Pin = new(
+        "Pin a backup",
+        "Keeps an existing backup until it is deleted by its id. " + Polling,
+        Tag,
+        [new(200, typeof(V1.BackupJob), Job), Fails(400), Fails(403), Fails(412), Fails(503)]
+    )
+    {
+        Body = new Takes(typeof(V1.BackupsPinRequest), """{"backupId":"0-42"}"""),
+    };
+
+    public static readonly EndpointDoc Freeze = new(
+        "Freeze the cluster, or resume its writes",
+        "Stops all writes and takes a final backup. With undo, resumes the writes unless a standby has been promoted. " + Polling,
+        Tag,
+        [new(200, typeof(V1.BackupJob), Job), Fails(400), Fails(403), Fails(412), Fails(503)]
+    )
+    {
+        Body = new Takes(typeof(V1.BackupsFreezeRequest), """{"undo":true}"""),
+    };
+
+    public static readonly EndpointDoc Promote = new(
+        "Promote a standby",
+        "Makes a standby the active cluster. The primary must be frozen, unless force is set. " + Polling,
+        Tag,
+        [new(200, typeof(V1.BackupJob), Job), Fails(400), Fails(403), Fails(412), Fails(503)]
+    )
+    {
+        Parameters = [new("dryRun", "boolean", "Reports the backup that a promotion would use.", "false")],
+        Body = new Takes(typeof(V1.BackupsPromoteRequest), """{"dryRun":true}"""),
     };
 
     public static readonly EndpointDoc GetStatus = new(
@@ -88,7 +121,7 @@ internal static class BackupDocs
             new(
                 200,
                 typeof(V1.BackupsGetStatusResponse),
-                """{"url":"s3://queues/prod","intervalMs":60000,"lastCompleteMs":1767225600000,"lastVerifiedMs":1767222000000,"problems":[],"warnings":[],"omittedTopics":[]}"""
+                """{"url":"s3://queues/prod","intervalMs":60000,"lastCompleteMs":1767225600000,"lastVerifiedMs":1767222000000,"problems":[],"warnings":[],"omittedTopics":[],"role":"active","sourceUrl":""}"""
             ),
             Fails(403),
         ]

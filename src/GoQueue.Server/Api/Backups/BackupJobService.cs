@@ -1,7 +1,10 @@
+using System.Text.Json;
 using Google.Protobuf;
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Text;
+using GoQueue.Metadata;
 using GoQueue.Server.Runtime;
 using V1 = GoQueue.Contracts.V1;
 
@@ -58,6 +61,8 @@ internal sealed class BackupJobService(BrokerPorts broker)
         string? problem = request switch
         {
             { Url: "", Topic: "" } => "the restore of a cluster needs the URL of the backup",
+            { Follow: true } and not { BackupId: "", AtMs: 0, Topic: "", TakeOver: false, AllowPartial: false, Quick: false } =>
+                "a standby follows the newest backups of a whole cluster, so it takes only a URL",
             { Topic: "", NewName.Length: > 0 } => "a new name needs the topic to restore",
             { Topic.Length: > 0, TakeOver: true } => "the restore of a topic takes over no store",
             { AtMs: not 0, BackupId.Length: > 0 } => "select the backup by its id or by a time, not by both",
@@ -69,7 +74,12 @@ internal sealed class BackupJobService(BrokerPorts broker)
             return new Error(ErrorCode.InvalidArgument, problem);
         }
 
-        BackupJobRequest restore = new(request.DryRun ? BackupJobKind.DryRun : BackupJobKind.Restore, request.Url)
+        BackupJobRequest restore = new(
+            request.Follow ? BackupJobKind.Follow
+                : request.DryRun ? BackupJobKind.DryRun
+                : BackupJobKind.Restore,
+            request.Url
+        )
         {
             Backup = request.BackupId,
             At = request.AtMs > 0 ? new UnixMillis(request.AtMs) : null,
@@ -78,6 +88,7 @@ internal sealed class BackupJobService(BrokerPorts broker)
             TakesOver = request.TakeOver,
             AllowsPartial = request.AllowPartial,
             IsQuick = request.Quick,
+            IsPreview = request is { Follow: true, DryRun: true },
         };
         Result<V1.BackupJob> job = await RunAsync(restore, request.JobId, cancellationToken);
         return job.IsOk ? new V1.BackupsRestoreResponse { Job = job.Value } : job.Error;
@@ -103,16 +114,73 @@ internal sealed class BackupJobService(BrokerPorts broker)
             return new Error(ErrorCode.InvalidArgument, "name either the backup to delete or the topic to erase");
         }
 
-        BackupJobRequest delete = new(BackupJobKind.Delete, request.Url) { Backup = request.BackupId, Topic = request.Topic };
+        BackupJobRequest delete = new(BackupJobKind.Delete, request.Url)
+        {
+            Backup = request.BackupId,
+            Topic = request.Topic,
+            IsPreview = request.DryRun,
+        };
         Result<V1.BackupJob> job = await RunAsync(delete, request.JobId, cancellationToken);
         return job.IsOk ? new V1.BackupsDeleteResponse { Job = job.Value } : job.Error;
+    }
+
+    public async ValueTask<Result<V1.BackupsPinResponse>> PinAsync(V1.BackupsPinRequest request, CancellationToken cancellationToken)
+    {
+        if (string.IsNullOrWhiteSpace(request.BackupId))
+        {
+            return new Error(ErrorCode.InvalidArgument, "name the backup to pin");
+        }
+
+        BackupJobRequest pin = new(BackupJobKind.Pin, request.Url) { Backup = request.BackupId };
+        Result<V1.BackupJob> job = await RunAsync(pin, request.JobId, cancellationToken);
+        return job.IsOk ? new V1.BackupsPinResponse { Job = job.Value } : job.Error;
+    }
+
+    public async ValueTask<Result<V1.BackupsFreezeResponse>> FreezeAsync(
+        V1.BackupsFreezeRequest request,
+        CancellationToken cancellationToken
+    )
+    {
+        if (request is { Force: true, Undo: false })
+        {
+            return new Error(ErrorCode.InvalidArgument, "only an undo can be forced");
+        }
+
+        BackupJobRequest freeze = new(request.Undo ? BackupJobKind.Unfreeze : BackupJobKind.Freeze, string.Empty)
+        {
+            TakesOver = request.Force,
+        };
+        Result<V1.BackupJob> job = await RunAsync(freeze, request.JobId, cancellationToken);
+        return job.IsOk ? new V1.BackupsFreezeResponse { Job = job.Value } : job.Error;
+    }
+
+    public async ValueTask<Result<V1.BackupsPromoteResponse>> PromoteAsync(
+        V1.BackupsPromoteRequest request,
+        CancellationToken cancellationToken
+    )
+    {
+        if (request is { BackupId.Length: > 0, Force: false })
+        {
+            return new Error(ErrorCode.InvalidArgument, "only a forced promotion can choose its backup");
+        }
+
+        BackupJobRequest promote = new(BackupJobKind.Promote, string.Empty)
+        {
+            Backup = request.BackupId,
+            TakesOver = request.Force,
+            AllowsPartial = request.AllowPartial,
+            IsPreview = request.DryRun,
+        };
+        Result<V1.BackupJob> job = await RunAsync(promote, request.JobId, cancellationToken);
+        return job.IsOk ? new V1.BackupsPromoteResponse { Job = job.Value } : job.Error;
     }
 
     public async ValueTask<Result<V1.BackupsGetStatusResponse>> GetStatusAsync(CancellationToken cancellationToken)
     {
         BackupMonitor monitor = broker.Api.BackupJobs.Monitor;
         BackupStatus status = await monitor.GetStatusAsync(cancellationToken);
-        return new V1.BackupsGetStatusResponse
+        MetadataImage image = broker.Image;
+        V1.BackupsGetStatusResponse response = new()
         {
             Url = broker.Api.Tiering.Store?.Url ?? string.Empty,
             IntervalMs = (long)monitor.Interval.TotalMilliseconds,
@@ -121,7 +189,15 @@ internal sealed class BackupJobService(BrokerPorts broker)
             Problems = { status.Problems },
             Warnings = { status.Warnings },
             OmittedTopics = { monitor.OmittedTopics(status) },
+            Role = image.Level < FormatLevel.Four ? string.Empty : JsonNamingPolicy.CamelCase.ConvertName(image.Role.Mode.ToString()),
+            SourceUrl = image.Role.IsStandby ? image.Role.Source : string.Empty,
         };
+        if (monitor.LagMillisOf(status) is { } lag)
+        {
+            response.LagMs = lag;
+        }
+
+        return response;
     }
 
     public async ValueTask<Result<V1.BackupsDownloadResponse>> DownloadAsync(

@@ -217,6 +217,9 @@ internal static partial class RestCalls
             Route("GET /v1/backups/status", Admin),
             Route("POST /v1/backups/verify", Admin, "{}").Fails("PRECONDITION_FAILED"),
             Route("POST /v1/backups/delete", Admin, "{}").Fails("INVALID_ARGUMENT"),
+            Route("POST /v1/backups/pin", Admin, "{}").Fails("INVALID_ARGUMENT"),
+            Route("POST /v1/cluster/freeze", Admin, "{}").Fails("PRECONDITION_FAILED"),
+            Route("POST /v1/backups/promote", Admin, "{}").Fails("PRECONDITION_FAILED"),
             Route("POST /v1/cluster/restore", Admin, "{}").Fails("INVALID_ARGUMENT"),
             Route("PATCH /v1/quotas", Admin, """{"tenant":"$tenant","maxTopics":1}"""),
             Route("GET /v1/quotas", Admin)
