@@ -9,6 +9,27 @@ namespace GoQueue.ObjectStores.Tests;
 public sealed class StoreInputTests
 {
     [Theory]
+    [InlineData("s3://b/p", "us-east-1 http://main /main False")]
+    [InlineData(
+        "S3://b/p?Region = eu-west-1&endpoint=https://other:9000&credentials_file=/my%20key&",
+        "eu-west-1 https://other:9000 /my key False"
+    )]
+    [InlineData("s3://b/p?endpoint=none&credential-chain=TRUE", "us-east-1   True")]
+    [InlineData("s3://b/p?regoin=eu-west-1", null)]
+    [InlineData("s3://b/p?region=a&region=b", null)]
+    [InlineData("s3://b/p?region=", null)]
+    public void A_location_overrides_only_the_options_that_it_names(string url, string? expected)
+    {
+        ObjectStoreOptions defaults = new() { Endpoint = "http://main", CredentialsFile = "/main" };
+        Assert.Equal(
+            expected,
+            LocationParameters.Apply(defaults, url).TryGet(out ObjectStoreOptions? own, out _)
+                ? $"{own.Region} {own.Endpoint} {own.CredentialsFile} {own.UsesCredentialChain}"
+                : null
+        );
+    }
+
+    [Theory]
     [InlineData(" S3://bucket//a/B/ ", "s3://bucket/a/B")]
     [InlineData("s3://bucket/", "s3://bucket")]
     [InlineData("file:///mnt/my%20share/", "file:///mnt/my share")]

@@ -49,7 +49,7 @@ internal static class BackupDecisions
             Restored,
             "Registry GroupRegistry Settings Access Tenants Quotas Schemas NextProducerId ReassignmentBytesPerSecond"
         ),
-        ("MetadataImage", BackupOmissions.Identity, "Version ClusterId Level Backup"),
+        ("MetadataImage", BackupOmissions.Identity, "Version ClusterId Level Backup Role"),
         ("MetadataImage", BackupOmissions.Nodes, "BrokerRegistry"),
         ("MetadataImage", BackupOmissions.Producers, "Transactions"),
         ("MetadataImage", BackupOmissions.DeletedTopics, "DeletedTopics"),

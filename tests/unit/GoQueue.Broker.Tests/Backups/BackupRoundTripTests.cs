@@ -87,6 +87,33 @@ public sealed class BackupRoundTripTests
         }
     }
 
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task A_promoted_standby_behaves_like_a_cold_restore_of_the_same_backup(int seed)
+    {
+        Random random = new(seed);
+        BackupSite site = new();
+        (VirtualDisk promotedDisk, VirtualDisk coldDisk) = (new(), new());
+        await using (TestBroker primary = site.Open(now: new DateTimeOffset(2000, 1, 1, 1, 0, 0, TimeSpan.Zero)))
+        await using (TestBroker standby = site.Open("saved/west", promotedDisk))
+        await using (TestBroker cold = site.Open(tier: null, coldDisk))
+        {
+            await BackupSite.BackUpAsync(primary);
+            Ok(await BackupSite.RunAsync(standby, BackupJobKind.Follow, BackupSite.Tier));
+            await new RandomState(primary, random).BuildAsync(random.Next(20, 250), () =>
+                random.Next(15) == 0 ? BackupSite.SyncAsync(primary, standby) : Task.CompletedTask
+            );
+            await BackUpAtRestAsync(primary, static source => BackupSite.BackUpAsync(source));
+            Ok(await BackupSite.RunAsync(primary, BackupJobKind.Freeze, string.Empty));
+
+            // Both clocks are slow, so that neither broker expires a lease or delivers a delayed message before the comparison.
+            Ok(await cold.Api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Restore, BackupSite.Tier), default));
+            Ok(await standby.Api.BackupJobs.RunAsync(new BackupJobRequest(BackupJobKind.Promote, string.Empty), default));
+        }
+
+        Compare(await ObserveAsync(coldDisk), await ObserveAsync(promotedDisk));
+    }
+
     /// <summary>
     /// Returns a backup after whose start the broker appended nothing. The broker records expired leases, dead letters and skipped offsets
     /// in the background until it closes, so an earlier backup is not the final state of its disk.
@@ -147,6 +174,9 @@ public sealed class BackupRoundTripTests
         {
             "GroupImage.Epoch=" or "GroupImage.NextMember=" => 1_000_000,
             "MetadataImage.NextProducerId=ProducerId.Value=" => 1_000_000_000,
+            string name
+                when name.EndsWith("Registry.NextId=", StringComparison.Ordinal)
+                    || name.EndsWith("Registry.NextRule=", StringComparison.Ordinal) => 10_000,
             _ => 0,
         };
         return gap == 0 ? formatted : $"{formatted[..valueAt]}{long.Parse(formatted.AsSpan(valueAt), CultureInfo.InvariantCulture) + gap}";

@@ -14,6 +14,8 @@ internal sealed class BackupSite : IObjectStore
     public const string Tier = "memory://store/tier";
     public const string OneOff = "memory://store/saved/monday";
 
+    private readonly TaskCompletionSource reconnected = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public FaultyObjectStore Bucket { get; } = new(TimeProvider.System, 1);
 
     public string Url => Bucket.Url;
@@ -21,14 +23,25 @@ internal sealed class BackupSite : IObjectStore
     /// <summary>Runs before each put and each read. An error fails the request.</summary>
     public Func<string, Task<Error?>> Intercept { get; set; } = static _ => Task.FromResult<Error?>(null);
 
-    public TestBroker Open(string? tier = "tier", VirtualDisk? disk = null, BackupOptions? options = null, DateTimeOffset? now = null) =>
+    /// <summary>Listings below this prefix wait for <see cref="Reconnect"/>, as in a region that drops all packets.</summary>
+    public string? Unlisted { get; set; }
+
+    public void Reconnect() => reconnected.SetResult();
+
+    public TestBroker Open(
+        string? tier = "tier",
+        VirtualDisk? disk = null,
+        BackupOptions? options = null,
+        DateTimeOffset? now = null,
+        long uploadRate = 0
+    ) =>
         TestBroker.Open(
             disk,
-            static broker =>
+            broker =>
                 broker with
                 {
                     MaintenanceInterval = TimeSpan.FromSeconds(5),
-                    Tiering = new() { DeleteDelay = TimeSpan.FromSeconds(10) },
+                    Tiering = new() { DeleteDelay = TimeSpan.FromSeconds(10), UploadBytesPerSecond = uploadRate },
                 },
             now: now,
             store: tier is null ? null : new PrefixedStore(this, tier),
@@ -128,6 +141,26 @@ internal sealed class BackupSite : IObjectStore
     public static async Task<BackupReport> BackUpAsync(TestBroker broker, string url = "") =>
         (await RunAsync(broker, BackupJobKind.Create, url)).Require();
 
+    /// <summary>Takes a backup, and waits until the standby has copied it.</summary>
+    public static async Task SyncAsync(TestBroker primary, TestBroker standby)
+    {
+        primary.Time.Advance(TimeSpan.FromMilliseconds(1));
+        UnixMillis time = (await BackUpAsync(primary)).Time;
+        await UntilAsync(standby, async () => (await standby.Api.BackupJobs.Monitor.GetStatusAsync(default)).CompleteAt >= time);
+    }
+
+    public static Task UntilAsync(TestBroker broker, Func<Task<bool>> condition) =>
+        Eventually.TrueAsync(
+            () =>
+            {
+                broker.Time.Advance(TimeSpan.FromMilliseconds(250));
+                return condition();
+            },
+            "the background work is done"
+        );
+
+    public static Task UntilAsync(TestBroker broker, Func<bool> condition) => UntilAsync(broker, () => Task.FromResult(condition()));
+
     public static async Task<BackupReport> RestoreAsync(TestBroker broker, string url = Tier) =>
         (await RunAsync(broker, BackupJobKind.Restore, url)).Require();
 
@@ -140,12 +173,20 @@ internal sealed class BackupSite : IObjectStore
     public async ValueTask<Result<byte[]>> GetAsync(string key, int maxBytes, CancellationToken cancellationToken) =>
         await Intercept(key) is { } error ? error : await Bucket.GetAsync(key, maxBytes, cancellationToken);
 
-    public ValueTask<Result<StoredObject[]>> ListAsync(
+    public async ValueTask<Result<StoredObject[]>> ListAsync(
         string prefix,
         string? startAfter,
         int maxKeys,
         CancellationToken cancellationToken
-    ) => Bucket.ListAsync(prefix, startAfter, maxKeys, cancellationToken);
+    )
+    {
+        if (Unlisted is { } lost && prefix.StartsWith(lost, StringComparison.Ordinal))
+        {
+            await reconnected.Task.WaitAsync(cancellationToken);
+        }
+
+        return await Bucket.ListAsync(prefix, startAfter, maxKeys, cancellationToken);
+    }
 
     public ValueTask<Error?> DeleteAsync(string key, CancellationToken cancellationToken) => Bucket.DeleteAsync(key, cancellationToken);
 }
