@@ -4,13 +4,14 @@ using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.History.Events;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Topics;
 using GoQueue.Simulation.Hosts;
 using GoQueue.Storage.Directories;
 
 namespace GoQueue.Simulation.Clients;
 
-/// <summary>Repeats a restore until it succeeds, and then records the restored partitions as the final reads of the original cluster.</summary>
-internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld original, FaultyObjectStore store)
+/// <summary>Repeats a backup job until it succeeds. After a restore or a promotion, it reads all partitions.</summary>
+internal sealed class RestoreClient(ClientWorld world, int number, BackupJobRequest request, FaultyObjectStore store)
     : SimulatedClient(world, number, "restore")
 {
     private string lastFailure = "nothing";
@@ -23,7 +24,14 @@ internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld o
 
     public int Messages { get; private set; }
 
-    public override string ToString() => $"the restore finishes and its partitions are readable; the last failure was {lastFailure}";
+    /// <summary>If set, the reads count as the final reads of this cluster.</summary>
+    public ClientWorld? Original { get; init; }
+
+    /// <summary>Describes each restored partition and message.</summary>
+    public List<string> Contents { get; } = [];
+
+    public override string ToString() =>
+        $"the {request.Kind} job finishes and its partitions are readable; the last failure was {lastFailure}";
 
     protected override async Task WorkAsync()
     {
@@ -32,16 +40,26 @@ internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld o
             Report = await RetryAsync(RestoreAsync);
         }
 
-        MetadataImage image = await RetryAsync(static api => api.Backups.ReadMetadataAsync(CancellationToken.None));
-        foreach (TopicPartition partition in original.Partitions)
+        if (request.Kind is not (BackupJobKind.Restore or BackupJobKind.Promote))
         {
-            if (image.TryGetPartition(partition, out _))
+            return;
+        }
+
+        MetadataImage image = await RetryAsync(static api => api.Backups.ReadMetadataAsync(CancellationToken.None));
+        foreach (TopicImage topic in image.Topics)
+        {
+            foreach (PartitionImage partition in topic.Partitions)
             {
-                await ReadAsync(partition);
+                Contents.Add($"{topic.Name} {partition.Index} {partition.Keys} {topic.Settings}");
+                await ReadAsync(new TopicPartition(topic.Id, partition.Index));
             }
-            else if (original.Topics.Exists(topic => topic.Id == partition.Topic && original.Ledger.IsSurelyThere(topic.Name)))
+        }
+
+        foreach (TopicPartition partition in Original?.Partitions.Where(one => !image.TryGetPartition(one, out _)) ?? [])
+        {
+            if (Original!.Topics.Exists(topic => topic.Id == partition.Topic && Original.Ledger.IsSurelyThere(topic.Name)))
             {
-                original.History.FinalRead(partition, Offset.Zero, Offset.Zero, []);
+                Original.History.FinalRead(partition, Offset.Zero, Offset.Zero, []);
             }
         }
     }
@@ -52,10 +70,10 @@ internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld o
     /// </summary>
     private async ValueTask<Result<BackupReport>> RestoreAsync(BrokerApi api)
     {
-        BackupJobRequest request = new(BackupJobKind.Restore, store.Url) { Job = Report.Job, TakesOver = true };
-        Result<BackupReport> result = await api.BackupJobs.RunAsync(request, CancellationToken.None);
+        Result<BackupReport> result = await api.BackupJobs.RunAsync(request with { Job = Report.Job }, CancellationToken.None);
         return
-            result.Error.Code == ErrorCode.PreconditionFailed
+            request.Kind == BackupJobKind.Restore
+            && result.Error.Code == ErrorCode.PreconditionFailed
             && World.NewestImage().Backup is { IsRestoring: false } state
             && CutName.FromKey(state.RestoredCut) is { } cut
             && !store.Keys().Contains(cut.Key, StringComparer.Ordinal)
@@ -74,10 +92,10 @@ internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld o
         List<HistoryRecord> records = [];
         for (Offset next = Offset.Zero; next < end; )
         {
-            FetchRequest request = new(partition, next, 1 << 20, TimeSpan.FromMilliseconds(100));
+            FetchRequest fetch = new(partition, next, 1 << 20, TimeSpan.FromMilliseconds(100));
             using FetchResult fetched = await RetryAsync<FetchResult>(async api =>
             {
-                FetchResult result = await api.Routes.FetchAsync(request, CancellationToken.None);
+                FetchResult result = await api.Routes.FetchAsync(fetch, CancellationToken.None);
                 return result.IsOk ? result : result.Error;
             });
             records.AddRange(ClientHistory.Records(next, fetched, isCompacted: false));
@@ -85,7 +103,11 @@ internal sealed class RestoreClient(ClientWorld world, int number, ClientWorld o
         }
 
         Messages += records.Count;
-        original.History.FinalRead(partition, Offset.Zero, end, records);
+        Contents.AddRange(records.Select(record => $"{partition} {record} {record.Digest}"));
+        if (Original?.Partitions.Contains(partition) is true)
+        {
+            Original.History.FinalRead(partition, Offset.Zero, end, records);
+        }
     }
 
     private async Task<T> RetryAsync<T>(Func<BrokerApi, ValueTask<Result<T>>> call)

@@ -29,6 +29,7 @@ internal static class AllScenarios
         BrokerScenarios.Journal,
         BrokerScenarios.Tiering,
         RestoreRun.Scenario,
+        RestoreRun.Standby,
     ];
 
     /// <summary>The scenario of this name, or none.</summary>

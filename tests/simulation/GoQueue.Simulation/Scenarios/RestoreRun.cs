@@ -23,21 +23,13 @@ namespace GoQueue.Simulation.Scenarios;
 /// <summary>
 /// Runs producers and transactions on a cluster with continuous backups, destroys the cluster, and restores it into a new one. Both
 /// clusters and the object store suffer faults. The history checker then compares the restored partitions with the clients' writes.
+/// With a standby, the new cluster follows the first one and is promoted, and a third cluster restores the same backup for a comparison.
 /// </summary>
 internal sealed class RestoreRun
 {
-    public static readonly Scenario Scenario = new(
-        "restore",
-        "three whole brokers are lost and restored from their continuous backup",
-        (seed, options, built) =>
-        {
-            SimulationLoop loop = new(seed);
-            built(loop);
-            loop.LogLevel = options.IsWatched ? Microsoft.Extensions.Logging.LogLevel.Debug : loop.LogLevel;
-            string summary = new RestoreRun(loop, options).Run();
-            return new RunReport("restore", seed, loop.Trace.Digest, loop.Steps, new TimeSpan(loop.Now), summary);
-        }
-    );
+    public static readonly Scenario Scenario = Create("restore", "three whole brokers are lost and restored from their continuous backup");
+
+    public static readonly Scenario Standby = Create("standby", "a standby is promoted, and equals a cold restore of the same backup");
 
     private const int Nodes = 3;
 
@@ -59,22 +51,111 @@ internal sealed class RestoreRun
         storeFaults = new StoreFaults(restored.World, 20);
     }
 
+    private static Scenario Create(string name, string description) => new(name, description, (seed, options, built) =>
+        {
+            SimulationLoop loop = new(seed);
+            built(loop);
+            loop.LogLevel = options.IsWatched ? Microsoft.Extensions.Logging.LogLevel.Debug : loop.LogLevel;
+            RestoreRun run = new(loop, options);
+            string summary = name == "standby" ? run.RunStandby() : run.Run();
+            return new RunReport(name, seed, loop.Trace.Digest, loop.Steps, new TimeSpan(loop.Now), summary);
+        });
+
     private string Run()
     {
         // Latency and low concurrency let transactions commit between the copies of two partitions.
         FaultyObjectStore store = storeFaults.Store;
         loop.AfterStep = _ => store.MaxDelay = store.MaxDelay > StoreLatency ? store.MaxDelay : StoreLatency;
         storeFaults.Start();
-        RunOriginal();
-        RestoreClient restore = new(restored.World, 21, original.World, store);
+        Destroy(RunOriginal());
+        RestoreClient restore = new(restored.World, 21, new(BackupJobKind.Restore, store.Url) { TakesOver = true }, store)
+        {
+            Original = original.World,
+        };
         Boot(restored);
+        return Check(restore, isLossless: false);
+    }
+
+    /// <summary>Odd seeds freeze the primary. Even seeds lose it together with its store.</summary>
+    private string RunStandby()
+    {
+        StoreFaults standbyFaults = new(restored.World, 22);
+        (FaultyObjectStore east, PrefixedStore west) = (storeFaults.Store, new(standbyFaults.Store, "west"));
+        bool isPlanned = loop.Seed % 2 == 1;
+        restored.Adapt = shape =>
+            shape with
+            {
+                ObjectStore = west,
+                Backup = new BackupOptions { Interval = TimeSpan.Zero, Locations = [east] },
+            };
+        original.Adapt = static shape => shape with { Backup = shape.Backup! with { Retention = BackupRetention.Parse("200ms:3s")! } };
+        storeFaults.Start();
+        standbyFaults.Start();
+        Boot(restored);
+        new RestoreClient(restored.World, 23, new(BackupJobKind.Follow, east.Url), east).Start();
+        List<SimulatedClient> clients = RunOriginal();
+        Liveness.Until(
+            loop,
+            Bound,
+            () =>
+                loop.Steps % 64 == 0 && standbyFaults.Store.Keys().Any(static key => key.Contains(CutName.Root, StringComparison.Ordinal)),
+            static () => "the standby copies a backup"
+        );
+        if (isPlanned)
+        {
+            RunToEnd(new RestoreClient(original.World, 24, new(BackupJobKind.Freeze, string.Empty), east));
+            loop.Run(long.MaxValue, loop.Steps + (options.Steps / 10)); // the clients keep trying
+        }
+        else
+        {
+            loop.AfterStep = _ => east.IsDown = true;
+        }
+
+        Destroy(clients);
+        RestoreClient promotion = new(restored.World, 21, new(BackupJobKind.Promote, string.Empty) { TakesOver = !isPlanned }, east)
+        {
+            Original = original.World,
+        };
+        string summary = Check(promotion, isPlanned);
+
+        Cluster cold = CreateCluster("c");
+        cold.Adapt = shape =>
+            shape with
+            {
+                ObjectStore = new PrefixedStore(standbyFaults.Store, "cold"),
+                Backup = new BackupOptions { Interval = TimeSpan.Zero, Locations = [west] },
+            };
+        cold.Hosts.ForEach(static host => host.Boot());
+        RestoreClient restore = new(
+            cold.World,
+            25,
+            new(BackupJobKind.Restore, west.Url) { Backup = promotion.Report.Backup },
+            standbyFaults.Store
+        );
+        RunToEnd(restore);
+        string? difference = promotion
+            .Contents.Except(restore.Contents)
+            .Concat(restore.Contents.Except(promotion.Contents))
+            .FirstOrDefault();
+        SimulationFailure.Unless(difference is null, "standby", $"the promotion differs from a cold restore: {difference}");
+        return summary;
+    }
+
+    private void RunToEnd(RestoreClient client)
+    {
+        client.Start();
+        Liveness.Until(loop, Bound, () => client.IsDone, client.ToString);
+    }
+
+    private string Check(RestoreClient restore, bool isLossless)
+    {
         restore.Start();
         loop.Run(long.MaxValue, loop.Steps + (options.Steps / 4), () => restore.IsDone);
         restored.Nemesis.Heal();
         restored.World.IsStopping = true;
         Liveness.Until(loop, Bound, () => restore.IsDone, restore.ToString);
 
-        Verdict verdict = original.World.History.CheckRestored(restore.BackupTicks);
+        Verdict verdict = original.World.History.CheckRestored(isLossless ? loop.Now : restore.BackupTicks);
         Anomaly? worst = verdict.Errors.FirstOrDefault();
         SimulationFailure.Unless(
             worst is null,
@@ -86,7 +167,7 @@ internal sealed class RestoreRun
             + $"{restored.Hosts.Sum(static host => host.Boots)} boots of the new cluster";
     }
 
-    private void RunOriginal()
+    private List<SimulatedClient> RunOriginal()
     {
         ClientWorld world = original.World;
         TransactionClient[] transactions =
@@ -112,6 +193,11 @@ internal sealed class RestoreRun
             Liveness.Until(loop, Bound, () => loop.Steps % 64 == 0 && NewestCut() != before, static () => "a backup completes");
         }
 
+        return clients;
+    }
+
+    private void Destroy(List<SimulatedClient> clients)
+    {
         clients.ForEach(static client => client.Process.Kill());
         foreach (SimulatedHost host in original.Hosts)
         {
@@ -125,7 +211,7 @@ internal sealed class RestoreRun
 
     private void Boot(Cluster cluster)
     {
-        loop.Died = cluster.Nemesis.Died;
+        loop.Died = process => (process.Name.StartsWith('n') ? original : restored).Nemesis.Died(process);
         cluster.Hosts.ForEach(static host => host.Boot());
         cluster.Nemesis.Begin();
     }
@@ -134,6 +220,7 @@ internal sealed class RestoreRun
     {
         SimulatedNetwork network = new(loop, new NetworkOptions(), Nodes);
         List<SimulatedHost> hosts = [];
+        Cluster? cluster = null;
         for (int i = 0; i < Nodes; i++)
         {
             hosts.Add(
@@ -142,7 +229,7 @@ internal sealed class RestoreRun
                     {
                         Random = new SeededStream(loop.Seed, launch.Process.Name),
                     },
-                    ShapeOf(hosts)
+                    cluster!.Adapt(ShapeOf(hosts))
                 ))
                 {
                     Neighbours = hosts,
@@ -166,7 +253,7 @@ internal sealed class RestoreRun
             GroupLoad = GroupLoad.None,
             IsJudging = false,
         };
-        return new Cluster(hosts, world, new Nemesis(loop, network, hosts, mix) { HasRests = true });
+        return cluster = new Cluster(hosts, world, new Nemesis(loop, network, hosts, mix) { HasRests = true });
     }
 
     private ClusterShape ShapeOf(List<SimulatedHost> hosts) =>
@@ -202,5 +289,8 @@ internal sealed class RestoreRun
             },
         };
 
-    private sealed record Cluster(List<SimulatedHost> Hosts, ClientWorld World, Nemesis Nemesis);
+    private sealed record Cluster(List<SimulatedHost> Hosts, ClientWorld World, Nemesis Nemesis)
+    {
+        public Func<ClusterShape, ClusterShape> Adapt { get; set; } = static shape => shape;
+    }
 }
