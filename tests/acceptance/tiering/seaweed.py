@@ -14,16 +14,17 @@ KEY_ID, SECRET = "dummy", "dummy-secret"
 
 
 class Seaweed:
-    def __init__(self) -> None:
-        self.folder = Path(os.environ["JUDGE_TMP"], "s3")
+    def __init__(self, name: str = "s3", secret: str = SECRET) -> None:
+        self.folder = Path(os.environ["JUDGE_TMP"], name)
         self.folder.mkdir()
         self.credentials = self.folder / "credentials"
-        self.write_credentials(SECRET)
+        self.secret = secret
+        self.write_credentials(secret)
         self.port = free_port()
 
     def __enter__(self) -> "Seaweed":
         actions = ["Admin", "Read", "Write", "List"]
-        broker = {"name": "broker", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": actions}
+        broker = {"name": "broker", "credentials": [{"accessKey": KEY_ID, "secretKey": self.secret}], "actions": actions}
         test = {"name": "anonymous", "actions": actions}  # for the unsigned requests of this class
         (self.folder / "s3.json").write_text(json.dumps({"identities": [broker, test]}))
         command = ["weed", "-logtostderr", "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false"]
