@@ -676,6 +676,60 @@ tests:
   - eval_time: 20m
     alertname: GoQueueStoreUnusable
     exp_alerts: []
+- name: GoQueueStandbyLagging fires
+  interval: 1m
+  input_series:
+  - series: goqueue_standby_lag_seconds{job="goqueue",instance="n1"}
+    values: 0+60x30
+  - series: goqueue_backup_interval_seconds{job="goqueue",instance="n1"}
+    values: 1x30
+  alert_rule_test:
+  - eval_time: 10m
+    alertname: GoQueueStandbyLagging
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: goqueue
+        severity: page
+      exp_annotations:
+        summary: The standby is more than a minute overdue
+        runbook_url: docs/runbook.md#goqueuestandbylagging
+- name: GoQueueStandbyLagging stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_standby_lag_seconds{job="goqueue",instance="n1"}
+    values: 3x30
+  - series: goqueue_backup_interval_seconds{job="goqueue",instance="n1"}
+    values: 1x30
+  alert_rule_test:
+  - eval_time: 10m
+    alertname: GoQueueStandbyLagging
+    exp_alerts: []
+- name: GoQueueClusterFrozen fires
+  interval: 1m
+  input_series:
+  - series: goqueue_backup_frozen{job="goqueue",instance="n1"}
+    values: 1x30
+  alert_rule_test:
+  - eval_time: 10m
+    alertname: GoQueueClusterFrozen
+    exp_alerts:
+    - exp_labels:
+        instance: n1
+        job: goqueue
+        severity: page
+      exp_annotations:
+        summary: The cluster is frozen and rejects all writes
+        runbook_url: docs/runbook.md#goqueueclusterfrozen
+- name: GoQueueClusterFrozen stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_backup_frozen{job="goqueue",instance="n1"}
+    values: 0x30
+  alert_rule_test:
+  - eval_time: 10m
+    alertname: GoQueueClusterFrozen
+    exp_alerts: []
 - name: GoQueueBackupStale fires
   interval: 1m
   input_series:

@@ -151,6 +151,19 @@ groups:
         annotations:
           summary: "The continuous backup is more than 15 minutes overdue"
           runbook_url: docs/runbook.md#goqueuebackupstale
+      - alert: GoQueueStandbyLagging
+        expr: goqueue_standby_lag_seconds > 3 * goqueue_backup_interval_seconds + 60
+        labels: { severity: page }
+        annotations:
+          summary: "The standby is more than a minute overdue"
+          runbook_url: docs/runbook.md#goqueuestandbylagging
+      - alert: GoQueueClusterFrozen
+        expr: goqueue_backup_frozen > 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "The cluster is frozen and rejects all writes"
+          runbook_url: docs/runbook.md#goqueueclusterfrozen
       - alert: GoQueueBackupDamaged
         expr: goqueue_backup_damaged > 0
         labels: { severity: ticket }
