@@ -48,6 +48,11 @@ internal sealed partial class OffsetFetchRequest
     )
     {
         KafkaError error = names.Group(asked.Name, AccessActions.Describe, out string group);
+        if (error == KafkaError.None && broker.Image.Role.Unrestored is { } unrestored)
+        {
+            error = unrestored.Code.ToGroupError(); // without its offsets, a consumer would skip the restored messages
+        }
+
         if (error != KafkaError.None)
         {
             return new() { Name = asked.Name, Error = error };
