@@ -133,6 +133,16 @@ internal sealed class PartitionCopier(
             snapshot.At,
             UnixMillis.From(environment.Time)
         );
+        if (
+            IsPrefixBelow(offsets.HighWatermark)
+            && head.First < copy.Head.First
+            && copy.Head.First <= Offset.Min(head.LogStart, head.StateAt)
+        )
+        {
+            // A new leader still has deleted messages on its disk. Including them would copy the whole log again.
+            head = head with { First = copy.Head.First, Before = copy.Head.Before };
+        }
+
         Offset tieredEnd = state.Tier.Manifest.End;
         (OffsetRange, BackupPart)[]? reused = ReusableParts(head, offsets.HighWatermark);
         copy = copy with
@@ -207,19 +217,18 @@ internal sealed class PartitionCopier(
             || log.EstimateBytes(uploaded, copy.End) > RangeBuilder.TargetBytes;
     }
 
+    private bool IsPrefixBelow(Offset highWatermark) =>
+        copy.End <= highWatermark && copy.LastEpoch != LeaderEpoch.None && loop.Tier.Log.Epochs.Before(copy.End).Epoch == copy.LastEpoch;
+
     /// <summary>Returns null if the log does not continue the previous copy.</summary>
     private (OffsetRange Offsets, BackupPart Part)[]? ReusableParts(ExportHead head, Offset highWatermark)
     {
         (OffsetRange Offsets, BackupPart Part)[] parts = Array.FindAll(copy.Log, one => one.Offsets.End > head.First);
-        bool isPrefix =
-            copy.End <= highWatermark
-            && copy.LastEpoch != LeaderEpoch.None
-            && loop.Tier.Log.Epochs.Before(copy.End).Epoch == copy.LastEpoch;
 
         // Compaction may have removed copied records, or a tombstone that the copy lacks. Each replica compacts independently.
         bool isStale =
             loop.Topic.CleanupPolicy.Compacts() && (copy.Epoch != loop.LeadingEpoch || loop.Maintenance.CompactedAt >= copy.Head.Time);
-        if (parts.Length == 0 || parts[0].Offsets.First > head.First || !isPrefix || isStale)
+        if (parts.Length == 0 || parts[0].Offsets.First > head.First || !IsPrefixBelow(highWatermark) || isStale)
         {
             return null;
         }
