@@ -79,7 +79,7 @@ internal sealed partial class TopicRequests
         }
 
         string name = request.NewName ?? request.Name;
-        if (image.ValidateTopicName(name) is { } wrong)
+        if ((image.ValidateTopicName(name) ?? (name == request.Name ? null : TopicName.CheckReserved(name))) is { } wrong)
         {
             return wrong;
         }

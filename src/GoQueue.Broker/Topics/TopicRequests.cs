@@ -34,7 +34,7 @@ internal sealed partial class TopicRequests(
     {
         int count = request.Partitions ?? options.DefaultPartitions;
         MetadataImage image = metadata.Image;
-        if ((image.ValidateTopicName(request.Name) ?? ValidateCount(count)) is { } error)
+        if ((image.ValidateTopicName(request.Name) ?? TopicName.CheckReserved(request.Name) ?? ValidateCount(count)) is { } error)
         {
             return error;
         }

@@ -24,6 +24,20 @@ public static class TopicName
     public static Error? ValidateQualified(string? name) =>
         Validate(name is not null && name.Length <= MaxLengthOf(name) ? TenantName.Unqualified(name) : name);
 
+    /// <summary>
+    /// Rejects the names of Kafka's internal topics for a new topic, because Kafka tools would read it as cluster state. Existing topics with
+    /// such a name remain valid.
+    /// </summary>
+    public static Error? CheckReserved(string name) =>
+        TenantName.Unqualified(name)
+            is "__consumer_offsets"
+                or "__transaction_state"
+                or "__share_group_state"
+                or "__cluster_metadata"
+                or "__remote_log_metadata"
+            ? new Error(ErrorCode.InvalidTopicName, $"'{name}' is reserved, because it is the name of an internal topic of Kafka")
+            : null;
+
     internal static int MaxLengthOf(string name) => DeadLetterTopic.IsDeadLetterTopic(name) ? MaxStoredLength : MaxLength;
 
     /// <summary>Returns null if a name follows the rules for topic names, or else the reason.</summary>

@@ -34,7 +34,7 @@ internal sealed class TopicRestore(
     {
         await services.ReadMetadataAsync(cancellationToken);
         services.RequireMode(ClusterMode.Active);
-        BackupSteps.ThrowIfFailed(Image.ValidateTopicName(Name));
+        BackupSteps.ThrowIfFailed(Image.ValidateTopicName(Name) ?? TopicName.CheckReserved(request.NewName));
         (StoredCut cut, TopicImage topic) = await FindAsync();
         BackupSteps.ThrowIfFailed(cut.Manifest.Image.Level > Image.Level ? services.UpgradeRequired() : null);
         PartitionCopy[] copies = Array.FindAll(cut.Manifest.Partitions, copy => copy.Partition.Topic == topic.Id);

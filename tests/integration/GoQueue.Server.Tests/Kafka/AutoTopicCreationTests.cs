@@ -23,11 +23,12 @@ public sealed class AutoTopicCreationTests
         Assert.Equal(KafkaError.UnknownTopicOrPartition, await RequestAsync(client, "orders", mayCreate: false));
         KafkaError[] concurrent = await Task.WhenAll(RequestAsync(client, "orders"), RequestAsync(other, "orders"));
         Assert.Equal([KafkaError.None, KafkaError.None], concurrent);
-        foreach (string invalid in new[] { "Orders", "two words", "no-tenant/orders" })
+        foreach (string invalid in new[] { "Orders", "two words", "no-tenant/orders", "__consumer_offsets", "__transaction_state" })
         {
             Assert.Equal(KafkaError.InvalidTopic, await RequestAsync(client, invalid));
         }
 
+        Assert.Equal(HttpStatusCode.BadRequest, (await node.SendAsync("POST", "/v1/topics", """{"name":"__consumer_offsets"}""")).Status);
         TopicImage topic = Assert.Single(ImageOf(node).Topics);
         Assert.Equal(("orders", 2, Partitioner.Murmur2), (topic.Name, topic.Partitions.Count, topic.Settings.Partitioner));
 
