@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using GoQueue.Core;
+using GoQueue.Server.Api.Schemas;
 using GoQueue.Server.Api.Sqs;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Observability.Metrics;
@@ -113,6 +114,7 @@ internal static class Pipelines
             async (context, next) =>
             {
                 EncodedSlashes.Decode(context);
+                RegistryRequest.RemoveDefaultContext(context.Request);
                 if (
                     (
                         await access.CheckAsync(context)

@@ -12,7 +12,30 @@ namespace GoQueue.Server.Api.Schemas;
 /// <summary>Parses schema registry requests.</summary>
 internal static class RegistryRequest
 {
+    private const string DefaultContext = ":.:";
+
     private static readonly JsonDocumentOptions Strict = new() { MaxDepth = StrictJson.MaxDepth, AllowDuplicateProperties = false };
+
+    /// <summary>Rewrites the subject <c>:.:name</c> to <c>name</c>. Must be called before authorization.</summary>
+    public static void RemoveDefaultContext(HttpRequest request)
+    {
+        if (!request.Path.StartsWithSegments("/schemas", StringComparison.Ordinal))
+        {
+            return;
+        }
+
+        if (request.RouteValues["subject"] is string subject and not DefaultContext)
+        {
+            request.RouteValues["subject"] = WithoutDefaultContext(subject);
+        }
+
+        if (request.Query["subjectPrefix"] is [{ } prefix])
+        {
+            request.QueryString = QueryString
+                .Create(request.Query.Where(static one => one.Key != "subjectPrefix"))
+                .Add("subjectPrefix", WithoutDefaultContext(prefix));
+        }
+    }
 
     public static string SubjectOf(HttpContext context) => (string)context.Request.RouteValues["subject"]!;
 
@@ -113,7 +136,9 @@ internal static class RegistryRequest
 
         // These fields would be neither stored nor enforced, so accepting them would be misleading.
         if (
-            Array.Find((string[])["metadata", "ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"], name => IsGiven(body, name)) is
+            Array.Find((string[])["metadata", "ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"], name =>
+                IsGiven(body, name) && !(name == "metadata" && IsEmpty(body.GetProperty(name)))
+            ) is
             { } unknown
         )
         {
@@ -132,7 +157,7 @@ internal static class RegistryRequest
                     .EnumerateArray()
                     .Select(static one => new SchemaReference(
                         one.GetProperty("name").GetString()!,
-                        one.GetProperty("subject").GetString()!,
+                        WithoutDefaultContext(one.GetProperty("subject").GetString() ?? string.Empty),
                         one.GetProperty("version").GetInt32()
                     )),
             ]
@@ -146,6 +171,17 @@ internal static class RegistryRequest
                 Version = Number(body, "version"),
             };
     }
+
+    private static string WithoutDefaultContext(string subject) =>
+        subject.StartsWith(DefaultContext, StringComparison.Ordinal) ? subject[DefaultContext.Length..] : subject;
+
+    private static bool IsEmpty(JsonElement value) =>
+        value.ValueKind switch
+        {
+            JsonValueKind.Object => value.EnumerateObject().All(static field => IsEmpty(field.Value)),
+            JsonValueKind.Array => value.GetArrayLength() == 0,
+            _ => value.ValueKind == JsonValueKind.Null,
+        };
 
     private static bool IsGiven(JsonElement body, string name) =>
         body.TryGetProperty(name, out JsonElement value) && value.ValueKind != JsonValueKind.Null;

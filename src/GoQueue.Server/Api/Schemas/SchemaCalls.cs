@@ -91,6 +91,7 @@ internal sealed class SchemaCalls(
         calls.Rest("GET /schemas/schemas/ids/{id}/versions", doc: null, schemas.ListVersionsAsync).NeedsNoRight();
         calls.Rest("GET /schemas/schemas/guids/{guid}", doc: null, schemas.GetByGuidAsync).NeedsNoRight();
         calls.Rest("GET /schemas/contexts", doc: null, schemas.ListContextsAsync).NeedsNoRight();
+        calls.Rest("GET /schemas/v1/metadata/id", doc: null, schemas.GetClusterIdAsync).NeedsNoRight();
         calls.Rest("GET /schemas/associations/resources/{*rest}", doc: null, schemas.ListAssociationsAsync).NeedsNoRight();
 
         // The global config and mode apply to the subjects of every tenant, and registry clients read them.

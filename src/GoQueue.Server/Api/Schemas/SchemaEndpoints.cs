@@ -110,6 +110,20 @@ internal sealed class SchemaEndpoints(BrokerPorts broker, Authorizer access)
     /// <summary>Lists the contexts. Only the default context exists.</summary>
     public Task ListContextsAsync(HttpContext context) => RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, ["."]));
 
+    public Task GetClusterIdAsync(HttpContext context) => RegistryReply.SendAsync(context, json =>
+        {
+            json.WriteStartObject();
+            json.WriteStartObject("scope"u8);
+            json.WriteStartArray("path"u8);
+            json.WriteEndArray();
+            json.WriteStartObject("clusters"u8);
+            json.WriteString("kafka-cluster"u8, broker.Image.ClusterId);
+            json.WriteString("schema-registry-cluster"u8, "schema-registry"u8);
+            json.WriteEndObject();
+            json.WriteEndObject();
+            json.WriteEndObject();
+        });
+
     /// <summary>Returns an empty list. Clients query a topic's subject associations before using the default subject names.</summary>
     public Task ListAssociationsAsync(HttpContext context) =>
         RegistryReply.SendAsync(context, static json => SchemaJson.Write(json, Array.Empty<string>()));

@@ -211,6 +211,23 @@ public sealed class SchemaRegistryTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.True((await SendAsync("POST", "/subjects/later/versions", Body("\"float\""))).GetProperty("id").GetInt32() > 70_000);
     }
 
+    [Fact]
+    public async Task The_default_context_and_empty_metadata_are_accepted()
+    {
+        const string schema = """{"type":"fixed","name":"Qualified","size":4}""";
+        await SendAsync("POST", "/subjects/:.:qualified/versions", Body(schema, ""","metadata":{}"""));
+        await SendAsync(
+            "POST",
+            "/subjects/qualified/versions",
+            Body(schema, ""","metadata":{"properties":{"owner":"ada"}}"""),
+            HttpStatusCode.UnprocessableEntity
+        );
+
+        Assert.Equal("""["qualified"]""", (await SendAsync("GET", "/subjects?subjectPrefix=:.:qual")).GetRawText());
+        JsonElement scope = (await SendAsync("GET", "/v1/metadata/id")).GetProperty("scope");
+        Assert.NotEmpty(scope.GetProperty("clusters").GetProperty("kafka-cluster").GetString()!);
+    }
+
     private static string Body(string schema, string more = "") => $$"""{"schema":{{JsonSerializer.Serialize(schema)}}{{more}}}""";
 
     private async Task<JsonElement> SendAsync(string method, string path, string? body = null, HttpStatusCode status = HttpStatusCode.OK)

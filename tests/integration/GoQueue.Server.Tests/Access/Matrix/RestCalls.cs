@@ -136,6 +136,7 @@ internal static partial class RestCalls
         Route("GET /schemas/", Authenticated),
         Route("GET /schemas/{*rest=unknown}", Authenticated).Fails("404"),
         Route("GET /schemas/contexts", Authenticated),
+        Route("GET /schemas/v1/metadata/id", Authenticated),
         Route("GET /schemas/associations/resources/{*rest=orders}", Authenticated),
         Route("GET /schemas/subjects", Authenticated).With("subject"),
         Route("POST /schemas/subjects/{subject}", AnyRole, Schema).Read(),
