@@ -32,22 +32,22 @@ public sealed partial class MetadataState
             );
         }
 
-        BrokerImage after = new()
+        if (command.KeepsEpoch && before?.Epoch != command.Previous)
         {
-            Node = command.Node,
-            Incarnation = command.Incarnation,
-            Epoch = new BrokerEpoch(version),
-            Endpoints = command.Endpoints,
-            Rack = command.Rack,
-            IsFenced = true,
-            IsDraining = isKnown && before!.IsDraining,
-        };
+            return before is null ? UnknownNode(command.Node) : StaleBroker(before, command.Previous);
+        }
+
+        BrokerImage after = command.ApplyTo(before, version);
         RestartKind how =
             isOtherDisk ? RestartKind.WithOtherDisk
             : isKnown && before!.Epoch != command.Previous ? RestartKind.AfterUncleanStop
             : RestartKind.AfterCleanStop;
-        int removedFrom = DemoteRestartedBroker(command.Node, how, before?.Epoch ?? BrokerEpoch.None, version);
-        DemoteInDeletedTopics(command.Node, how, before?.Epoch ?? BrokerEpoch.None, version);
+        int removedFrom = command.KeepsEpoch ? 0 : DemoteRestartedBroker(command.Node, how, before?.Epoch ?? BrokerEpoch.None, version);
+        if (!command.KeepsEpoch)
+        {
+            DemoteInDeletedTopics(command.Node, how, before?.Epoch ?? BrokerEpoch.None, version);
+        }
+
         Image = Image with { Version = version, BrokerRegistry = Image.BrokerRegistry.With(after) };
         return new MetadataOutcome.BrokerRegistered(after, removedFrom);
     }

@@ -158,6 +158,7 @@ internal sealed class BrokerRegistration(
     {
         long began = environment.Time.GetTimestamp();
         TimeSpan timeout = options.HeartbeatTimeout;
+        Task advertising = Task.CompletedTask; // runs beside the heartbeats, which must not wait for the metadata log
         while (true)
         {
             woken.Reset();
@@ -192,6 +193,12 @@ internal sealed class BrokerRegistration(
                 {
                     mayStop.TrySetResult();
                 }
+
+                if (advertising.IsCompleted)
+                {
+                    await advertising;
+                    advertising = AdvertiseExternalKafkaAsync(current, cancellationToken);
+                }
             }
             else if (error.Code == ErrorCode.StaleBrokerEpoch)
             {
@@ -200,6 +207,21 @@ internal sealed class BrokerRegistration(
             }
 
             await woken.WaitAsync(options.HeartbeatInterval, environment.LoopTimers, cancellationToken);
+        }
+    }
+
+    /// <summary>Adds the endpoint that a registration below format level 4 had to omit. The next heartbeat retries a failure.</summary>
+    private async Task AdvertiseExternalKafkaAsync(BrokerEpoch current, CancellationToken cancellationToken)
+    {
+        if (
+            options.Endpoints.KafkaExternal is not null
+            && metadata.Image.Level >= FormatLevel.Four
+            && metadata.Image.TryGetBroker(self, out BrokerImage? known)
+            && known.Endpoints.KafkaExternal is null
+        )
+        {
+            RegisterBrokerCommand command = new(self, options.Incarnation, options.Endpoints, options.Rack, current) { KeepsEpoch = true };
+            await metadata.DecideAsync(command, cancellationToken);
         }
     }
 

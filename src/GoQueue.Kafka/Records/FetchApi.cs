@@ -149,7 +149,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
         return candidates.Count > 0 ? nodes.NumberOf(candidates[index % candidates.Count]) : null;
 
         bool IsInRack(NodeId node) =>
-            broker.Image.TryGetBroker(node, out BrokerImage? one) && one.Rack == rack && one.MayLead && broker.AddressOf(one) is not null;
+            broker.Image.TryGetBroker(node, out BrokerImage? one) && one.Rack == rack && one.MayLead && nodes.AddressOf(one) is not null;
     }
 
     /// <summary>The session can end, or an ACL can change, while the fetch waits.</summary>

@@ -9,7 +9,6 @@ using GoQueue.Broker.Topics;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Metadata;
-using GoQueue.Metadata.Brokers;
 
 namespace GoQueue.Kafka.Serving;
 
@@ -72,7 +71,4 @@ public interface IKafkaBroker
     IGroupRequests Groups { get; }
 
     ITransactionRequests Transactions { get; }
-
-    /// <summary>Returns a node's Kafka address, or null if it has no Kafka listener.</summary>
-    Endpoint? AddressOf(BrokerImage broker);
 }

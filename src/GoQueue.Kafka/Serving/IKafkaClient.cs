@@ -8,6 +8,9 @@ namespace GoQueue.Kafka.Serving;
 /// <summary>The identity and permissions of a connected client.</summary>
 public interface IKafkaClient
 {
+    /// <summary>Whether the client connected to the external listener, and therefore needs the external addresses of the nodes.</summary>
+    bool IsExternal { get; }
+
     /// <summary>The client's address, for display.</summary>
     string Address { get; }
 

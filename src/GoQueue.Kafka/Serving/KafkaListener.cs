@@ -21,7 +21,8 @@ namespace GoQueue.Kafka.Serving;
 public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMeterFactory meters, TimeProvider time, ILogger log)
 {
     private readonly SequenceGaps sequenceGaps = new();
-    private readonly ClusterNodes nodes = new(broker);
+    private readonly ClusterNodes internalNodes = new(broker, isExternal: false);
+    private readonly ClusterNodes externalNodes = new(broker, isExternal: true);
 
     internal KafkaMetrics Metrics { get; } = new(meters);
 
@@ -48,6 +49,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
     )
     {
         names.Latest.BeginRequest();
+        ClusterNodes nodes = client.IsExternal ? externalNodes : internalNodes;
         switch (request)
         {
             case ApiVersionsRequest versions:

@@ -11,8 +11,8 @@ namespace GoQueue.Kafka.Topics;
 /// <param name="IsFenced">The node has stopped sending heartbeats.</param>
 internal readonly record struct ReachableNode(int Number, Endpoint At, string? Rack, bool IsFenced);
 
-/// <summary>The cluster's nodes as presented to Kafka clients. Thread-safe.</summary>
-internal sealed class ClusterNodes(IKafkaBroker broker)
+/// <summary>The cluster's nodes as presented to the clients of one Kafka listener. Thread-safe.</summary>
+internal sealed class ClusterNodes(IKafkaBroker broker, bool isExternal)
 {
     private volatile NodeNumbers numbers = new([]);
 
@@ -31,6 +31,9 @@ internal sealed class ClusterNodes(IKafkaBroker broker)
         }
     }
 
+    /// <summary>Returns a node's address, or null if the node lacks this listener.</summary>
+    public Endpoint? AddressOf(BrokerImage node) => isExternal ? node.Endpoints.KafkaExternal : node.Endpoints.Kafka;
+
     /// <summary>Returns the reachable nodes, including this node even if it is fenced.</summary>
     /// <param name="withFenced">Whether to include other fenced nodes.</param>
     public IReadOnlyList<ReachableNode> Reachable(bool withFenced = false)
@@ -40,7 +43,7 @@ internal sealed class ClusterNodes(IKafkaBroker broker)
         foreach (BrokerImage node in known.Brokers)
         {
             bool isFenced = node.IsFenced && node.Node != broker.Self;
-            if ((withFenced || !isFenced) && broker.AddressOf(node) is { } address)
+            if ((withFenced || !isFenced) && AddressOf(node) is { } address)
             {
                 reachable.Add(new ReachableNode(known.Of(node.Node), address, node.Rack, isFenced));
             }

@@ -61,15 +61,17 @@ internal sealed partial class DescribeQuorumRequest
             new()
             {
                 Number = nodes.NumberOf(member.Node),
-                Listeners =
-                [
-                    new()
-                    {
-                        Name = "CONTROLLER",
-                        Host = member.Host,
-                        Port = unchecked((short)member.Port),
-                    },
-                ],
+                Listeners = client.IsExternal
+                    ? [] // the peer port has no external address
+                    :
+                    [
+                        new()
+                        {
+                            Name = "CONTROLLER",
+                            Host = member.Host,
+                            Port = unchecked((short)member.Port),
+                        },
+                    ],
             };
     }
 }

@@ -13,7 +13,10 @@ public sealed record BrokerEndpoints(Endpoint Peer, Endpoint Http, Endpoint Grpc
     /// <summary>The endpoint for Kafka clients; null if the broker has no Kafka listener.</summary>
     public Endpoint? Kafka { get; init; }
 
-    public Error? Validate() => Peer.Validate() ?? Http.Validate() ?? Grpc.Validate() ?? Kafka?.Validate();
+    /// <summary>The endpoint of the second Kafka listener, or null. Requires format level 4.</summary>
+    public Endpoint? KafkaExternal { get; init; }
+
+    public Error? Validate() => Peer.Validate() ?? Http.Validate() ?? Grpc.Validate() ?? Kafka?.Validate() ?? KafkaExternal?.Validate();
 }
 
 /// <param name="Host">A DNS name or IP address, 1 to 253 ASCII characters.</param>

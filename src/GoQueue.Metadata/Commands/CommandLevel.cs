@@ -22,6 +22,11 @@ public static class CommandLevel
             return later.Level;
         }
 
+        if (command is RegisterBrokerCommand { Endpoints.KafkaExternal: not null })
+        {
+            return FormatLevel.Four;
+        }
+
         if (command is CreateTopicCommand { Settings.JobHistoryMillis: > 0 } or AlterTopicCommand { Settings.JobHistoryMillis: > 0 })
         {
             return FormatLevel.Four;
@@ -106,6 +111,8 @@ public static class CommandLevel
 
         switch (command)
         {
+            case RegisterBrokerCommand { Endpoints.KafkaExternal: not null, KeepsEpoch: false } register:
+                return Fit(register with { Endpoints = register.Endpoints with { KafkaExternal = null } }, image, levelOf);
             case CreateTopicCommand { Settings.KafkaHints.HasExplicitConfigs: true } create:
                 return Fit(create with { Settings = WithoutExplicitConfigs(create.Settings) }, image, levelOf);
             case AlterTopicCommand { Settings.KafkaHints.HasExplicitConfigs: true } alter:

@@ -51,11 +51,11 @@ public static partial class MetadataCommandCodec
         {
             CommandType.CreateTopic => 5,
             CommandType.AlterTopic => 4,
+            CommandType.RegisterBroker => 3,
             CommandType.FormCluster
             or CommandType.AddPartitions
             or CommandType.EndSplit
             or CommandType.RebalanceGroup
-            or CommandType.RegisterBroker
             or CommandType.DeleteTopic
             or CommandType.AlterTransactions
             or CommandType.AlterTenant => 2,

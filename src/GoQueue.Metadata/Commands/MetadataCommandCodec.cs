@@ -85,8 +85,15 @@ public static partial class MetadataCommandCodec
                 break;
             case RegisterBrokerCommand register:
                 // Write version 1 when possible, so that older nodes can read it during a rolling upgrade.
-                bool hasKafka = register.Endpoints.Kafka is not null;
-                WriteHead(to, CommandType.RegisterBroker, hasKafka ? (short)2 : (short)1);
+                Endpoint? external = register.Endpoints.KafkaExternal;
+                bool hasKafka = (register.Endpoints.Kafka ?? external) is not null;
+                WriteHead(
+                    to,
+                    CommandType.RegisterBroker,
+                    external is not null ? (short)3
+                        : hasKafka ? (short)2
+                        : (short)1
+                );
                 to.WriteName(register.Node.Value);
                 to.WriteGuid(register.Incarnation);
                 to.WriteInt64(register.Previous.Value);
@@ -95,6 +102,12 @@ public static partial class MetadataCommandCodec
                 if (hasKafka)
                 {
                     to.WriteKafka(register.Endpoints);
+                }
+
+                if (external is not null)
+                {
+                    to.WriteEndpoint(external);
+                    to.WriteBoolean(register.KeepsEpoch);
                 }
 
                 break;
@@ -331,6 +344,15 @@ public static partial class MetadataCommandCodec
                 }
 
                 BrokerEndpoints endpoints = from.ReadKafka(register.Endpoints);
+                if (version == 3)
+                {
+                    return register with
+                    {
+                        Endpoints = endpoints with { KafkaExternal = from.ReadEndpoint() },
+                        KeepsEpoch = from.ReadBoolean(),
+                    };
+                }
+
                 if (endpoints.Kafka is null)
                 {
                     from.Break(); // Not canonical: this value is encoded as version 1.

@@ -15,6 +15,12 @@ public sealed record RegisterBrokerCommand(NodeId Node, Guid Incarnation, Broker
 {
     public const int MaxRackLength = 64;
 
+    /// <summary>
+    /// Only replaces the endpoints of the registration <see cref="Previous"/>, so the broker is not fenced. Requires an external
+    /// Kafka endpoint.
+    /// </summary>
+    public bool KeepsEpoch { get; init; }
+
     public override Error? Validate()
     {
         if (ClusterName.Validate(Node.Value, "node id") is { } wrongNode)
@@ -34,4 +40,21 @@ public sealed record RegisterBrokerCommand(NodeId Node, Guid Incarnation, Broker
             )
             : Endpoints.Validate();
     }
+
+    internal BrokerImage ApplyTo(BrokerImage? before, long version) =>
+        KeepsEpoch
+            ? before! with
+            {
+                Endpoints = Endpoints,
+            }
+            : new BrokerImage
+            {
+                Node = Node,
+                Incarnation = Incarnation,
+                Epoch = new BrokerEpoch(version),
+                Endpoints = Endpoints,
+                Rack = Rack,
+                IsFenced = true,
+                IsDraining = before?.IsDraining == true,
+            };
 }

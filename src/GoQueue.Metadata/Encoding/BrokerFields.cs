@@ -19,6 +19,7 @@ internal static class BrokerFields
         Fenced = 1,
         Draining = 2,
         Stopping = 4,
+        HasKafkaExternal = 8,
     }
 
     public static void WriteEndpoints(this IBufferWriter<byte> to, BrokerEndpoints endpoints)
@@ -70,8 +71,13 @@ internal static class BrokerFields
                     (broker.IsFenced ? Flags.Fenced : 0)
                     | (broker.IsDraining ? Flags.Draining : 0)
                     | (broker.IsStopping ? Flags.Stopping : 0)
+                    | (broker.Endpoints.KafkaExternal is null ? 0 : Flags.HasKafkaExternal)
                 )
             );
+            if (broker.Endpoints.KafkaExternal is { } external)
+            {
+                to.WriteEndpoint(external);
+            }
         }
     }
 
@@ -94,6 +100,12 @@ internal static class BrokerFields
             BrokerEndpoints endpoints = hasKafka ? from.ReadKafka(from.ReadEndpoints()) : from.ReadEndpoints();
             string? rack = from.ReadRack();
             Flags flags = (Flags)from.ReadByte();
+            if (hasKafka && flags.HasFlag(Flags.HasKafkaExternal))
+            {
+                endpoints = endpoints with { KafkaExternal = from.ReadEndpoint() };
+                flags &= ~Flags.HasKafkaExternal;
+            }
+
             bool isFine =
                 !from.IsBroken
                 && new RegisterBrokerCommand(node, incarnation, endpoints, rack, epoch).Validate() is null
@@ -125,11 +137,11 @@ internal static class BrokerFields
         return from.IsBroken ? null : brokers;
     }
 
-    private static void WriteEndpoint(this IBufferWriter<byte> to, Endpoint endpoint)
+    public static void WriteEndpoint(this IBufferWriter<byte> to, Endpoint endpoint)
     {
         to.WriteName(endpoint.Host);
         to.WriteInt32(endpoint.Port);
     }
 
-    private static Endpoint ReadEndpoint(this ref FieldReader from) => new(from.ReadName(Endpoint.MaxHostLength), from.ReadInt32());
+    public static Endpoint ReadEndpoint(this ref FieldReader from) => new(from.ReadName(Endpoint.MaxHostLength), from.ReadInt32());
 }

@@ -46,5 +46,7 @@ internal sealed record ClusterOptions
 
     public required Endpoint? AdvertisedKafka { get; init; }
 
+    public Endpoint? AdvertisedKafkaExternal { get; init; }
+
     public bool IsAlone => Peers.Count == 0 && SeedDns is null;
 }

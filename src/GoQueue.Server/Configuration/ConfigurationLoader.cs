@@ -108,11 +108,17 @@ internal static class ConfigurationLoader
             );
         }
 
+        if (values.Get(KafkaOptionCatalog.ExternalPort) >= 0 && values.Get(OptionCatalog.KafkaPort) < 0)
+        {
+            problems.Add($"{KafkaOptionCatalog.ExternalPort.Key} adds a second Kafka listener: also set {OptionCatalog.KafkaPort.Key}");
+        }
+
         Option<int>[] ports =
         [
             OptionCatalog.HttpPort,
             OptionCatalog.GrpcPort,
             OptionCatalog.KafkaPort,
+            KafkaOptionCatalog.ExternalPort,
             SqsCatalog.Port,
             OptionCatalog.MetricsPort,
             OptionCatalog.PeerPort,

@@ -3,6 +3,11 @@ namespace GoQueue.Server.Configuration;
 /// <summary>The options that affect only Kafka clients.</summary>
 internal static class KafkaOptionCatalog
 {
+    public static readonly Option<int> ExternalPort = OptionKinds.PortOrNone(
+        "kafka-port_external",
+        "Port of a second Kafka listener, whose clients receive the addresses in advertise.kafka_external. Set it on all nodes or on none."
+    );
+
     public static readonly Option<TimeSpan> InitialRebalanceDelay = OptionKinds
         .Duration(
             "groups.initial-rebalance-delay",

@@ -20,6 +20,9 @@ internal sealed record ListenerMark(ListenerKind Kind, bool IsEncrypted, bool As
 {
     /// <summary>Whether this is the web console's dedicated HTTP listener.</summary>
     public bool IsConsole { get; init; }
+
+    /// <summary>Whether this is the external Kafka listener.</summary>
+    public bool IsExternal { get; init; }
 }
 
 /// <summary>Marks a TLS connection that exceeds a limit. The rejection is sent after the handshake.</summary>

@@ -16,6 +16,9 @@ internal sealed record ListenerOptions
     /// <summary>The Kafka port; null if disabled.</summary>
     public int? KafkaPort { get; init; }
 
+    /// <summary>The port of the external Kafka listener; null if disabled.</summary>
+    public int? KafkaExternalPort { get; init; }
+
     /// <summary>The SQS port; null if disabled.</summary>
     public int? SqsPort { get; init; }
 

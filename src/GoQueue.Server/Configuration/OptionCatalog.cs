@@ -650,6 +650,11 @@ internal static class OptionCatalog
 
     public static readonly Option<string> AdvertiseKafka = Advertised("advertise.kafka", "Kafka clients use to reach this node");
 
+    public static readonly Option<string> AdvertiseKafkaExternal = Advertised(
+        "advertise.kafka_external",
+        "clients of the external Kafka listener use to reach this node"
+    );
+
     public static IReadOnlyList<Option> All { get; } =
     [
         Data,
@@ -658,6 +663,7 @@ internal static class OptionCatalog
         HttpPort,
         GrpcPort,
         KafkaPort,
+        KafkaOptionCatalog.ExternalPort,
         MetricsPort,
         PeerPort,
         Peers,
@@ -738,6 +744,7 @@ internal static class OptionCatalog
         AdvertiseHttp,
         AdvertiseGrpc,
         AdvertiseKafka,
+        AdvertiseKafkaExternal,
         .. SqsCatalog.All,
         .. ConsoleCatalog.All,
         .. TlsCatalog.All,

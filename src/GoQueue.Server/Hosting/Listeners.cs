@@ -12,7 +12,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace GoQueue.Server.Hosting;
 
 /// <summary>
-/// Configures the listeners. <see cref="ServerHost"/> depends on their order: HTTP, gRPC, metrics, then Kafka, SQS and the console if enabled.
+/// Configures the listeners. <see cref="ServerHost"/> depends on their order: HTTP, gRPC, metrics, then Kafka, SQS, external Kafka and the
+/// console if enabled.
 /// </summary>
 internal static class Listeners
 {
@@ -61,14 +62,23 @@ internal static class Listeners
             Listen(sqsPort, ListenerKind.Sqs, options.Tls.Sqs);
         }
 
+        if (listeners.KafkaExternalPort is { } externalPort)
+        {
+            Listen(externalPort, ListenerKind.Kafka, options.Tls.Kafka, isExternal: true);
+        }
+
         if (options.Console.Port is { } console)
         {
             Listen(console, ListenerKind.Http, options.Tls.Http, isConsole: true);
         }
 
-        void Listen(int port, ListenerKind kind, ListenerTls? tls, bool isConsole = false)
+        void Listen(int port, ListenerKind kind, ListenerTls? tls, bool isConsole = false, bool isExternal = false)
         {
-            ListenerMark mark = new(kind, tls is not null, tls?.Source.Current.Authorities is not null) { IsConsole = isConsole };
+            ListenerMark mark = new(kind, tls is not null, tls?.Source.Current.Authorities is not null)
+            {
+                IsConsole = isConsole,
+                IsExternal = isExternal,
+            };
             RejectingEndPoint address = new(listeners.Bind, port, connection =>
             {
                 shortages.Record(Shortage.Connections);

@@ -171,6 +171,7 @@ internal sealed class ServerHost : IAsyncDisposable
         {
             Kafka = options.Listeners.KafkaPort is null ? null : bound[3],
             Sqs = options.Listeners.SqsPort is null ? null : bound[options.Listeners.KafkaPort is null ? 3 : 4],
+            KafkaExternal = options.Listeners.KafkaExternalPort is null ? null : bound[options.Console.Port is null ? ^1 : ^2],
             Console = options.Console.Port is null ? null : bound[^1],
         };
     }

@@ -10,6 +10,9 @@ internal sealed record ServerAddresses(IPEndPoint Http, IPEndPoint Grpc, IPEndPo
     /// <summary>The Kafka address; null if that listener is disabled.</summary>
     public IPEndPoint? Kafka { get; init; }
 
+    /// <summary>The external Kafka address; null if that listener is disabled.</summary>
+    public IPEndPoint? KafkaExternal { get; init; }
+
     /// <summary>The SQS address; null if that listener is disabled.</summary>
     public IPEndPoint? Sqs { get; init; }
 
@@ -36,6 +39,11 @@ internal sealed record ServerAddresses(IPEndPoint Http, IPEndPoint Grpc, IPEndPo
             if (Kafka is not null)
             {
                 json.WriteString("kafka"u8, Kafka.ToString());
+            }
+
+            if (KafkaExternal is not null)
+            {
+                json.WriteString("kafkaExternal"u8, KafkaExternal.ToString());
             }
 
             if (Sqs is not null)

@@ -56,6 +56,23 @@ public sealed class CommandLevelTests
     }
 
     [Fact]
+    public void The_external_Kafka_endpoint_is_omitted_below_level_4_and_added_later_in_the_same_broker_epoch()
+    {
+        RegisterBrokerCommand plain = Register("n1", 1) with { Endpoints = Endpoints("one", 7000) with { Kafka = new("one", 9092) } };
+        RegisterBrokerCommand both = plain with { Endpoints = plain.Endpoints with { KafkaExternal = new("outside", 9094) } };
+        MetadataImage old = StateAfter(new FormClusterCommand("one") { Level = FormatLevel.Three }).Image;
+        Assert.Equal(plain, CommandLevel.Fit(both, old, static _ => null).Value);
+
+        FormClusterCommand form = new("one") { Level = FormatLevel.Four };
+        Brokers.BrokerImage before = StateAfter(form, plain).Image.Brokers[0];
+        ArrayBufferWriter<byte> bytes = new();
+        MetadataCommandCodec.Encode(both with { Previous = before.Epoch, KeepsEpoch = true }, bytes, FormatLevel.Four);
+        MetadataState after = StateAfter(form, plain, MetadataCommandCodec.Decode(bytes.WrittenSpan).Value);
+
+        Assert.Equal(before with { Endpoints = both.Endpoints }, MetadataState.ReadSnapshot(after.Snapshot()).Value.Image.Brokers[0]);
+    }
+
+    [Fact]
     public void A_cluster_at_level_1_keeps_the_fields_of_level_1()
     {
         MetadataImage image = StateAfter(new FormClusterCommand("one") { Level = FormatLevel.One }).Image;

@@ -47,6 +47,9 @@ internal static class NodeAddresses
         )
         {
             Kafka = bound.Kafka is { } kafka ? Advertised(options.Cluster.AdvertisedKafka, host, kafka.Port) : null,
+            KafkaExternal = bound.KafkaExternal is { } external
+                ? Advertised(options.Cluster.AdvertisedKafkaExternal, host, external.Port)
+                : null,
         };
     }
 

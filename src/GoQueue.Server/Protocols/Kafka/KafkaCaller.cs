@@ -76,6 +76,8 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public string ClientId => clientId ?? string.Empty;
 
+    public bool IsExternal { get; init; }
+
     public string Software { get; set; } = string.Empty;
 
     public bool MustLogIn => authorizer.IsOn && !isAuthenticated;

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using GoQueue.Core.Peers;
 using GoQueue.Kafka.Serving;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Configuration.Credentials;
@@ -68,7 +69,16 @@ internal sealed class KafkaConnectionHandler(
             return; // the client retries or uses another node
         }
 
-        KafkaCaller caller = new(connection, authorizer, access, authentication, credentials, quotas, audit, requests, responses);
+        if (mark.IsExternal && ports.Image.Level < FormatLevel.Four)
+        {
+            KafkaLog.ClientRefused(log, remote, "the external Kafka listener is available once the upgrade of all nodes is finalized");
+            return;
+        }
+
+        KafkaCaller caller = new(connection, authorizer, access, authentication, credentials, quotas, audit, requests, responses)
+        {
+            IsExternal = mark.IsExternal,
+        };
         await caller.AuthenticateByCertificateAsync();
         if (mark.IsEncrypted || StreamOf(connection) is not { } socket)
         {

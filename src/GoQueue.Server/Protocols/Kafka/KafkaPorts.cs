@@ -10,11 +10,9 @@ using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Kafka.Serving;
 using GoQueue.Metadata;
-using GoQueue.Metadata.Brokers;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
-using Endpoint = GoQueue.Metadata.Brokers.Endpoint;
 
 namespace GoQueue.Server.Protocols.Kafka;
 
@@ -81,6 +79,4 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
     public IGroupRequests Groups => broker.Api.Groups;
 
     public ITransactionRequests Transactions => broker.Api.Transactions;
-
-    public Endpoint? AddressOf(BrokerImage one) => one.Endpoints.Kafka;
 }
