@@ -36,6 +36,9 @@ public sealed record GoQueueClientOptions
     /// </summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The compression codec for messages that are published in transactions. Default none.</summary>
+    public Core.Records.CompressionCodec TransactionCompression { get; init; }
+
     /// <summary>The timeout for opening a connection, including the TLS handshake. Default 5 s; above zero, at most a day.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -122,6 +125,7 @@ public sealed record GoQueueClientOptions
         );
         errors.Unless(Secrets.Redact(ClientId) == ClientId, "ClientId contains a credential; separate settings with semicolons");
         errors.Unless(!DirectConnection || addresses.Count <= 1, $"{nameof(DirectConnection)} requires a single address");
+        errors.Unless(Enum.IsDefined(TransactionCompression), $"{nameof(TransactionCompression)} is not a valid value");
         errors.UnlessDuration(RequestTimeout, nameof(RequestTimeout));
         errors.UnlessDuration(ConnectTimeout, nameof(ConnectTimeout));
         errors.Unless(MetadataMaxAge > TimeSpan.Zero, $"{nameof(MetadataMaxAge)} must be greater than zero");

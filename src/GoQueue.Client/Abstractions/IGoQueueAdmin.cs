@@ -145,4 +145,11 @@ public interface IGoQueueAdmin
         Contracts.V1.DeleteMessagesRequest request,
         CancellationToken cancellationToken = default
     ) => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueAdmin.AlterTopicWithKafkaBoundsAsync"/>
+    Task<TopicDescription> AlterTopicWithKafkaBoundsAsync(
+        string name,
+        TopicConfiguration changes,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 }

@@ -99,4 +99,10 @@ public interface IGoQueueGroupAdmin
         Contracts.V1.GroupsPauseRequest request,
         CancellationToken cancellationToken = default
     ) => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueGroupAdmin.CommitAsync(Contracts.V1.GroupsCommitRequest, CancellationToken)"/>
+    Task<Contracts.V1.GroupsCommitResponse> CommitAsync(
+        Contracts.V1.GroupsCommitRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
 }

@@ -20,4 +20,7 @@ public interface IGoQueueTransactions
         Contracts.V1.TransactionsCancelRequest request,
         CancellationToken cancellationToken = default
     ) => throw MissingMember.Of(this);
+
+    /// <inheritdoc cref="GoQueueTransactions.CommitAsync"/>
+    Task CommitAsync(OpenTransaction open, CancellationToken cancellationToken = default) => throw MissingMember.Of(this);
 }

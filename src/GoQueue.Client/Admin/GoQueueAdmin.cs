@@ -68,6 +68,28 @@ public sealed class GoQueueAdmin : IGoQueueAdmin
         CancellationToken cancellationToken = default
     ) => CreateAsync(name, partitions, configuration, kafkaBounds: true, cancellationToken);
 
+    /// <summary>Changes settings within the bounds of <see cref="CreateTopicWithKafkaBoundsAsync"/>.</summary>
+    /// <param name="name">The topic name.</param>
+    /// <param name="changes">The settings to change.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<TopicDescription> AlterTopicWithKafkaBoundsAsync(
+        string name,
+        TopicConfiguration changes,
+        CancellationToken cancellationToken = default
+    )
+    {
+        AlterTopicRequest request = new()
+        {
+            Name = name,
+            Settings = TopicMapping.ToWire(changes),
+            KafkaBounds = true,
+        };
+        AlterTopicResponse response = await caller
+            .CallAsync("AlterTopic", request, AlterTopicResponse.Parser, isRepeatable: true, cancellationToken)
+            .ConfigureAwait(false);
+        return TopicMapping.FromWire(response.Topic);
+    }
+
     private async Task<TopicDescription> CreateAsync(
         string name,
         int partitions,

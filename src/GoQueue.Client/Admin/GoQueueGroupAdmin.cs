@@ -320,6 +320,12 @@ public sealed class GoQueueGroupAdmin : IGoQueueGroupAdmin
         return CallAsync("Commit", request, GroupsCommitResponse.Parser, cancellationToken);
     }
 
+    /// <summary>Commits offsets with all options of the request, such as Kafka's commit metadata.</summary>
+    /// <param name="request">The group and its offsets.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public Task<GroupsCommitResponse> CommitAsync(GroupsCommitRequest request, CancellationToken cancellationToken = default) =>
+        CallAsync("Commit", request, GroupsCommitResponse.Parser, cancellationToken);
+
     /// <summary>
     /// Pauses a group. It receives no messages until it is resumed, but its consumers can still settle leased messages. Error codes:
     /// UnknownGroup.

@@ -132,6 +132,29 @@ public sealed class GoQueueTransactions : IGoQueueTransactions
     public Task<TransactionsCancelResponse> AbortAsync(TransactionsCancelRequest request, CancellationToken cancellationToken = default) =>
         CallAsync("Cancel", request, TransactionsCancelResponse.Parser, cancellationToken);
 
+    /// <summary>
+    /// Commits the open transaction of a process that has ended, with whatever part of its work the broker has received. The caller must be
+    /// able to detect and complete the rest. Error codes: TransactionEnded, InvalidProducerEpoch.
+    /// </summary>
+    /// <param name="open">The result of <see cref="DescribeAsync"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait. The transaction may still be committed.</param>
+    public Task CommitAsync(OpenTransaction open, CancellationToken cancellationToken = default)
+    {
+        next.TryRemove(open.TransactionalId, out _);
+        Transaction transaction = new()
+        {
+            TransactionalId = open.TransactionalId,
+            ProducerId = open.ProducerId,
+            Epoch = open.Epoch,
+        };
+        return RetryAsync(
+            "Commit",
+            new TransactionsCommitRequest { Transaction = transaction },
+            TransactionsCommitResponse.Parser,
+            cancellationToken
+        );
+    }
+
     /// <summary>Rents a producer for this transaction's messages.</summary>
     internal TransactionalProducer TakeProducer(Transaction transaction)
     {

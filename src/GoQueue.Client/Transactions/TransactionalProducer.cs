@@ -23,6 +23,8 @@ internal sealed class TransactionalProducer : IAsyncDisposable
             new ProducerOptions
             {
                 Linger = TimeSpan.Zero,
+                Compression = client.TransactionCompression,
+                BufferBytes = 65 << 20, // fits the largest message that a topic can allow
                 OnDelivery = Delivered,
                 DeliveryTimeout = timeout,
                 MaxBlock = timeout,

@@ -112,6 +112,13 @@ internal sealed partial class GroupService(
             return foreign;
         }
 
+        if (request.KafkaSemantics || request.Offsets.Any(static one => one.Metadata.Length > 0))
+        {
+            V1.GroupsCommitResponse stored = (await KafkaCommit.RunAsync(request, broker, mapping, cancellationToken)).OrThrowRpc();
+            audit.RecordAggregated(http.Caller(), "commit from outside the group", $"group {request.Group}", "ok");
+            return stored;
+        }
+
         IReadOnlyList<CommittedPosition> positions = mapping
             .Positions(request.Offsets.Select(static one => (one.Topic, (string?)one.TopicId, one.Partition, one.Offset)))
             .OrThrowRpc();

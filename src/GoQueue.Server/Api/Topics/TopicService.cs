@@ -65,7 +65,10 @@ internal sealed class TopicService(
     {
         TopicSettingsPatch settings = UnsetSettings
             .MergeDefaults(TopicMapping.ToPatch(request.Settings).OrThrowRpc(), request.Unset, topics.Defaults)
-            .OrThrowRpc();
+            .OrThrowRpc() with
+        {
+            UsesKafkaBounds = request.KafkaBounds,
+        };
         long? expectedVersion = request.HasExpectedVersion ? request.ExpectedVersion : null;
         Planned<TopicImage> ran = (
             await changes.AlterAsync(request, request.Name, settings, expectedVersion, cancellationToken)
