@@ -1,5 +1,6 @@
 using GoQueue.Cli.Failures;
 using GoQueue.Client;
+using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Hosting;
 
@@ -13,12 +14,17 @@ internal static class Connection
 
     /// <summary>A client of the session's server. Nothing is opened before the first request.</summary>
     /// <exception cref="CommandFailure">An address or a certificate cannot be used.</exception>
-    public static GoQueueClient Open(Session session)
+    public static GoQueueClient Open(Session session, CompressionCodec transactionCompression = CompressionCodec.None)
     {
         session.Notices.Detail($"server {session.Server} ({session.ServerSource})");
         try
         {
-            return GoQueueClient.Connect(Options(session, ConnectTimeout, RequestTimeout));
+            return GoQueueClient.Connect(
+                Options(session, ConnectTimeout, RequestTimeout) with
+                {
+                    TransactionCompression = transactionCompression,
+                }
+            );
         }
         catch (ArgumentException wrong)
         {

@@ -5,6 +5,7 @@ using GoQueue.Cli.Output;
 using GoQueue.Cli.Values;
 using GoQueue.Client;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Hosting;
 
@@ -65,9 +66,11 @@ internal sealed class Session(ParseResult parse, GlobalOptions globals, CliEnvir
     private ResolvedDefaults Defaults => defaults ??= globals.Resolve(parse, environment);
 
     /// <summary>Runs <paramref name="work"/> with a client of the session's server; a failure names that server.</summary>
-    public async Task<ExitCode> WithClientAsync(Func<GoQueueClient, Task<ExitCode>> work)
+    public Task<ExitCode> WithClientAsync(Func<GoQueueClient, Task<ExitCode>> work) => WithClientAsync(CompressionCodec.None, work);
+
+    public async Task<ExitCode> WithClientAsync(CompressionCodec transactionCompression, Func<GoQueueClient, Task<ExitCode>> work)
     {
-        await using GoQueueClient client = Connection.Open(this);
+        await using GoQueueClient client = Connection.Open(this, transactionCompression);
         try
         {
             return await work(client);

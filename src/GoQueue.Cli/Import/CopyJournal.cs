@@ -1,150 +1,185 @@
-using System.Globalization;
 using System.Text.Json;
 using GoQueue.Cli.Failures;
 using GoQueue.Client;
 using GoQueue.Core;
+using TopicPartition = Confluent.Kafka.TopicPartition;
 
 namespace GoQueue.Cli.Import;
 
 /// <summary>
 /// Stores import progress in a topic. Each transaction commits the copied messages and the progress atomically, so a resumed import neither
-/// duplicates nor skips messages.
+/// duplicates nor skips messages. A second import of the same cluster fences the first one.
 /// </summary>
 /// <param name="source">Names the cluster that is copied.</param>
-internal sealed class CopyJournal(GoQueueClient client, string source)
+internal sealed class CopyJournal(GoQueueClient client, string source) : IDisposable
 {
     /// <summary>Holds the progress of all imports.</summary>
     public const string Topic = "kafka-import";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private readonly Dictionary<(string Topic, int Partition), ImportOffsetMap> trails = [];
+    /// <summary>The most that every broker allows. Within this time, the next run can commit the transaction of a killed import.</summary>
+    private static readonly TimeSpan TransactionTimeout = TimeSpan.FromMinutes(15);
+
+    private readonly Dictionary<TopicPartition, ImportOffsetMap> maps = [];
+    private readonly Dictionary<string, TopicState> states = new(StringComparer.Ordinal);
+    private RunFile file = new();
     private long entries;
 
+    /// <summary>The topics that an import of this source has used.</summary>
+    public IEnumerable<string> Topics => states.Keys;
+
+    private string TransactionalId => $"{Topic}/{source}";
+
     /// <summary>The offset mapping of a partition; empty if nothing has been copied.</summary>
-    public ImportOffsetMap this[string topic, int partition]
+    public ImportOffsetMap this[TopicPartition partition] => maps.GetValueOrDefault(partition) ?? new ImportOffsetMap();
+
+    public bool HasStarted(TopicPartition partition) => maps.ContainsKey(partition);
+
+    /// <summary>Returns null if no import has used the topic since its creation.</summary>
+    public TopicState? StateOf(TopicDescription target) =>
+        states.GetValueOrDefault(target.Name) is { } state && (state.TargetId ?? target.Id) == target.Id ? state : null;
+
+    /// <summary>Fences the previous writer and loads the journal.</summary>
+    public async Task TakeOverAsync(CancellationToken cancel)
     {
-        get
-        {
-            if (!trails.TryGetValue((topic, partition), out ImportOffsetMap? map))
+        await client.Admin.CreateTopicIfNotExistsAsync(
+            Topic,
+            1,
+            new TopicConfiguration
             {
-                trails.Add((topic, partition), map = new ImportOffsetMap());
-            }
-
-            return map;
-        }
-    }
-
-    public async Task CreateAsync(CancellationToken cancel)
-    {
-        try
-        {
-            await client.Admin.CreateTopicAsync(
-                Topic,
-                1,
-                new TopicConfiguration { Retention = Timeout.InfiniteTimeSpan, RetentionBytes = -1 },
-                cancel
-            );
-        }
-        catch (GoQueueException there) when (there.Code == ErrorCode.TopicAlreadyExists)
-        {
-            // An earlier import created the topic.
-        }
-    }
-
-    /// <summary>Reloads the journal. The previous writer's transaction must have ended.</summary>
-    public async Task LoadAsync(CancellationToken cancel)
-    {
-        trails.Clear();
+                Retention = Timeout.InfiniteTimeSpan,
+                RetentionBytes = -1,
+                Cleanup = TopicCleanup.Delete,
+            },
+            cancel
+        );
+        await CommitOpenTransactionAsync(cancel);
+        await (await BeginAsync()).AbortAsync(cancel);
         while (await client.Admin.GetOffsetsAsync(Topic, 0, null, cancel) is { } range && range.LastStable < range.HighWatermark)
         {
             await Task.Delay(Pause, cancel); // the transaction is decided, but its marker is not written yet
         }
 
+        await LoadAsync(cancel);
+    }
+
+    public async Task LoadAsync(CancellationToken cancel)
+    {
+        maps.Clear();
+        states.Clear();
+        file.Dispose();
+        file = new RunFile();
         entries = await client.Admin.CountMessagesAsync(Topic, 0, cancel);
         await using GoQueueConsumer consumer = client.CreateConsumer(new ConsumerOptions { Topic = Topic, StopAtEnd = true });
         await foreach (ConsumedMessage message in consumer.ReadAsync(cancel))
         {
-            Read(message);
+            Apply(Parse(message));
         }
     }
 
-    /// <summary>Checks that no other import has written to the journal since it was loaded.</summary>
+    public JournalEntry Progress(TopicPartition partition, IEnumerable<CopyRun> runs, long next) =>
+        new(
+            source,
+            partition.Topic,
+            partition.Partition.Value,
+            next,
+            [.. runs.Select(static run => new[] { run.Source, run.Target, run.Count })]
+        );
+
+    public Task RecordAsync(string topic, TopicState state, bool startsOver) =>
+        WriteAsync(_ => Task.FromResult<JournalEntry[]>([new(source, topic, 0, 0, []) { State = state, StartsOver = startsOver }]));
+
+    /// <summary>
+    /// Commits the work together with the entries that it returns. A transaction is short, so it runs without cancellation.
+    /// </summary>
     /// <exception cref="CommandFailure">Another import has written to the journal.</exception>
-    public async Task CheckAloneAsync(CancellationToken cancel)
+    public async Task WriteAsync(Func<GoQueueTransaction, Task<JournalEntry[]>> work)
     {
-        if (await client.Admin.CountMessagesAsync(Topic, 0, cancel) != entries)
+        await using GoQueueTransaction transaction = await BeginAsync();
+        if (await client.Admin.CountMessagesAsync(Topic, 0) != entries)
         {
             throw CommandFailure.Refused(
                 $"another import has written to {Topic} since this one started",
                 "run one import at a time; each resumes where the previous one stopped"
             );
         }
+
+        JournalEntry[] written = await work(transaction);
+        await transaction.PublishAsync(
+            Topic,
+            Array.ConvertAll(written, static entry =>
+                ProducerMessage.OfText(
+                    $"{entry.Source}/{entry.Topic}/{entry.Partition}",
+                    JsonSerializer.Serialize(entry, JournalJson.Default.JournalEntry)
+                ) with
+                {
+                    Partition = 0,
+                }
+            )
+        );
+        await transaction.CommitAsync();
+        entries += written.Length;
+        Array.ForEach(written, Apply);
     }
 
-    public static ProducerMessage Entry(string source, string topic, int partition, IReadOnlyList<CopyRun> runs, long next)
-    {
-        using MemoryStream body = new();
-        using (Utf8JsonWriter json = new(body))
-        {
-            json.WriteStartObject();
-            json.WriteString("source", source);
-            json.WriteString("topic", topic);
-            json.WriteNumber("partition", partition);
-            json.WriteNumber("next", next);
-            json.WriteStartArray("runs"); // source offset, target offset, count
-            foreach (CopyRun run in runs)
-            {
-                json.WriteStartArray();
-                json.WriteNumberValue(run.Source);
-                json.WriteNumberValue(run.Target);
-                json.WriteNumberValue(run.Count);
-                json.WriteEndArray();
-            }
+    public void Dispose() => file.Dispose();
 
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
+    private Task<GoQueueTransaction> BeginAsync() => client.Transactions.BeginAsync(TransactionalId, TransactionTimeout);
 
-        return ProducerMessage.OfBytes(
-            System.Text.Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{source}/{topic}/{partition}")),
-            body.ToArray()
-        ) with
-        {
-            Partition = 0,
-        };
-    }
-
-    /// <summary>Applies the entries of a committed transaction to the in-memory state.</summary>
-    public void Committed(IReadOnlyCollection<(string Topic, int Partition, IReadOnlyList<CopyRun> Runs, long Next)> copied)
-    {
-        entries += copied.Count;
-        foreach ((string topic, int partition, IReadOnlyList<CopyRun> runs, long next) in copied)
-        {
-            this[topic, partition].Add(runs, next);
-        }
-    }
-
-    private void Read(in ConsumedMessage message)
+    /// <summary>
+    /// Commits the transaction of a killed import, because read-uncommitted consumers would receive aborted copies as duplicates.
+    /// <see cref="UnrecordedCopies"/> then finds the copies that have no journal entry.
+    /// </summary>
+    private async Task CommitOpenTransactionAsync(CancellationToken cancel)
     {
         try
         {
-            using JsonDocument entry = JsonDocument.Parse(message.Value);
-            JsonElement root = entry.RootElement;
-            if (root.GetProperty("source").GetString() == source)
+            OpenTransaction last = await client.Transactions.DescribeAsync(TransactionalId, cancel);
+            if (last.Stage == TransactionStage.Ongoing)
             {
-                this[root.GetProperty("topic").GetString()!, root.GetProperty("partition").GetInt32()]
-                    .Add(
-                        root.GetProperty("runs")
-                            .EnumerateArray()
-                            .Select(static run => new CopyRun(run[0].GetInt64(), run[1].GetInt64(), run[2].GetInt64())),
-                        root.GetProperty("next").GetInt64()
-                    );
+                await client.Transactions.CommitAsync(last, cancel);
             }
         }
-        catch (Exception wrong)
-            when (wrong is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or IndexOutOfRangeException
-            )
+        catch (GoQueueException gone) when (!gone.IsRetriable)
+        {
+            // The id is new, or the transaction has ended. In any other case, the fence aborts it and the comparison reports its copies.
+        }
+    }
+
+    private void Apply(JournalEntry entry)
+    {
+        if (entry.Source != source)
+        {
+            return;
+        }
+
+        if (entry.StartsOver == true)
+        {
+            maps.Keys.Where(one => one.Topic == entry.Topic).ToList().ForEach(one => maps.Remove(one));
+        }
+
+        states[entry.Topic] = entry.State ?? states.GetValueOrDefault(entry.Topic) ?? new TopicState(null, null, []);
+        if (entry.State is null)
+        {
+            TopicPartition partition = new(entry.Topic, entry.Partition);
+            maps.TryAdd(partition, new ImportOffsetMap(file));
+            maps[partition].Add(entry.Runs.Select(static run => new CopyRun(run[0], run[1], run[2])), entry.Next);
+        }
+    }
+
+    private static JournalEntry Parse(ConsumedMessage message)
+    {
+        try
+        {
+            return
+                JsonSerializer.Deserialize(message.Value, JournalJson.Default.JournalEntry)
+                    is { Source: not null, Topic: not null, Runs: not null } entry
+                && entry.Runs.All(static run => run is { Length: 3 })
+                ? entry
+                : throw new JsonException("a field is missing");
+        }
+        catch (JsonException wrong)
         {
             throw CommandFailure.Refused(
                 $"the message at offset {message.Offset} of topic {Topic} was not written by an import: {wrong.Message}",

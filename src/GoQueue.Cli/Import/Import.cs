@@ -1,177 +1,262 @@
-using System.Globalization;
-using System.Text.Json.Nodes;
+using System.Diagnostics;
 using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
-using GoQueue.Cli.Output;
 using GoQueue.Client;
-using ErrorCode = GoQueue.Core.ErrorCode;
 
 namespace GoQueue.Cli.Import;
 
-/// <summary>Runs an import: first the topics, then the groups' offsets.</summary>
-internal sealed class Import(
-    Session session,
-    GoQueueClient client,
-    KafkaSource source,
-    string sourceName,
-    IReadOnlyList<(string Name, int Partitions)> topics,
-    IReadOnlyList<string> groups
-)
+/// <summary>Runs an import: it copies topics and groups, restores the relaxed limits, and compares the two clusters.</summary>
+internal sealed class Import
 {
-    private readonly KafkaMirror mirror = new(client, source, sourceName, session.Notices.Info);
-    private readonly SortedDictionary<string, string> groupResults = new(StringComparer.Ordinal);
+    private const int MaxFailures = 20;
+    private static readonly TimeSpan Backoff = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(10);
 
-    public async Task RunAsync(bool follows, bool isDryRun)
+    /// <summary>How long --follow keeps copying the remaining messages after Ctrl-C.</summary>
+    private static readonly TimeSpan MaxDrain = TimeSpan.FromSeconds(30);
+
+    private readonly Session session;
+    private readonly GoQueueClient client;
+    private readonly KafkaSource source;
+    private readonly CopyJournal journal;
+    private readonly ImportOptions options;
+    private readonly ImportNotes notes;
+    private readonly TargetTopics targets;
+    private readonly RelaxedLimits limits;
+    private readonly ResumePositions positions;
+    private readonly GroupCopy groups;
+    private readonly ImportReport report;
+    private readonly Stopwatch draining = new();
+    private IReadOnlyList<SourceTopic> topics = [];
+
+    public Import(Session session, GoQueueClient client, KafkaSource source, CopyJournal journal, ImportOptions options)
     {
-        if (isDryRun)
-        {
-            await ShowPlanAsync();
-            return;
-        }
-
-        foreach ((string name, int partitions) in topics)
-        {
-            await PrepareAsync(name, partitions);
-        }
-
-        try
-        {
-            await mirror.RunAsync(topics, follows, MoveGroupsAsync, session.Cancel);
-        }
-        catch (OperationCanceledException) when (session.Cancel.IsCancellationRequested)
-        {
-            // The next run resumes after the last committed transaction.
-        }
-
-        await MoveGroupsAsync();
-        Show();
+        (this.session, this.client, this.source, this.journal, this.options) = (session, client, source, journal, options);
+        notes = new ImportNotes(session.Notices.Info);
+        targets = new TargetTopics(client, journal, options, notes);
+        limits = new RelaxedLimits(client, journal, targets, notes);
+        positions = new ResumePositions(journal, options, notes);
+        groups = new GroupCopy(client, journal, session.Notices.Info);
+        report = new ImportReport(journal, groups, notes, options);
     }
 
-    private async Task ShowPlanAsync()
+    /// <summary>With --follow, Ctrl-C is the normal end and cancels nothing.</summary>
+    private CancellationToken Cancel => options.Follows ? CancellationToken.None : session.Cancel;
+
+    public async Task<ExitCode> PreviewAsync()
     {
-        Dictionary<string, int> here = (await client.Admin.ListTopicsAsync(session.Cancel)).ToDictionary(
-            static topic => topic.Name,
-            static topic => topic.Partitions.Count,
-            StringComparer.Ordinal
-        );
-        ResultTable table = new ResultTable("TOPIC", "PARTITIONS", "DESTINATION").AlignRight("PARTITIONS");
-        JsonArray list = [];
-        foreach ((string name, int partitions) in topics)
+        await DiscoverAsync();
+        if ((await client.Admin.ListTopicsAsync(session.Cancel)).Any(static topic => topic.Name == CopyJournal.Topic))
         {
-            string state =
-                !here.TryGetValue(name, out int count) ? "will be created"
-                : count >= partitions ? "exists"
-                : $"has only {Text(count)} partitions";
-            table.Add(name, Text(partitions), state);
-            list.Add(
-                (JsonNode)
-                    new JsonObject
-                    {
-                        ["topic"] = name,
-                        ["partitions"] = partitions,
-                        ["here"] = here.ContainsKey(name) ? count : null,
-                    }
+            await journal.LoadAsync(session.Cancel);
+        }
+
+        TopicPlan[] plans = await targets.PlanAsync(topics);
+        session.Results.Write(await ImportPreview.CreateAsync(source, plans, options, session.Cancel));
+        Array.ForEach(plans, plan => plan.Notes.ForEach(note => notes.Add(plan.Source.Name, note)));
+        CommandFailure[] problems = [.. plans.Select(static plan => plan.Problem).OfType<CommandFailure>()];
+        foreach (CommandFailure problem in problems.SkipLast(1))
+        {
+            notes.Add($"{problem.Message}; {problem.Next}");
+        }
+
+        return problems.Length == 0 ? ExitCode.Ok : throw problems[^1];
+    }
+
+    public async Task<ExitCode> RunAsync()
+    {
+        await DiscoverAsync();
+        await client.Admin.ListTopicsAsync(CopyJournal.Topic, session.Cancel); // a wrong address fails without retries
+        try
+        {
+            await RetryAsync(CopyAsync);
+            Cancel.ThrowIfCancellationRequested();
+            session.Notices.Info("comparing the copy with Kafka");
+            await RetryAsync(CompareAsync);
+        }
+        catch (OperationCanceledException) when (Cancel.IsCancellationRequested)
+        {
+            report.Comparisons.Clear();
+            session.Results.Write(report.ToResult(topics));
+            session.Notices.Info("the copy is not verified; run the import again to resume");
+            return ExitCode.Interrupted;
+        }
+
+        session.Results.Write(report.ToResult(topics));
+        report.ThrowIfIncomplete();
+        return ExitCode.Ok;
+    }
+
+    private async Task DiscoverAsync()
+    {
+        IReadOnlyList<SourceTopic> found = await source.TopicsAsync(options.Topics, notes.Add);
+        IEnumerable<string> expected = options
+            .Topics.Where(static name => !name.AsSpan().ContainsAny('*', '?'))
+            .Concat(topics.Select(static topic => topic.Name));
+        if (expected.Except(found.Select(static topic => topic.Name)).FirstOrDefault() is { } missing)
+        {
+            throw CommandFailure.Refused(
+                $"topic {missing} {(topics.Count == 0 ? "does not exist" : "was deleted")} in Kafka, or the user lacks Describe on it",
+                "check the ACLs in Kafka, or rerun the import without the topic"
             );
         }
 
-        session.Results.Write(new CommandResult(list, table));
+        topics =
+            found.Count > 0
+                ? found
+                : throw CommandFailure.Refused("no matching topics in Kafka", "list its topics with --dry-run and without --topics");
     }
 
-    private async Task PrepareAsync(string name, int partitions)
+    private async Task CopyAsync()
     {
-        try
+        await journal.TakeOverAsync(Cancel);
+        foreach (
+            string gone in journal
+                .Topics.Except(topics.Select(static topic => topic.Name))
+                .Where(name => KafkaSource.MatchesAny(name, options.Topics))
+        )
         {
-            await client.Admin.CreateTopicWithKafkaBoundsAsync(name, partitions, await source.SettingsOfAsync(name), session.Cancel);
-            session.Notices.Detail($"topic {name} created with {partitions} partitions");
+            notes.Add(gone, "Kafka no longer lists it, so its copy is neither continued nor compared");
         }
-        catch (GoQueueException there) when (there.Code == ErrorCode.TopicAlreadyExists)
+
+        using SourceReader reader = source.Open(options.BytesPerSecond);
+        KafkaMirror mirror = new(client, reader, journal, limits);
+        await RefreshAsync(mirror, reassigns: true);
+        Stopwatch sinceRefresh = Stopwatch.StartNew();
+        while (
+            !Cancel.IsCancellationRequested
+            && draining.Elapsed < MaxDrain
+            && (!mirror.HasReachedGoals || (options.Follows && !draining.IsRunning))
+        )
         {
-            TopicDescription known = await client.Admin.DescribeTopicAsync(name, session.Cancel);
-            if (known.Partitions.Count < partitions)
+            report.Copied += await mirror.CopyBatchAsync(Cancel);
+            if (options.Follows && session.Interruption.Happened && !draining.IsRunning)
             {
-                throw CommandFailure.Refused(
-                    $"topic {name} has {known.Partitions.Count} partitions here and {partitions} in Kafka",
-                    $"run `goqueue topic add-partitions {name} --total {partitions}`, or exclude the topic with --topics"
+                session.Notices.Info("copying the remaining messages before the comparison; press Ctrl-C again to exit immediately");
+                await RefreshAsync(mirror, reassigns: true);
+                draining.Start();
+            }
+            else if (sinceRefresh.Elapsed > RefreshInterval)
+            {
+                await RefreshAsync(mirror, reassigns: false);
+                await CopyGroupsAsync();
+                sinceRefresh.Restart();
+            }
+        }
+
+        await limits.RestoreAsync();
+        await CopyGroupsAsync();
+    }
+
+    /// <summary>Picks up new topics, partitions and settings, and reports the lag.</summary>
+    private async Task RefreshAsync(KafkaMirror mirror, bool reassigns)
+    {
+        int partitions = topics.Sum(static topic => topic.PartitionCount);
+        await DiscoverAsync();
+        reassigns |= await targets.PrepareAsync(topics);
+        Dictionary<TopicPartition, long> starts = await source.OffsetsAsync(topics, OffsetSpec.Earliest());
+        Dictionary<TopicPartition, long> ends = await source.OffsetsAsync(topics, OffsetSpec.Latest());
+        if (reassigns || ends.Count != partitions)
+        {
+            mirror.Assign([.. ends.Select(end => positions.Resume(end.Key, starts[end.Key], end.Value))], ends);
+        }
+
+        long[] lags = [.. ends.Select(end => end.Value - positions.NextOf(end.Key)).Where(static lag => lag > 0)];
+        session.Notices.Info(
+            $"{report.Copied:N0} messages copied, lag {lags.Sum():N0}{(lags.Length > 0 ? $" in {lags.Length} of {ends.Count} partitions" : null)}"
+        );
+    }
+
+    private async Task CopyGroupsAsync()
+    {
+        List<SourceCommit> commits = await source.CommitsAsync(options.Groups, topics);
+        await groups.CopyAsync(commits, await source.OffsetsAsync(topics, OffsetSpec.Latest()));
+        foreach (
+            string group in options.Groups.Where(static name => !name.Contains('*')).Except(commits.Select(static commit => commit.Group))
+        )
+        {
+            notes.Add($"group {group} has no committed offsets for these topics in Kafka");
+        }
+    }
+
+    private async Task CompareAsync()
+    {
+        using SourceReader reader = source.Open(options.BytesPerSecond);
+        Stopwatch sinceReport = Stopwatch.StartNew();
+        foreach (TopicPartition partition in Uncompared().Where(journal.HasStarted))
+        {
+            PartitionComparison comparison = new(partition);
+            bool isCompacted =
+                targets.Known.GetValueOrDefault(partition.Topic)?.Configuration.Cleanup
+                is TopicCleanup.Compact
+                    or TopicCleanup.CompactDelete;
+            await comparison.RunAsync(client, reader, journal[partition], isCompacted, Cancel);
+            report.Comparisons.Add(comparison);
+            if (comparison.Aborted > 0)
+            {
+                notes.Add(
+                    partition.Topic,
+                    $"partition {partition.Partition.Value} has {comparison.Aborted} aborted messages, which are duplicates for consumers "
+                        + $"without isolation.level=read_committed; {TopicPlan.StartOver(partition.Topic)}"
                 );
             }
+
+            if (sinceReport.Elapsed > RefreshInterval)
+            {
+                session.Notices.Info($"{report.Comparisons.Count} partitions compared");
+                sinceReport.Restart();
+            }
         }
+
+        // Messages, partitions and topics that Kafka received during the comparison also make the copy incomplete.
+        await DiscoverAsync();
+        Dictionary<TopicPartition, long> ends = await source.OffsetsAsync(topics, OffsetSpec.Latest());
+        report.Comparisons.AddRange(Uncompared().Select(static partition => new PartitionComparison(partition)));
+        report.Comparisons.ForEach(one => one.Lag = Math.Max(0, ends.GetValueOrDefault(one.Partition) - positions.NextOf(one.Partition)));
+
+        TopicPartition[] Uncompared() =>
+            [.. topics.SelectMany(static topic => topic.Partitions).Except(report.Comparisons.Select(static one => one.Partition))];
     }
 
-    /// <summary>Copies committed offsets. Groups that already have members in the target cluster are left unchanged.</summary>
-    private async Task MoveGroupsAsync()
+    private async Task RetryAsync(Func<Task> step)
     {
-        if (groups.Count == 0)
+        for (int failures = 0; ; )
         {
-            return;
-        }
-
-        foreach ((string group, IReadOnlyList<TopicPartitionOffset> committed) in await source.GroupsAsync(groups, topics))
-        {
-            if (committed.Count == 0)
-            {
-                continue;
-            }
-
+            long before = report.Copied + report.Comparisons.Count;
             try
             {
-                await client.Groups.CommitAsync(
-                    group,
-                    committed.ToDictionary(
-                        static at => new PartitionName(at.Topic, at.Partition.Value),
-                        at => mirror.Journal[at.Topic, at.Partition.Value].TargetOffsetOf(at.Offset.Value)
-                    )
+                await step();
+                return;
+            }
+            catch (GoQueueException fenced) when (fenced.Code is Core.ErrorCode.InvalidProducerEpoch or Core.ErrorCode.TransactionEnded)
+            {
+                throw CommandFailure.Refused(
+                    "another import has taken over, or the import's transaction was aborted",
+                    "run one import at a time; each resumes where the previous one stopped",
+                    fenced
                 );
-                groupResults[group] = $"resumes in {Text(committed.Count)} partitions";
             }
-            catch (GoQueueException busy) when (busy.Code is ErrorCode.FencedMember or ErrorCode.GroupNotEmpty)
+            catch (Exception failure)
+                when (failure
+                        is GoQueueException { IsRetriable: true }
+                            or KafkaException
+                            {
+                                Error:
+                                { IsFatal: false, Code: not (ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed) }
+                            }
+                )
             {
-                groupResults[group] = "has members here and keeps its offsets";
-            }
-            catch (GoQueueException refused) when (refused.Code is ErrorCode.InvalidGroupName or ErrorCode.GroupTypeMismatch)
-            {
-                groupResults[group] = refused.Detail;
-            }
-        }
-    }
-
-    private void Show()
-    {
-        ResultTable table = new ResultTable("TOPIC", "PARTITIONS", "MESSAGES").AlignRight("PARTITIONS", "MESSAGES");
-        JsonArray list = [];
-        foreach ((string name, int partitions) in topics)
-        {
-            long count = Enumerable.Range(0, partitions).Sum(partition => mirror.Journal[name, partition].Count);
-            table.Add(name, Text(partitions), Text(count));
-            list.Add(
-                (JsonNode)
-                    new JsonObject
-                    {
-                        ["topic"] = name,
-                        ["partitions"] = partitions,
-                        ["messages"] = count,
-                    }
-            );
-        }
-
-        session.Results.Write(
-            new CommandResult(
-                new JsonObject
+                failures = report.Copied + report.Comparisons.Count > before ? 1 : failures + 1;
+                if (failures > (session.Interruption.Happened ? 1 : MaxFailures))
                 {
-                    ["copied"] = mirror.Copied,
-                    ["topics"] = list,
-                    ["groups"] = new JsonObject(
-                        groupResults.Select(static place => KeyValuePair.Create(place.Key, (JsonNode?)place.Value))
-                    ),
-                },
-                table
-            )
-        );
-        foreach ((string group, string place) in groupResults)
-        {
-            session.Notices.Info($"group {group} {place}");
+                    throw;
+                }
+
+                session.Notices.Info($"{failure.Message}; retrying");
+                await Task.Delay(Backoff, Cancel);
+            }
         }
     }
-
-    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,12 +1,11 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.Json.Nodes;
+using System.Text;
 using Confluent.Kafka;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
-using GoQueue.Cli.Output;
+using GoQueue.Cli.Produce;
 using GoQueue.Cli.Texts;
-using GoQueue.Client;
+using GoQueue.Core.Records;
 
 namespace GoQueue.Cli.Import;
 
@@ -38,8 +37,7 @@ internal static class ImportCommands
         );
         Option<string?> settings = OptionOf.Text(
             "--kafka-config",
-            "File with Kafka client settings, one key=value per line: security.protocol, sasl.mechanisms, sasl.username, sasl.password, "
-                + "ssl.ca.location.",
+            "Properties file of a Java or librdkafka client, with the credentials and certificates for the Kafka cluster.",
             "FILE"
         );
         Option<string?> name = OptionOf.Text(
@@ -49,9 +47,25 @@ internal static class ImportCommands
         );
         Option<bool> follow = OptionOf.Flag(
             "--follow",
-            "Keep copying new messages until Ctrl-C, so that you can migrate consumers and producers gradually."
+            "Keep copying new messages, partitions and topics until Ctrl-C, and then compare the two clusters."
         );
-        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show what would be copied without copying it.");
+        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show the topics, settings, sizes and groups without copying them.");
+        Option<long?> rate = OptionOf.Size("--rate", "Maximum uncompressed bytes per second to read from Kafka. Default: unlimited.");
+        Option<CompressionCodec?> compression = OptionOf.Choice(
+            "--compression",
+            [],
+            "Compression codec of the copies. Default: gzip, which every Kafka client can read.",
+            ProduceOptions.CompressionWords
+        );
+        Option<bool> keepSettings = OptionOf.Flag(
+            "--keep-target-settings",
+            "Accept the settings of existing topics, even if they retain less than in Kafka or Kafka's configs are unreadable."
+        );
+        Option<bool> skipDeleted = OptionOf.Flag("--skip-deleted", "Continue if Kafka has deleted messages before they were copied.");
+        Option<bool> allowOthers = OptionOf.Flag(
+            "--allow-other-messages",
+            "Let the comparison pass if a topic also has messages that are not from this Kafka cluster."
+        );
         tree.Add(
             group,
             new Command("kafka", "Copy Kafka topics, including keys, headers and timestamps, and consumer group offsets.")
@@ -63,47 +77,47 @@ internal static class ImportCommands
                 name,
                 follow,
                 dryRun,
+                rate,
+                compression,
+                keepSettings,
+                skipDeleted,
+                allowOthers,
             },
             new CommandText(
                 "Each message is copied exactly once to the partition with the same number. If the import stops or fails, run it again to "
                     + "resume. Committed offsets are translated, so each group resumes at the copy of its next message. Missing topics are "
-                    + "created with their Kafka settings. See docs/kafka.md for the migration procedure.",
+                    + "created with their Kafka settings. A final comparison of counts and checksums sets the exit code: 0 if every "
+                    + "partition is equal, and 4 otherwise. See docs/kafka-migration.md for the migration procedure.",
                 ("goqueue import kafka old:9092 --dry-run", "list the topics that would be copied"),
-                ("goqueue import kafka old:9092 --topics 'orders*' --follow", "keep the copy up to date until all clients have migrated")
+                ("goqueue import kafka old:9092 --topics 'orders*' --follow", "keep the copy up to date until the cutover")
             ),
-            session =>
-                session.WithClientAsync(async client =>
+            session => session.WithClientAsync(session.Get(compression) ?? CompressionCodec.Gzip, async client =>
                 {
                     Dictionary<string, string> config = session.Get(settings) is { } path
-                        ? KafkaSource.ReadSettings(await InputFiles.ReadTextAsync(path, session.Streams.Input, session.Cancel), path)
+                        ? ClientProperties.Read(await ReadAsync(session, path), path, session.Notices.Info)
                         : [];
                     using KafkaSource source = new(session.Get(servers), config, session.Notices.Detail);
                     try
                     {
-                        IReadOnlyList<(string Name, int Partitions)> wanted = source.Topics(Names(session.Get(topics)));
-                        if (wanted.Count == 0)
+                        ImportOptions options = new()
                         {
-                            throw CommandFailure.Refused(
-                                $"no matching topics on {session.Get(servers)}",
-                                "list its topics with --dry-run and without --topics"
-                            );
-                        }
-
-                        Import import = new(
-                            session,
-                            client,
-                            source,
-                            session.Get(name) ?? await source.IdentifyAsync(),
-                            wanted,
-                            session.Get(groups) is "none" ? [] : Names(session.Get(groups))
-                        );
-                        await import.RunAsync(session.Get(follow), session.Get(dryRun));
-                        return session.Interruption.Happened && !session.Get(follow) ? ExitCode.Interrupted : ExitCode.Ok;
+                            Topics = Names(session.Get(topics)),
+                            Groups = session.Get(groups) is "none" ? [] : Names(session.Get(groups)),
+                            Follows = session.Get(follow),
+                            BytesPerSecond = session.Get(rate),
+                            KeepsTargetSettings = session.Get(keepSettings),
+                            SkipsDeleted = session.Get(skipDeleted),
+                            AllowsOtherMessages = session.Get(allowOthers),
+                        };
+                        using CopyJournal journal = new(client, session.Get(name) ?? await source.IdentifyAsync());
+                        Import import = new(session, client, source, journal, options);
+                        return await (session.Get(dryRun) ? import.PreviewAsync() : import.RunAsync());
                     }
                     catch (KafkaException failure)
                     {
                         throw CommandFailure.Refused(
-                            $"error from the Kafka cluster at {session.Get(servers)}: {failure.Error.Reason}",
+                            $"error from the Kafka cluster at {session.Get(servers)}: {failure.Error.Reason}"
+                                + (source.LoginError is null ? null : $" ({source.LoginError})"),
                             "check the address and the credentials in --kafka-config (--verbose shows details), then run the import again to "
                                 + "resume",
                             failure
@@ -111,6 +125,18 @@ internal static class ImportCommands
                     }
                 })
         );
+    }
+
+    private static async Task<string> ReadAsync(Session session, string path)
+    {
+        try
+        {
+            return Encoding.UTF8.GetString((await InputFiles.ReadTextAsync(path, session.Streams.Input, session.Cancel)).Span);
+        }
+        catch (CommandFailure) when (File.Exists(path))
+        {
+            return await File.ReadAllTextAsync(path, Encoding.Latin1, session.Cancel); // the encoding in which Java reads properties
+        }
     }
 
     private static string[] Names(string? list) =>

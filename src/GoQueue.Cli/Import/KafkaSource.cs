@@ -1,68 +1,81 @@
-using System.Globalization;
 using System.IO.Enumeration;
-using System.Text;
+using System.Reflection;
+using System.Runtime.InteropServices;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using GoQueue.Cli.Failures;
-using GoQueue.Cli.Values;
-using GoQueue.Client;
+using GoQueue.Platform;
 
 namespace GoQueue.Cli.Import;
+
+/// <summary>A group's committed offset in the Kafka cluster.</summary>
+internal sealed record SourceCommit(string Group, TopicPartition Partition, long Offset, string Metadata);
 
 /// <summary>The Kafka cluster that is copied.</summary>
 internal sealed class KafkaSource : IDisposable
 {
     private static readonly TimeSpan AdminTimeout = TimeSpan.FromSeconds(15);
+    private static readonly Lazy<bool> IsLoaded = new(static () => Librdkafka.Bind(typeof(Library).Assembly));
 
     private readonly ClientConfig config;
     private readonly Action<string> log;
     private readonly IAdminClient admin;
 
+    /// <summary>
+    /// librdkafka sends topic requests to the controller, which some implementations of the protocol lack. Null until known.
+    /// </summary>
+    private bool? hasController;
+
     /// <param name="settings">librdkafka settings, such as authentication.</param>
-    /// <exception cref="CommandFailure">One of the settings is not known.</exception>
+    /// <exception cref="CommandFailure">The settings are invalid.</exception>
     public KafkaSource(string servers, IReadOnlyDictionary<string, string> settings, Action<string> log)
     {
+        LoadLibrary();
         this.log = log;
-        config = new ClientConfig(settings.ToDictionary()) { BootstrapServers = servers, ClientId = "goqueue-import" };
+        config = new ClientConfig(settings.ToDictionary())
+        {
+            BootstrapServers = servers,
+            ClientId = "goqueue-import",
+            AllowAutoCreateTopics = false,
+        };
         try
         {
-            admin = new AdminClientBuilder(config).SetLogHandler((_, line) => log(line.Message)).Build();
+            admin = new AdminClientBuilder(config)
+                .SetLogHandler((_, line) => log(line.Message))
+                .SetErrorHandler(
+                    (_, error) =>
+                    {
+                        if (error.Code is ErrorCode.Local_Authentication or ErrorCode.Local_Ssl)
+                        {
+                            LoginError = error.Reason;
+                        }
+                    }
+                )
+                .Build();
         }
         catch (Exception wrong) when (wrong is InvalidOperationException or ArgumentException or KafkaException)
         {
             throw CommandFailure.Usage(
                 $"invalid Kafka client settings: {wrong.Message}",
-                "use librdkafka settings, for example security.protocol, sasl.mechanisms, sasl.username and ssl.ca.location"
+                "check security.protocol, sasl.mechanism and the credentials in --kafka-config"
             );
         }
     }
 
-    /// <summary>Lines <c>key=value</c>, as Kafka's tools take them; comments begin with # or !.</summary>
-    public static Dictionary<string, string> ReadSettings(ReadOnlyMemory<byte> text, string path)
+    /// <summary>The latest TLS or SASL failure. A request reports such a failure only as a transport error.</summary>
+    public string? LoginError { get; private set; }
+
+    /// <summary>Confluent.Kafka exposes neither commit metadata nor the handle with which librdkafka returns it.</summary>
+    private SafeHandle NativeHandle =>
+        (SafeHandle)typeof(Handle).GetProperty("LibrdkafkaHandle", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(admin.Handle)!;
+
+    /// <summary>Must precede every use of librdkafka.</summary>
+    public static void LoadLibrary()
     {
-        Dictionary<string, string> settings = new(StringComparer.Ordinal);
-        string[] lines = Encoding.UTF8.GetString(text.Span).Split('\n');
-        for (int i = 0; i < lines.Length; i++)
+        if (!IsLoaded.Value)
         {
-            string line = lines[i].Trim();
-            if (line.Length == 0 || line[0] is '#' or '!')
-            {
-                continue;
-            }
-
-            int equals = line.IndexOf('=', StringComparison.Ordinal);
-            if (equals <= 0)
-            {
-                throw CommandFailure.Usage(
-                    string.Create(CultureInfo.InvariantCulture, $"line {i + 1} of {path} is not a valid setting"),
-                    "write key=value on each line, for example security.protocol=SASL_SSL"
-                );
-            }
-
-            settings[line[..equals].TrimEnd()] = line[(equals + 1)..].TrimStart();
+            throw CommandFailure.Refused("cannot load the librdkafka that is bundled with goqueue", "reinstall goqueue with all its files");
         }
-
-        return settings;
     }
 
     /// <summary>Returns whether the name matches any pattern; * is a wildcard.</summary>
@@ -77,129 +90,152 @@ internal sealed class KafkaSource : IDisposable
             return (await admin.DescribeClusterAsync(new DescribeClusterOptions { RequestTimeout = AdminTimeout })).ClusterId
                 ?? config.BootstrapServers;
         }
-        catch (KafkaException failure) when (failure.Error.Code is ErrorCode.Local_UnsupportedFeature or ErrorCode.UnsupportedVersion)
+        catch (KafkaException failure) when (IsUnsupported(failure))
         {
             return config.BootstrapServers;
         }
     }
 
-    /// <summary>Returns the matching topics and their partition counts, excluding internal topics.</summary>
-    public IReadOnlyList<(string Name, int Partitions)> Topics(IReadOnlyList<string> patterns) =>
-        [
-            .. admin
-                .GetMetadata(AdminTimeout)
-                .Topics.Where(topic =>
-                    topic.Error.Code == ErrorCode.NoError
-                    && !topic.Topic.StartsWith("__", StringComparison.Ordinal)
-                    && topic.Topic != CopyJournal.Topic
-                    && MatchesAny(topic.Topic, patterns)
-                )
-                .Select(static topic => (topic.Topic, topic.Partitions.Count))
-                .OrderBy(static topic => topic.Topic, StringComparer.Ordinal),
-        ];
-
-    /// <summary>Returns the source topic's settings that have a GoQueue equivalent, if the cluster reports them.</summary>
-    public async Task<TopicConfiguration> SettingsOfAsync(string topic)
+    /// <summary>
+    /// Returns the matching topics. A name that starts with two underscores matches only a pattern that starts with them.
+    /// </summary>
+    /// <param name="note">Receives a notice for each topic that this rule skips.</param>
+    public async Task<IReadOnlyList<SourceTopic>> TopicsAsync(IReadOnlyList<string> patterns, Action<string> note)
     {
-        TopicConfiguration same = new() { Partitioner = TopicPartitioner.Murmur2 }; // keeps the key-to-partition mapping of Java clients
-        try
+        List<SourceTopic> topics = [];
+        foreach (TopicMetadata topic in admin.GetMetadata(AdminTimeout).Topics.Where(topic => MatchesAny(topic.Topic, patterns)))
         {
-            DescribeConfigsResult found = (
-                await admin.DescribeConfigsAsync(
-                    [new ConfigResource { Type = ResourceType.Topic, Name = topic }],
-                    new DescribeConfigsOptions { RequestTimeout = AdminTimeout }
-                )
-            )[0];
-            string? Of(string key) => found.Entries.TryGetValue(key, out ConfigEntryResult? entry) && !entry.IsDefault ? entry.Value : null;
-            long? Number(string key) =>
-                long.TryParse(Of(key), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value) ? value : null;
-            TimeSpan? Duration(string key) =>
-                Number(key) is not { } millis ? null
-                : millis < 0 || millis > TimeSpan.MaxValue.TotalMilliseconds ? Timeout.InfiniteTimeSpan
-                : TimeSpan.FromMilliseconds(millis);
-            bool? HasPolicy(string policy) => Of("cleanup.policy")?.Contains(policy, StringComparison.Ordinal);
-            return same with
+            if (topic.Topic == CopyJournal.Topic || (IsInternal(topic.Topic) && !MatchesAny(topic.Topic, [.. patterns.Where(IsInternal)])))
             {
-                Cleanup = (HasPolicy("compact"), HasPolicy("delete")) switch
-                {
-                    (true, true) => TopicCleanup.CompactDelete,
-                    (true, false) => TopicCleanup.Compact,
-                    (false, true) => TopicCleanup.Delete,
-                    (false, false) => TopicCleanup.None,
-                    _ => null,
-                },
-                DeleteRetention = Duration("delete.retention.ms"),
-                MinCompactionLag = Duration("min.compaction.lag.ms"),
-                MaxCompactionLag = Duration("max.compaction.lag.ms"),
-                MinCleanableDirtyRatio = RatioText.TryParse(Of("min.cleanable.dirty.ratio"), out double ratio) ? ratio : null,
-                Retention = Duration("retention.ms"),
-                RetentionBytes = Number("retention.bytes"),
-                MaxMessageBytes = (int?)Number("max.message.bytes"),
-            };
+                note($"topic {topic.Topic} is skipped as an internal topic");
+            }
+            else if (topic.Error.IsError)
+            {
+                throw new KafkaException(new Error(topic.Error.Code, $"topic {topic.Topic}: {topic.Error.Reason}"));
+            }
+            else
+            {
+                topics.Add(new SourceTopic(topic.Topic, topic.Partitions.Count, topic.Partitions[0].Replicas.Length));
+            }
         }
-        catch (KafkaException failure)
-        {
-            log($"cannot read the settings of {topic}: {failure.Message}");
-            return same;
-        }
+
+        topics.Sort(static (left, right) => string.CompareOrdinal(left.Name, right.Name));
+        return topics.Count == 0 || hasController == false ? topics : await DescribeAsync(topics);
+
+        static bool IsInternal(string name) => name.StartsWith("__", StringComparison.Ordinal);
     }
 
-    /// <summary>Opens a read-committed consumer at the given offsets, with partition EOF events enabled.</summary>
-    public IConsumer<byte[], byte[]> Open(IEnumerable<TopicPartitionOffset> positions)
+    /// <summary>Returns the earliest or latest offsets. The latest offsets include open transactions.</summary>
+    public async Task<Dictionary<TopicPartition, long>> OffsetsAsync(IEnumerable<SourceTopic> topics, OffsetSpec which)
     {
-        ConsumerConfig reading = new(config.ToDictionary(static setting => setting.Key, static setting => setting.Value))
-        {
-            GroupId = "goqueue-import", // it commits nothing
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-            AutoOffsetReset = AutoOffsetReset.Earliest, // skips messages that the source has since deleted
-            IsolationLevel = IsolationLevel.ReadCommitted,
-        };
-        IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(reading)
-            .SetLogHandler((_, line) => log(line.Message))
-            .Build();
-        consumer.Assign(positions);
-        return consumer;
+        ListOffsetsResult found = await admin.ListOffsetsAsync(
+            topics
+                .SelectMany(static topic => topic.Partitions)
+                .Select(one => new TopicPartitionOffsetSpec { TopicPartition = one, OffsetSpec = which }),
+            new ListOffsetsOptions { RequestTimeout = AdminTimeout, IsolationLevel = IsolationLevel.ReadUncommitted }
+        );
+        return found
+            .ResultInfos.Select(static one => one.TopicPartitionOffsetError)
+            .ToDictionary(static one => one.TopicPartition, static one => one.Offset.Value);
     }
+
+    public SourceReader Open(long? bytesPerSecond) => new(config, bytesPerSecond, log);
 
     /// <summary>Returns the groups' committed offsets in the given topics.</summary>
     /// <param name="patterns">Names, or patterns when the cluster lists its groups.</param>
-    public async Task<IReadOnlyDictionary<string, IReadOnlyList<TopicPartitionOffset>>> GroupsAsync(
-        IReadOnlyList<string> patterns,
-        IReadOnlyList<(string Name, int Partitions)> topics
-    )
+    public async Task<List<SourceCommit>> CommitsAsync(IReadOnlyList<string> patterns, IReadOnlyList<SourceTopic> topics)
     {
-        List<TopicPartition> asked =
-        [
-            .. topics.SelectMany(static topic =>
-                Enumerable.Range(0, topic.Partitions).Select(partition => new TopicPartition(topic.Name, partition))
-            ),
-        ];
-        Dictionary<string, IReadOnlyList<TopicPartitionOffset>> places = new(StringComparer.Ordinal);
-        IEnumerable<string> names = patterns.All(static pattern => !pattern.Contains('*'))
-            ? patterns
-            : (await admin.ListConsumerGroupsAsync(new ListConsumerGroupsOptions { RequestTimeout = AdminTimeout }))
-                .Valid.Select(static group => group.GroupId)
-                .Where(group => MatchesAny(group, patterns));
-        foreach (string group in names.Order(StringComparer.Ordinal))
+        SortedSet<string> groups = new(patterns.Where(static pattern => !pattern.Contains('*')), StringComparer.Ordinal);
+        if (patterns.Any(static pattern => pattern.Contains('*')))
         {
-            TopicPartitionOffsetError[] committed =
-            [
-                .. (
-                    await admin.ListConsumerGroupOffsetsAsync(
-                        [new ConsumerGroupTopicPartitions(group, asked)],
-                        new ListConsumerGroupOffsetsOptions { RequestTimeout = AdminTimeout }
-                    )
-                )[0].Partitions,
-            ];
-            places[group] =
-            [
-                .. committed.Where(one => !one.Error.IsError && one.Offset.Value >= 0).Select(static one => one.TopicPartitionOffset),
-            ];
+            ListConsumerGroupsResult listed = await admin.ListConsumerGroupsAsync(
+                new ListConsumerGroupsOptions { RequestTimeout = AdminTimeout }
+            );
+            groups.UnionWith(listed.Valid.Select(static group => group.GroupId).Where(group => MatchesAny(group, patterns)));
         }
 
-        return places;
+        List<SourceCommit> commits = [];
+        foreach (string group in groups)
+        {
+            Error error = (ErrorCode)
+                Librdkafka.ReadCommits(
+                    NativeHandle,
+                    group,
+                    topics.SelectMany(static topic => topic.Partitions).Select(static one => (one.Topic, one.Partition.Value)),
+                    (topic, partition, offset, metadata) =>
+                        commits.Add(new SourceCommit(group, new TopicPartition(topic, partition), offset, metadata))
+                );
+            if (error.IsError && error.Code != ErrorCode.GroupIdNotFound)
+            {
+                throw new KafkaException(new Error(error.Code, $"cannot read the offsets of group {group}: {error.Reason}"));
+            }
+        }
+
+        return commits;
     }
 
     public void Dispose() => admin.Dispose();
+
+    private static bool IsUnsupported(KafkaException failure) =>
+        failure.Error.Code is ErrorCode.Local_UnsupportedFeature or ErrorCode.UnsupportedVersion;
+
+    private async Task<List<SourceTopic>> DescribeAsync(List<SourceTopic> topics)
+    {
+        try
+        {
+            List<SourceTopic> identified = await WithIdsAsync(topics);
+            hasController = true;
+            return [.. await WithConfigsAsync(identified)];
+        }
+        catch (KafkaException failure)
+            when (hasController is null && failure.Error.Reason.Contains("waiting for controller", StringComparison.Ordinal))
+        {
+            hasController = false;
+            return topics;
+        }
+    }
+
+    private async Task<List<SourceTopic>> WithIdsAsync(List<SourceTopic> topics)
+    {
+        DescribeTopicsResult found = await admin.DescribeTopicsAsync(
+            TopicCollection.OfTopicNames(topics.Select(static topic => topic.Name)),
+            new DescribeTopicsOptions { RequestTimeout = AdminTimeout }
+        );
+        Dictionary<string, string> ids = found
+            .TopicDescriptions.Where(static topic =>
+                topic.TopicId is not (null or { MostSignificantBits.Value: 0, LeastSignificantBits.Value: 0 })
+            )
+            .ToDictionary(static topic => topic.Name, static topic => topic.TopicId.ToString());
+        return topics.ConvertAll(topic => topic with { Id = ids.GetValueOrDefault(topic.Name) });
+    }
+
+    private async Task<IEnumerable<SourceTopic>> WithConfigsAsync(List<SourceTopic> topics)
+    {
+        try
+        {
+            List<DescribeConfigsResult> found = await admin.DescribeConfigsAsync(
+                topics.Select(static topic => new ConfigResource { Type = ResourceType.Topic, Name = topic.Name }),
+                new DescribeConfigsOptions { RequestTimeout = AdminTimeout }
+            );
+            return topics.Zip(found, static (topic, result) => With(topic, result.Entries));
+        }
+        catch (DescribeConfigsException partly)
+        {
+            return topics.Zip(partly.Results, static (topic, result) =>
+                result.Error.IsError ? topic with { ConfigError = result.Error.Reason } : With(topic, result.Entries)
+            );
+        }
+        catch (KafkaException failure) when (IsUnsupported(failure))
+        {
+            return topics;
+        }
+
+        static SourceTopic With(SourceTopic topic, Dictionary<string, ConfigEntryResult> entries) =>
+            topic with
+            {
+                Configs = entries
+                    .Values.Where(static one => one.Value is not null)
+                    .ToDictionary(static one => one.Name, static one => one.Value),
+            };
+    }
 }

@@ -20,7 +20,7 @@ internal sealed class ProduceOptions
         ("all", ProducerAcks.All),
     ];
 
-    private static readonly (string Word, CompressionCodec Value)[] CompressionWords =
+    internal static readonly (string Word, CompressionCodec Value)[] CompressionWords =
     [
         ("none", CompressionCodec.None),
         ("gzip", CompressionCodec.Gzip),

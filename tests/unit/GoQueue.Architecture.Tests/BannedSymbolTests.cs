@@ -74,6 +74,7 @@ public sealed class BannedSymbolTests
                 CompiledAssembly
                     .OfProject(project.Name)
                     .NativeImports.Where(import => !common.Contains(import.Name))
+                    .Where(static import => !import.Name.StartsWith("rd_kafka_", StringComparison.Ordinal)) // bundled for both
                     .Select(import => $"{import.InType} calls {import.Name}")
             )
         );

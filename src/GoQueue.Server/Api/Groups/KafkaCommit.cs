@@ -9,7 +9,9 @@ using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Groups;
 
-/// <summary>Stores a native commit like the commit of a Kafka client, so that an import can copy a group without the Kafka listener.</summary>
+/// <summary>
+/// Stores a native commit like the commit of a Kafka client, so that an import can copy a group without the Kafka listener.
+/// </summary>
 internal static class KafkaCommit
 {
     public static async ValueTask<Result<V1.GroupsCommitResponse>> RunAsync(

@@ -21,4 +21,20 @@ public sealed class CopyTrailTests
     {
         Assert.Equal([new CopyRun(0, 5, 3), new CopyRun(4, 8, 1)], ImportOffsetMap.RunsOf([(0, 5), (1, 6), (2, 7), (4, 8)]));
     }
+
+    [Fact]
+    public void Ranges_in_the_temporary_file_are_translated_like_those_in_memory()
+    {
+        using RunFile file = new();
+        ImportOffsetMap map = new(file);
+        int[] targets = [.. Enumerable.Range(0, 3 * RunFile.BlockLength + 1)];
+        map.Add(targets.Select(static target => new CopyRun(2 * target, target, 1)), 2 * targets.Length);
+
+        Assert.All(targets, target =>
+            Assert.Equal(
+                (target, null, target + 1, true),
+                (map.CopyOf(2 * target), map.CopyOf(2 * target + 1), map.TargetOffsetOf(2 * target + 1), map.IsCopy(target))
+            )
+        );
+    }
 }

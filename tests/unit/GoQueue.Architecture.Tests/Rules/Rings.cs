@@ -238,6 +238,7 @@ internal static class Rings
             3,
             ["GoQueue.Certificates", "GoQueue.Client", "GoQueue.Contracts", "GoQueue.Core", "GoQueue.Platform", "GoQueue.Schemas"],
             [
+                "BouncyCastle.Cryptography",
                 "Confluent.Kafka",
                 "CsvHelper",
                 "Microsoft.Extensions.Logging.Abstractions",
@@ -245,7 +246,15 @@ internal static class Rings
                 "System.CommandLine",
                 "YamlDotNet",
             ],
-            ["Confluent.Kafka", "CsvHelper", "Google.Protobuf", "Spectre.Console*", "System.CommandLine", "YamlDotNet"]
+            [
+                "BouncyCastle.Cryptography",
+                "Confluent.Kafka",
+                "CsvHelper",
+                "Google.Protobuf",
+                "Spectre.Console*",
+                "System.CommandLine",
+                "YamlDotNet",
+            ]
         ),
     ];
 

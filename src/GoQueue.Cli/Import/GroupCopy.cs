@@ -1,0 +1,133 @@
+using GoQueue.Client;
+using GoQueue.Contracts.V1;
+using ErrorCode = GoQueue.Core.ErrorCode;
+
+namespace GoQueue.Cli.Import;
+
+/// <summary>
+/// Translates and copies committed offsets with their metadata. It never undoes the progress of a group in the target cluster.
+/// </summary>
+internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Action<string> say)
+{
+    private const string HasMembers = "has members here and keeps its offsets";
+
+    /// <summary>The offsets that this run has committed.</summary>
+    private readonly Dictionary<(string Group, PartitionName Partition), CommittedOffset> written = [];
+
+    public SortedDictionary<string, string> Results { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The groups that the last call could not copy.</summary>
+    public List<string> Failed { get; } = [];
+
+    /// <param name="ends">The end offsets of the source.</param>
+    public async Task CopyAsync(IEnumerable<SourceCommit> commits, Dictionary<Confluent.Kafka.TopicPartition, long> ends)
+    {
+        Failed.Clear();
+        foreach (IGrouping<string, SourceCommit> group in commits.GroupBy(static commit => commit.Group))
+        {
+            string result;
+            try
+            {
+                result = await CopyAsync(group);
+                if (group.Any(commit => Math.Min(commit.Offset, ends[commit.Partition]) > journal[commit.Partition].Next))
+                {
+                    result += "; it has already consumed messages in Kafka that are not copied yet";
+                }
+            }
+            catch (GoQueueException busy) when (busy.Code is ErrorCode.FencedMember or ErrorCode.GroupNotEmpty)
+            {
+                result = HasMembers;
+            }
+            catch (GoQueueException rejected) when (!rejected.IsRetriable)
+            {
+                result = Fail(group.Key, rejected.Detail);
+            }
+
+            if (Results.GetValueOrDefault(group.Key) != result)
+            {
+                Results[group.Key] = result;
+                say($"group {group.Key} {result}");
+            }
+        }
+    }
+
+    /// <summary>Returns the native name of a Kafka group id (docs/kafka.md, "Group ids").</summary>
+    private static string NameOf(string id) => Uri.EscapeDataString(id).Replace("~", "%7E", StringComparison.Ordinal).Replace('%', '~');
+
+    private async Task<string> CopyAsync(IGrouping<string, SourceCommit> group)
+    {
+        GroupsCommitRequest request = new()
+        {
+            Group = NameOf(group.Key),
+            Type = GroupType.Exclusive,
+            KafkaSemantics = true,
+        };
+        ConsumerGroupDescription? found = await FindAsync(request.Group);
+        if (found?.Members.Count > 0)
+        {
+            return HasMembers;
+        }
+
+        if (found?.Positions.FirstOrDefault(static one => one.Error is not null) is { } unavailable)
+        {
+            return Fail(group.Key, unavailable.Error!);
+        }
+
+        Dictionary<PartitionName, long?> current = found?.Positions.ToDictionary(static one => one.Partition, static one => one.Committed)
+            ?? [];
+        int ahead = 0;
+        foreach (SourceCommit commit in group)
+        {
+            PartitionName partition = new(commit.Partition.Topic, commit.Partition.Partition.Value);
+            CommittedOffset offset = new()
+            {
+                Topic = partition.Topic,
+                Partition = partition.Partition,
+                Offset = journal[commit.Partition].TargetOffsetOf(commit.Offset),
+                Metadata = commit.Metadata,
+            };
+            CommittedOffset? last = written.GetValueOrDefault((group.Key, partition));
+            long? here = current.GetValueOrDefault(partition);
+
+            // An offset reset in Kafka is copied only if the higher offset here is this run's own commit.
+            if (here > offset.Offset && here != last?.Offset)
+            {
+                ahead++;
+            }
+            else if (here is null || !offset.Equals(last))
+            {
+                request.Offsets.Add(offset);
+            }
+        }
+
+        if (request.Offsets.Count > 0)
+        {
+            await client.Groups.CommitAsync(request);
+        }
+
+        foreach (CommittedOffset offset in request.Offsets)
+        {
+            written[(group.Key, new PartitionName(offset.Topic, offset.Partition))] = offset;
+        }
+
+        return $"resumes in {group.Count()} partitions{(ahead > 0 ? $"; in {ahead} of them it keeps the higher offset that it has here" : null)}";
+    }
+
+    private async Task<ConsumerGroupDescription?> FindAsync(string group)
+    {
+        try
+        {
+            return await client.Groups.DescribeAsync(group);
+        }
+        catch (GoQueueException missing) when (missing.Code == ErrorCode.UnknownGroup)
+        {
+            return null;
+        }
+    }
+
+    private string Fail(string group, string reason)
+    {
+        Failed.Add(group);
+        return $"is not copied: {reason}";
+    }
+}
