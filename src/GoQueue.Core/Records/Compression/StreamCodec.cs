@@ -21,7 +21,12 @@ internal static class StreamCodec
         using PooledBytesStream sink = new(output);
         using Stream compressor = codec switch
         {
+#if NET9_0_OR_GREATER
+            // Level 1 of zlib-ng uses fixed Huffman codes, which make text about 40% larger than in a Kafka client's batch.
+            CompressionCodec.Gzip => new GZipStream(sink, new ZLibCompressionOptions { CompressionLevel = 2 }, leaveOpen: true),
+#else
             CompressionCodec.Gzip => new GZipStream(sink, CompressionLevel.Fastest, leaveOpen: true),
+#endif
             CompressionCodec.Lz4 => LZ4Stream.Encode(sink, KafkaFrames, leaveOpen: true),
             _ => new CompressionStream(sink, leaveOpen: true),
         };

@@ -236,6 +236,19 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
         Assert.Equal([3, 1, 2], JsonNode.Parse(outcome.Text)!["comparison"]!.AsArray().Select(static one => (int)one!["targetMessages"]!));
     }
 
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_copy_takes_about_as_much_space_as_its_original()
+    {
+        string topic = await brokers.CreateAsync();
+        await brokers.ProduceAsync(topic, Enumerable.Range(0, 500).Select(static _ => RandomNumberGenerator.GetHexString(2000)));
+
+        await brokers.ImportAsync(topic);
+
+        long original = (await brokers.There.Monitoring.ListPartitionStatsAsync(topic)).Partitions[0].SizeBytes;
+        Assert.InRange((await brokers.Here.Monitoring.ListPartitionStatsAsync(topic)).Partitions[0].SizeBytes, 1, original * 1.2);
+    }
+
     private static async Task<IEnumerable<(string?, DateTimeOffset, string)>> ContentAsync(GoQueueClient cluster, string topic) =>
         (await TwoBrokers.ReadAsync(cluster, topic)).Select(static one =>
             (
