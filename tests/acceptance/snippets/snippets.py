@@ -17,6 +17,7 @@ ELSEWHERE = {
     r"(git clone|dotnet )": "packages",
     r"(bin/goqueue|peers=|goqueue dev|goqueue-server)": "run, kafka, access",
     r"(export AWS_|aws sqs )": "sqs",
+    r"(goqueue import kafka|send\(\) )": "kafka-tools; they need a second cluster",
     r"goqueue cluster safe-to-stop": "chart; it needs other nodes",
     r".*broker1\.example|goqueue topic list --context prod": "tls",
 }
