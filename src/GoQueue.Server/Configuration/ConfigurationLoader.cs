@@ -46,6 +46,7 @@ internal static class ConfigurationLoader
         {
             CheckTogether(values, problems);
             ClusterChecks.Check(values, problems);
+            ProxyCatalog.Check(values, problems);
             AccessCatalog.Check(values, problems);
             TieringCatalog.Check(values, problems);
             BackupCatalog.Check(values, problems);

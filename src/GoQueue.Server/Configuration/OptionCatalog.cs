@@ -691,6 +691,8 @@ internal static class OptionCatalog
         HttpMaxBatch,
         HttpMaxPolls,
         NetworkAccessCatalog.AllowedHosts,
+        ProxyCatalog.Trusted,
+        ProxyCatalog.Protocol,
         GrpcMaxMessage,
         GrpcMaxMetadata,
         GrpcMessageTimeout,

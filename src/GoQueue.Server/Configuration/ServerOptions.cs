@@ -75,6 +75,8 @@ internal sealed record ServerOptions
     /// <summary>The names and patterns of <c>http.allowed-hosts</c>.</summary>
     public IReadOnlyList<string> AllowedHosts { get; init; } = [];
 
+    public TrustedProxies Proxies { get; init; } = TrustedProxies.None;
+
     /// <param name="tls">Loaded from the files that the values name.</param>
     public static ServerOptions Bind(EffectiveConfiguration values, TlsOptions tls)
     {
@@ -94,6 +96,7 @@ internal sealed record ServerOptions
             Given = values,
             Tls = tls,
             AllowedHosts = HostNames.TryParse(values.Get(NetworkAccessCatalog.AllowedHosts), out string[] hosts) ? hosts : [],
+            Proxies = ProxyCatalog.Bind(values),
             Access = AccessCatalog.Bind(values),
             Sqs = SqsCatalog.Bind(values),
             Console = ConsoleCatalog.Bind(values),

@@ -35,6 +35,7 @@ internal static class Listeners
         shares.Limit = handles.Connections;
         ILogger log = kestrel.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("GoQueue.Tls");
         kestrel.AddServerHeader = false;
+        kestrel.AllowAlternateSchemes = true; // a proxy that terminates TLS forwards the scheme https over plaintext HTTP/2
         kestrel.AllowResponseHeaderCompression = false; // secrets and attacker-chosen data must not be compressed together
         SetLimits(kestrel.Limits, options.Http);
         options.Grpc.ApplyTo(kestrel.Limits);
@@ -105,6 +106,11 @@ internal static class Listeners
                 // These clients choose another node when a connection fails. HTTP stays open for health checks.
                 NodeState node = kestrel.ApplicationServices.GetRequiredService<NodeState>();
                 listen.Use(next => connection => node.IsWithdrawn() ? Task.CompletedTask : next(connection));
+            }
+
+            if (options.Proxies.UsesProtocolOn(mark))
+            {
+                listen.Use(kestrel.ApplicationServices.GetRequiredService<ProxyProtocol>().AcceptAsync);
             }
 
             listen.Use(next => connection => limiter.AdmitAsync(connection, next));

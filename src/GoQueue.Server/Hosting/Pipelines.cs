@@ -46,6 +46,11 @@ internal static class Pipelines
         app.Use(
             new ResetRequests(2 * app.Services.GetRequiredService<GrpcLimits>().MaxCallsPerConnection, TimeProvider.System).InvokeAsync
         );
+        if (app.Services.GetRequiredService<ServerOptions>().Proxies.Networks.Count > 0)
+        {
+            app.Use(app.Services.GetRequiredService<ForwardedRequests>().InvokeAsync);
+        }
+
         app.Use(static next => context => TlsRequirementMiddleware.PassAsync(context, next));
         app.Use(app.Services.GetRequiredService<BrowserGuard>().InvokeAsync);
         app.MapWhen(static context => context.Features.CameBy(ListenerKind.Grpc), static branch => branch.UseGoQueueGrpc());

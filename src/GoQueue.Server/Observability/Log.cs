@@ -59,4 +59,7 @@ internal static partial class Log
 
     [LoggerMessage(1010, LogLevel.Error, "Request {Method} {Route} failed (trace {TraceId})")]
     public static partial void RequestFailed(ILogger log, string method, string route, string traceId, Exception failure);
+
+    [LoggerMessage(1013, LogLevel.Warning, "Closed the connection from {Proxy}, because proxy.protocol requires a PROXY header: {Problem}")]
+    public static partial void InvalidProxyHeader(ILogger log, System.Net.IPEndPoint proxy, string problem);
 }

@@ -32,12 +32,15 @@ internal static class ProtocolServices
         ));
         services.AddSingleton(all => new OpenConnections(
             options.Http,
+            options.Proxies,
             all.GetRequiredService<ConnectionShares>(),
             all.GetRequiredService<TimeProvider>()
         ));
         services.AddSingleton<HttpMetrics>();
         services.AddSingleton<HttpMiddleware>();
         services.AddSingleton<BrowserGuard>();
+        services.AddSingleton<ProxyProtocol>();
+        services.AddSingleton<ForwardedRequests>();
         services.AddSingleton<KafkaPorts>();
         services.AddSingleton<KafkaConnectionHandler>();
         services.AddSingleton<ConsoleFiles>();

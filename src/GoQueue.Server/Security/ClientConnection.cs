@@ -21,6 +21,9 @@ internal sealed class ClientConnection(ListenerKind listener, EndPoint? remote, 
     /// <summary>Whether an HTTP request of this connection has waited for its turn.</summary>
     public bool IsPaced { get; set; }
 
+    /// <summary>Whether the remote host is a trusted proxy, whose requests can belong to different clients.</summary>
+    public bool IsProxy { get; init; }
+
     public ListenerKind Listener => listener;
 
     public EndPoint? Remote { get; } = remote;

@@ -11,11 +11,12 @@ namespace GoQueue.Server.Protocols.Connections;
 /// <summary>
 /// Tracks open client connections and their count per address. Thread-safe; the lock is held briefly when a connection opens or closes.
 /// </summary>
-internal sealed class OpenConnections(HttpOptions http, ConnectionShares shares, TimeProvider time)
+internal sealed class OpenConnections(HttpOptions http, TrustedProxies proxies, ConnectionShares shares, TimeProvider time)
 {
     private readonly Lock gate = new();
     private readonly HashSet<ClientConnection> open = [];
     private readonly Dictionary<IPAddress, int> byAddress = [];
+    private readonly Dictionary<(ClientConnection Proxy, IPAddress Client), int> forwardedRequests = [];
     private long refused;
 
     /// <summary>The number of connections rejected by the per-address limit or a tenant's share.</summary>
@@ -32,23 +33,15 @@ internal sealed class OpenConnections(HttpOptions http, ConnectionShares shares,
             connection.RemoteEndPoint,
             time.GetUtcNow(),
             connection.Features.Get<IConnectionSocketFeature>()?.Socket
-        );
+        )
+        {
+            IsProxy = proxies.Contains(connection.RemoteEndPoint),
+        };
         lock (gate)
         {
-            if (begun.Address is { } address)
+            if (begun is { IsProxy: false, Address: { } address } && !TryCount(address, out reason))
             {
-                int count = byAddress.GetValueOrDefault(address);
-                int most = http.MaxConnectionsPerAddress;
-                if (most > 0 && count >= most)
-                {
-                    refused++;
-                    reason =
-                        $"{address} has {count} open connections to this node, the limit set by http.max-connections-per-address; share "
-                        + "or close connections";
-                    return null;
-                }
-
-                byAddress[address] = count + 1;
+                return null;
             }
 
             open.Add(begun);
@@ -64,19 +57,37 @@ internal sealed class OpenConnections(HttpOptions http, ConnectionShares shares,
         shares.Closed(connection);
         lock (gate)
         {
-            if (!open.Remove(connection) || connection.Address is not { } address)
+            if (open.Remove(connection) && connection is { IsProxy: false, Address: { } address })
             {
-                return;
+                Decrement(byAddress, address);
+            }
+        }
+    }
+
+    /// <summary>Clients share a proxy's connection, so it counts for a client only while it carries a request of that client.</summary>
+    public bool TryBeginForwarded(ClientConnection proxy, IPAddress client, out string reason)
+    {
+        reason = string.Empty;
+        lock (gate)
+        {
+            int requests = forwardedRequests.GetValueOrDefault((proxy, client));
+            if (requests == 0 && !TryCount(client, out reason))
+            {
+                return false;
             }
 
-            int left = byAddress[address] - 1;
-            if (left == 0)
+            forwardedRequests[(proxy, client)] = requests + 1;
+            return true;
+        }
+    }
+
+    public void EndForwarded(ClientConnection proxy, IPAddress client)
+    {
+        lock (gate)
+        {
+            if (Decrement(forwardedRequests, (proxy, client)) == 0)
             {
-                byAddress.Remove(address);
-            }
-            else
-            {
-                byAddress[address] = left;
+                Decrement(byAddress, client);
             }
         }
     }
@@ -101,5 +112,35 @@ internal sealed class OpenConnections(HttpOptions http, ConnectionShares shares,
 
         Array.Sort(now, static (left, right) => left.Since.CompareTo(right.Since));
         return now;
+    }
+
+    private static int Decrement<TKey>(Dictionary<TKey, int> counts, TKey key)
+        where TKey : notnull
+    {
+        int left = --counts[key];
+        if (left == 0)
+        {
+            counts.Remove(key);
+        }
+
+        return left;
+    }
+
+    private bool TryCount(IPAddress address, out string reason)
+    {
+        int count = byAddress.GetValueOrDefault(address);
+        int most = http.MaxConnectionsPerAddress;
+        if (most > 0 && count >= most)
+        {
+            refused++;
+            reason =
+                $"{address} has {count} open connections to this node, the limit set by http.max-connections-per-address; share "
+                + "or close connections";
+            return false;
+        }
+
+        byAddress[address] = count + 1;
+        reason = string.Empty;
+        return true;
     }
 }

@@ -27,7 +27,15 @@ internal sealed class CallerAuthentication(
         ClientConnection? connection = http.Features.Get<ClientConnection>();
         if (connection?.Known is { } known && known.Header == header && credentials.CheckLocally(known.Caller) is null)
         {
-            http.Features.Set(known.Caller);
+            http.Features.Set(
+                connection.IsProxy
+                    ? known.Caller with
+                    {
+                        Address = Caller.AddressOf(http),
+                        ClientId = Caller.ClientIdOf(http),
+                    }
+                    : known.Caller
+            );
             return null;
         }
 

@@ -69,5 +69,8 @@ public sealed class ConnectionPlacesTests
     }
 
     private static ConnectionLimiter Places(int max) =>
-        new(new OpenConnections(new HttpOptions { MaxHeaderBytes = 1 }, new(static _ => { }), TimeProvider.System), max);
+        new(
+            new OpenConnections(new HttpOptions { MaxHeaderBytes = 1 }, TrustedProxies.None, new(static _ => { }), TimeProvider.System),
+            max
+        );
 }
