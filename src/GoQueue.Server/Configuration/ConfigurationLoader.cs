@@ -39,6 +39,11 @@ internal static class ConfigurationLoader
             Check(value, values, problems);
         }
 
+        if (PodCatalog.ReadRack(values, problems) is { } rack)
+        {
+            Check(rack, values, problems);
+        }
+
         TlsOptions? tls = null;
         ClusterSecretFile? secrets = null;
         ClusterSecretFile? sqsSecrets = null;

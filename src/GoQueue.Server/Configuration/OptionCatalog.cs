@@ -672,6 +672,8 @@ internal static class OptionCatalog
         ExpectedNodes,
         ClusterId,
         Rack,
+        PodCatalog.RackFile,
+        PodCatalog.MaintenanceMode,
         InsecurePublic,
         LogFormat,
         LogLevel,

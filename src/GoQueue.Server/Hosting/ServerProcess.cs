@@ -88,6 +88,11 @@ internal static class ServerProcess
             options = change is null ? options : change(options);
             using StopSignals signals = new(log, environment.ContainsKey(StopPipe.Variable));
             using StopDeadline deadline = new(options.ShutdownTimeout, log, Environment.Exit, signals.Stopping);
+            if (PodCatalog.IsInMaintenance(configuration.Values, options.NodeId))
+            {
+                await MaintenanceHost.RunAsync(options, log, signals.Stopping);
+                return ExitCodes.Stopped;
+            }
 
             // A run ends without a signal only if the node has requested its own restart.
             for (; !signals.Stopping.IsCancellationRequested; profile = null)

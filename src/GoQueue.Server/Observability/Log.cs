@@ -62,4 +62,7 @@ internal static partial class Log
 
     [LoggerMessage(1013, LogLevel.Warning, "Closed the connection from {Proxy}, because proxy.protocol requires a PROXY header: {Problem}")]
     public static partial void InvalidProxyHeader(ILogger log, System.Net.IPEndPoint proxy, string problem);
+
+    [LoggerMessage(1014, LogLevel.Warning, "Node {Node} is in maintenance mode: it serves no clients and does not open its data directory")]
+    public static partial void InMaintenance(ILogger log, string node);
 }

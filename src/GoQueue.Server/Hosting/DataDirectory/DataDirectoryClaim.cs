@@ -134,12 +134,13 @@ internal sealed class DataDirectoryClaim : IDisposable
     private static DataDirectoryIdentity Make(ILogDirectory directory, NodeId node, UnixMillis now)
     {
         // A service account's home may be the data directory, and StartupProfile writes to ~/.cache.
+        // `goqueue data set-aside` keeps the former contents on the same volume.
         string[] strangers =
         [
             .. directory
                 .List()
                 .Select(entry => entry.Name)
-                .Where(static name => name is not (LockName or TemporaryName or "lost+found" or ".cache")),
+                .Where(static name => name is not (LockName or TemporaryName or "lost+found" or ".cache" or "set-aside")),
         ];
         if (strangers.Length > 0)
         {
