@@ -10,7 +10,7 @@ internal static class ExportCommand
     public static int Run(Arguments given)
     {
         string format = given.Text("--format") ?? "jepsen";
-        string? target = given.Text("--to");
+        string? target = given.Text("--to") is not "-" and var path ? path : null;
         given.Finish(words: 1);
         if (format is not ("jepsen" or "intervals"))
         {

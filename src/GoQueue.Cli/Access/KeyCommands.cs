@@ -217,7 +217,7 @@ internal static class KeyCommands
 
     private static FileStream? Open(string? path)
     {
-        if (path is null)
+        if (path is null or StandardStream.Name)
         {
             return null;
         }

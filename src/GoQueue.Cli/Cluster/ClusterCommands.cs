@@ -37,6 +37,7 @@ internal static class ClusterCommands
         FinalizeUpgradeCommand.AddTo(tree, group);
         ConvertCommand.AddTo(tree, group);
         RecoverCommand.AddTo(tree, group);
+        KubernetesZoneCommand.AddTo(tree, group);
         BackupCommands.AddRestore(tree, group);
         StandbyCommands.AddFreeze(tree, group);
     }

@@ -11,21 +11,26 @@ namespace GoQueue.Cli.Debug;
 internal sealed class Bundle : IDisposable
 {
     private readonly string path;
-    private readonly string partial;
+    private readonly string? partial;
     private readonly DateTimeOffset now;
     private readonly ZipArchive archive;
 
-    private Bundle(string path, string partial, Stream file, DateTimeOffset now)
+    private Bundle(string path, string? partial, Stream file, DateTimeOffset now)
     {
         this.path = path;
         this.partial = partial;
         this.now = now;
-        archive = new ZipArchive(file, ZipArchiveMode.Create);
+        archive = new ZipArchive(file, ZipArchiveMode.Create, leaveOpen: partial is null);
     }
 
     /// <exception cref="CommandFailure">The path already exists.</exception>
-    public static Bundle Create(string path, DateTimeOffset now)
+    public static Bundle Create(string path, CommandStreams streams, DateTimeOffset now)
     {
+        if (path == StandardStream.Name)
+        {
+            return new Bundle(path, null, streams.BinaryOutput(), now);
+        }
+
         if (File.Exists(path) || Directory.Exists(path))
         {
             throw CommandFailure.Refused($"{path} already exists", "specify another path with --file");
@@ -51,12 +56,18 @@ internal sealed class Bundle : IDisposable
     public void Complete()
     {
         archive.Dispose();
-        File.Move(partial, path);
+        if (partial is not null)
+        {
+            File.Move(partial, path);
+        }
     }
 
     public void Dispose()
     {
         archive.Dispose();
-        File.Delete(partial); // removes an incomplete archive
+        if (partial is not null)
+        {
+            File.Delete(partial); // removes an incomplete archive
+        }
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
+using GoQueue.Cli.Output;
 using GoQueue.Cli.Settings;
 using GoQueue.Client;
 using GoQueue.Contracts.V1;
@@ -16,7 +17,7 @@ internal static class BundleCommand
         Command group = tree.AddGroup(null, new Command("debug", "Collect diagnostic information."), CommandText.None);
         Option<string?> file = OptionOf.Text(
             "--file",
-            "Path of the archive. Default: goqueue-debug-DATE-TIME.zip in the current directory.",
+            "Path of the archive; - for standard output. Default: goqueue-debug-DATE-TIME.zip in the current directory.",
             "PATH"
         );
         Option<long?> lines = OptionOf.Whole(
@@ -43,14 +44,18 @@ internal static class BundleCommand
                     DateTimeOffset now = session.Environment.Time.GetUtcNow();
                     string path = session.Get(file)
                         ?? $"goqueue-debug-{now.UtcDateTime.ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}.zip";
-                    using Bundle bundle = Bundle.Create(path, now);
+                    using Bundle bundle = Bundle.Create(path, session.Streams, now);
                     IReadOnlyList<NodeAnswer<GetDiagnosticsResponse>> nodes = await new BundleContents(
                         client,
                         bundle,
                         session.Cancel
                     ).AddAsync((int)(session.Get(lines) ?? 0));
                     bundle.Complete();
-                    session.Streams.WriteText(path + "\n");
+                    if (path != StandardStream.Name)
+                    {
+                        session.Streams.WriteText(path + "\n");
+                    }
+
                     session.Streams.Output.Flush();
                     bool isPart = nodes.ReportUnresponsive(session);
                     session.Notices.Info(

@@ -8,6 +8,7 @@ using GoQueue.Cli.Cluster;
 using GoQueue.Cli.Completion;
 using GoQueue.Cli.Consume;
 using GoQueue.Cli.Contexts;
+using GoQueue.Cli.Data;
 using GoQueue.Cli.DeadLetters;
 using GoQueue.Cli.Debug;
 using GoQueue.Cli.Delayed;
@@ -56,6 +57,7 @@ internal sealed class CommandTree
         new("tiering", TieringCommands.AddTo),
         new("import", ImportCommands.AddTo),
         new("cluster", ClusterCommands.AddTo),
+        new("data", DataCommands.AddTo),
         new("config", ConfigCommands.AddTo),
         new("key", KeyCommands.AddTo),
         new("acl", AclCommands.AddTo),

@@ -34,8 +34,8 @@ internal sealed class GlobalOptions
         new("--key-file")
         {
             Description =
-                "File that contains an API key or token. Default: the key in GOQUEUE_API_KEY, or the file named by GOQUEUE_KEY_FILE "
-                + "or the context.",
+                "File that contains an API key or token; - for the first line of standard input. Default: the key in GOQUEUE_API_KEY, "
+                + "or the file named by GOQUEUE_KEY_FILE or the context.",
             HelpName = "FILE",
             Recursive = true,
         };
@@ -146,6 +146,11 @@ internal sealed class GlobalOptions
 
         try
         {
+            if (file == StandardStream.Name)
+            {
+                return GoQueueCredential.Of(environment.Streams.ReadFirstLine());
+            }
+
             GoQueueCredential credential = GoQueueCredential.FromFile(file);
             credential.Check();
             if (environment.Streams.ErrorIsTerminal && FileModes.IsWorldReadable(file))

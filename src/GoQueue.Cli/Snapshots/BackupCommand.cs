@@ -1,7 +1,9 @@
 using System.CommandLine;
 using GoQueue.Cli.Backups;
+using GoQueue.Cli.Data;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
+using GoQueue.Cli.Output;
 using GoQueue.Client;
 using GoQueue.Core;
 
@@ -13,7 +15,10 @@ internal sealed class BackupCommand
     /// <summary>The default transaction timeout, after which the broker aborts the transaction of a crashed producer.</summary>
     private static readonly TimeSpan DefaultTransactionWait = TimeSpan.FromMinutes(1);
 
-    private readonly Argument<string> folder = new("folder") { Description = "A new or empty directory." };
+    private readonly Argument<string> folder = new("folder")
+    {
+        Description = "A new or empty directory; - for a tar archive on standard output, which is staged in TMPDIR.",
+    };
     private readonly Option<string[]> topics = OptionOf.Texts("--topic", [], "Back up only this topic. Default: all topics.", "TOPIC");
     private readonly Option<bool> noDelayed = OptionOf.Flag("--no-delayed", "Exclude pending delayed messages. Implies --format json.");
     private readonly Option<bool> credentials = OptionOf.Flag("--credentials", "Include the hashes of API keys and passwords.");
@@ -65,7 +70,9 @@ internal sealed class BackupCommand
             );
         }
 
-        using SnapshotDirectory directory = new(session.Get(folder));
+        Stream? archive = session.Get(folder) == StandardStream.Name ? session.Streams.BinaryOutput() : null;
+        using StagingDirectory? staging = archive is null ? null : StagingDirectory.CreateTemporary();
+        using SnapshotDirectory directory = new(staging?.Path ?? session.Get(folder));
         List<TopicDescription> selected = [];
         foreach (string name in (session.Get(topics) ?? []).Distinct(StringComparer.Ordinal))
         {
@@ -87,6 +94,13 @@ internal sealed class BackupCommand
                     session.Notices.Info
                 );
         session.Notices.Info($"not in the snapshot: {string.Join("; ", manifest.Omitted)}");
+        if (archive is not null)
+        {
+            await DirectoryArchive.WriteAsync(staging!.List(), archive, session.Cancel);
+            session.Notices.Info($"topics in the snapshot: {manifest.Topics.Count}");
+            return ExitCode.Ok;
+        }
+
         session.Results.Write(SnapshotCommands.ResultOf(manifest.Topics.Select(static topic => (topic.Name, topic))));
         return ExitCode.Ok;
     }

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using GoQueue.Cli.Data;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
+using GoQueue.Cli.Output;
 using GoQueue.Client;
 
 namespace GoQueue.Cli.Snapshots;
@@ -8,7 +10,10 @@ namespace GoQueue.Cli.Snapshots;
 /// <summary><c>goqueue snapshot restore</c>.</summary>
 internal sealed class RestoreCommand
 {
-    private readonly Argument<string> folder = new("folder") { Description = "Snapshot directory." };
+    private readonly Argument<string> folder = new("folder")
+    {
+        Description = "Snapshot directory; - for a tar archive on standard input, which is staged in TMPDIR.",
+    };
     private readonly Option<string[]> topics = OptionOf.Texts("--topic", [], "Restore only this topic. Default: all topics.", "TOPIC");
     private readonly Option<string?> prefix = OptionOf.Text(
         "--prefix",
@@ -25,7 +30,7 @@ internal sealed class RestoreCommand
                 "Existing topics are never modified: if a target topic exists, nothing is restored. To resume an interrupted restore, run "
                     + "the same command again. Retention periods restart. With --topic or --prefix, only topics and their groups are "
                     + "restored. With --prefix, schedules are not restored. A native snapshot requires the admin role and preserves "
-                    + "offsets. The messages of a JSON snapshot get new offsets.",
+                    + "offsets. The messages of a JSON snapshot get new offsets, and its restore can be resumed only from a directory.",
                 ("goqueue snapshot restore backup-monday", "restore into an empty cluster"),
                 ("goqueue snapshot restore backup-monday --topic orders --prefix old-", "restore one topic alongside the current one")
             ),
@@ -55,7 +60,18 @@ internal sealed class RestoreCommand
 
     private async Task<ExitCode> RunAsync(Session session, GoQueueClient client)
     {
-        string path = session.Get(folder);
+        if (session.Get(folder) != StandardStream.Name)
+        {
+            return await RestoreAsync(session, client, session.Get(folder));
+        }
+
+        using StagingDirectory staging = StagingDirectory.CreateTemporary();
+        await DirectoryArchive.ExtractAsync(session.Streams.Input, staging.Path, session.Cancel);
+        return await RestoreAsync(session, client, staging.Path);
+    }
+
+    private async Task<ExitCode> RestoreAsync(Session session, GoQueueClient client, string path)
+    {
         SnapshotManifest manifest = await SnapshotManifest.ReadAsync(path, session.Cancel);
         string[] wanted = session.Get(topics) ?? [];
         if (wanted.FirstOrDefault(name => manifest.Topics.All(topic => topic.Name != name)) is { } missing)
