@@ -42,6 +42,14 @@ def test_fails_over_to_the_next_node(url, topic, closed_port, caplog):
     assert closed_port in caplog.text
 
 
+@pytest.mark.parametrize("status", [302, 401, 403, 404, 413, 500, 503])
+@pytest.mark.parametrize("page", ["", "<html></html>", '{"code": 403}', '{"code": "Forbidden"}'])
+def test_retries_after_the_error_page_of_a_proxy(url, topic, monkeypatch, status, page):
+    change_next_response(monkeypatch, lambda _: httpx.Response(status, text=page))
+    with Client(url) as client:
+        assert client.publish(topic, "a").offset == next(client.read(topic, 0)).offset
+
+
 def test_unreachable_broker_has_a_known_outcome(closed_port):
     with Client(closed_port, timeout=0.2) as client, pytest.raises(GoQueueError) as failure:
         client.publish("orders", "a")

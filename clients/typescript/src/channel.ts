@@ -30,11 +30,14 @@ export const firstConnectTimeout = 3000;
 export const maxConnectTimeout = 24_000;
 
 const deadlineExceeded = 4;
-export const unavailable = 14;
+const unimplemented = 12;
+const unavailable = 14;
 
 /** @param reason The broker's error code, from the trailer `goqueue-error`. */
 export function errorOfStatus(status: number, reason: unknown, detail: string): GoQueueError {
   if (reason) return new GoQueueError(String(reason), detail);
   if (status === deadlineExceeded) return new GoQueueError('TIMEOUT', detail);
-  return status === unavailable ? new GoQueueError('UNREACHABLE', detail, true) : new GoQueueError('INTERNAL', `gRPC status ${status}: ${detail}`);
+  if (status === unimplemented && detail.includes('no such method')) return new GoQueueError('INTERNAL', `gRPC status ${status}: ${detail}`);
+  // The broker names all its other errors. This status comes from a proxy, or grpc-js has derived it from a proxy's error page.
+  return new GoQueueError('UNREACHABLE', status === unavailable ? detail : `gRPC status ${status}: ${detail}`, true);
 }

@@ -1,10 +1,9 @@
 import { constants, type ClientHttp2Stream, type IncomingHttpHeaders } from 'node:http2';
-import { errorOfStatus, unavailable, type CallHooks } from './channel';
+import { errorOfStatus, type CallHooks } from './channel';
 import { GoQueueError } from './errors';
 
 /** A compression flag and a length precede each gRPC message. */
 const prefixBytes = 5;
-const proxyStatuses = new Set(['429', '502', '503', '504']);
 
 export interface StreamOwner {
   readonly address: string;
@@ -33,7 +32,7 @@ export class Http2Stream {
       status = headers;
       this.#isAccepted = headers['grpc-status'] === undefined;
       onHeaders?.(headers);
-      if (headers[':status'] !== 200) this.#respond(notGrpc(owner.address, headers));
+      if (headers[':status'] !== 200 || !headers['content-type']?.startsWith('application/grpc')) this.#respond(notGrpc(owner.address, headers));
     });
     stream.on('data', (chunk: Buffer) => {
       owner.recordActivity();
@@ -101,9 +100,7 @@ export class Http2Stream {
 }
 
 function notGrpc(address: string, headers: IncomingHttpHeaders): GoQueueError {
-  const status = String(headers[':status']);
-  const detail = `${address} returned HTTP ${status}, which is not a gRPC response`;
-  return proxyStatuses.has(status) ? errorOfStatus(unavailable, undefined, detail) : new GoQueueError('INTERNAL', detail);
+  return new GoQueueError('UNREACHABLE', `${address} returned HTTP ${String(headers[':status'])}, which is not a gRPC response`, true);
 }
 
 function errorOf(trailers: IncomingHttpHeaders): GoQueueError | undefined {

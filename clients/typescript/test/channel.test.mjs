@@ -47,6 +47,12 @@ function open(context, Channel, port) {
 
 process.env.no_grpc_proxy = '127.0.0.1';
 for (const Channel of [Http2Channel, GrpcJsChannel]) {
+  test(`${Channel.name} treats the error page of a proxy as transient`, async (context) => {
+    const proxy = createServer((request, response) => response.writeHead(Number(request.url.slice(1)), { 'content-type': 'text/html' }).end('<html></html>'));
+    const call = open(context, Channel, await listen(context, proxy));
+    for (const status of [200, 302, 400, 401, 403, 404, 413, 500, 502]) await assert.rejects(call(`/${status}`), { code: 'UNREACHABLE', isRetriable: true });
+  });
+
   test(`${Channel.name} returns responses, headers and errors`, async (context) => {
     const call = open(context, Channel, await serve(context));
     const large = Buffer.alloc(5 << 20, 'x');

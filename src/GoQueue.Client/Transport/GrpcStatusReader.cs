@@ -9,6 +9,9 @@ namespace GoQueue.Client.Transport;
 /// <summary>Reads <c>grpc-status</c> and related fields from the trailers, or from the headers of a call without a body.</summary>
 internal static class GrpcStatusReader
 {
+    private const int Unknown = 2;
+    private const int Unimplemented = 12;
+
     /// <summary>Null when these headers hold no status. Success has the code <see cref="ErrorCode.None"/>.</summary>
     public static Error? Read(HttpHeaders headers)
     {
@@ -32,6 +35,12 @@ internal static class GrpcStatusReader
         if (ErrorNames.TryParse(Value(headers, "goqueue-error") ?? info?.Reason, out ErrorCode code) && code != ErrorCode.None)
         {
             return new Error(code, message);
+        }
+
+        // A proxy that knows gRPC sends these statuses instead of the error pages 500 and 404. The broker always adds details or a text.
+        if (info is null && (status == Unknown || (status == Unimplemented && string.IsNullOrEmpty(Value(headers, "grpc-message")))))
+        {
+            return new Error(ErrorCode.Unreachable, message);
         }
 
         return info is not null && info.Metadata.TryGetValue("code", out string? number) && int.TryParse(number, out int known)

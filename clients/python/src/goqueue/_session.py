@@ -187,8 +187,8 @@ def _parse_response(url: str, response: httpx.Response | httpx.TransportError) -
     else:
         if response.is_success:
             return body
-        if isinstance(body, dict) and "code" in body:
+        # The JSON errors of gateways can also have a code.
+        if isinstance(body, dict) and isinstance(body.get("code"), str) and "retriable" in body:
             raise parse_error(body)
-    from_proxy = response.status_code in (429, 502, 503, 504)
-    detail = f"{url} returned HTTP {response.status_code} without a broker response; check that it is the broker's REST address"
-    raise GoQueueError("UNREACHABLE", detail, from_proxy, from_proxy)
+    detail = f"{url} returned HTTP {response.status_code} without a broker response; check the proxy, or that it is the REST address"
+    raise GoQueueError("UNREACHABLE", detail, retriable=True, outcome_unknown=not response.is_client_error)
