@@ -5,7 +5,7 @@ namespace GoQueue.Server.Configuration;
 /// <summary>The options that name the proxies which may report a client's address.</summary>
 internal static class ProxyCatalog
 {
-    private static readonly string[] ListenerNames = ["http", "grpc", "kafka", "sqs"];
+    private static readonly string[] ListenerNames = ["http", "grpc", "kafka", TrustedProxies.ExternalKafka, "sqs"];
 
     public static readonly Option<string> Trusted = OptionKinds.Text(
         "proxy.trusted",

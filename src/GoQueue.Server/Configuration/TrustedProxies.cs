@@ -6,6 +6,8 @@ namespace GoQueue.Server.Configuration;
 /// <param name="ProtocolListeners">The listeners on which these hosts use the PROXY protocol.</param>
 internal sealed record TrustedProxies(IReadOnlyList<IPNetwork> Networks, IReadOnlyList<string> ProtocolListeners)
 {
+    public const string ExternalKafka = "kafka_external";
+
     public static TrustedProxies None { get; } = new([], []);
 
     /// <summary>A client on a remote proxy's own loopback interface must not match the ACLs for this node's loopback clients.</summary>
@@ -16,7 +18,7 @@ internal sealed record TrustedProxies(IReadOnlyList<IPNetwork> Networks, IReadOn
         remote is IPEndPoint { Address: var address } && Networks.Any(network => network.Contains(Unmapped(address)));
 
     public bool UsesProtocolOn(ListenerMark listener) =>
-        ProtocolListeners.Contains(listener.Kind.ToString(), StringComparer.OrdinalIgnoreCase);
+        ProtocolListeners.Contains(listener.IsExternal ? ExternalKafka : listener.Kind.ToString(), StringComparer.OrdinalIgnoreCase);
 
     private static IPAddress Unmapped(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 }
