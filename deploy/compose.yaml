@@ -6,7 +6,6 @@ name: goqueue
 
 x-node: &node
   image: ${GOQUEUE_IMAGE:-goqueue}
-  build: { context: .., dockerfile: deploy/Dockerfile }
   restart: unless-stopped
   stop_grace_period: 40s
   mem_limit: ${GOQUEUE_MEMORY:-1g}
@@ -22,16 +21,19 @@ x-settings: &settings
 services:
   n1:
     <<: *node
+    build: { context: .., dockerfile: deploy/Dockerfile } # only here, because parallel builds of one tag can fail
     environment: { <<: *settings, GOQUEUE_NODE_ID: n1 }
     ports: ["127.0.0.1:8080:8080", "127.0.0.1:9324:9324"]
     volumes: ["n1:/var/lib/goqueue"]
   n2:
     <<: *node
+    pull_policy: never # n1 builds or pulls the image
     environment: { <<: *settings, GOQUEUE_NODE_ID: n2 }
     ports: ["127.0.0.1:8081:8080", "127.0.0.1:9325:9324"]
     volumes: ["n2:/var/lib/goqueue"]
   n3:
     <<: *node
+    pull_policy: never # n1 builds or pulls the image
     environment: { <<: *settings, GOQUEUE_NODE_ID: n3 }
     ports: ["127.0.0.1:8082:8080", "127.0.0.1:9326:9324"]
     volumes: ["n3:/var/lib/goqueue"]
