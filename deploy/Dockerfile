@@ -3,13 +3,16 @@ ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
 # "extra" has the time zones that schedules need. There is no shell in it.
 ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra
 
-FROM ${SDK_IMAGE} AS build
+# The SDK cross-compiles, so --platform linux/arm64 needs no emulator.
+FROM --platform=${BUILDPLATFORM:-linux} ${SDK_IMAGE} AS build
 WORKDIR /source
 COPY . .
 # For the web console. Without it the image has everything else.
 RUN command -v npm >/dev/null || { apt-get update -q && apt-get install -y -q --no-install-recommends nodejs npm; } || echo "no Node.js: the image is built without the web console"
+ARG TARGETARCH
 # As `make build` does it.
 RUN dotnet msbuild .ci/programs.proj -restore -m -v:m -p:Configuration=Release -p:_IsPublishing=true -p:RunAnalyzers=false -p:WithChaos=false -p:WithNet8=false \
+      ${TARGETARCH:+-p:RuntimeIdentifier=linux-$(echo "$TARGETARCH" | sed s/amd64/x64/) -p:SelfContained=false} \
  && mkdir -p /root-of-image/var/lib/goqueue
 
 FROM ${RUNTIME_IMAGE}

@@ -72,9 +72,24 @@ jobs:
       - run: if [ -e goqueue-*-${{ matrix.archive }}.zip ]; then unzip -q goqueue-*-${{ matrix.archive }}.zip; else tar -xzf goqueue-*-${{ matrix.archive }}.tar.gz; fi
       - run: bash tests/acceptance/install/main-job.sh "$(find . -maxdepth 1 -type d -name 'goqueue-*')"
 
+  arm64-image:
+    needs: packages
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 15
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+      - run: |
+          docker load -i goqueue-image-*-arm64.tar
+          docker run -d --name goqueue "ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/goqueue:${GITHUB_REF_NAME#v}-arm64"
+          timeout 120 sh -c 'until docker exec goqueue goqueue-server --check-ready; do sleep 1; done'
+          docker exec goqueue goqueue topic create orders
+          docker exec goqueue goqueue produce orders -m hello
+
   # One job per upload, so that a rejected upload fails the run and can be retried on its own.
   publish:
-    needs: [packages, other-systems]
+    needs: [packages, other-systems, arm64-image]
     strategy:
       fail-fast: false
       matrix:
@@ -94,11 +109,14 @@ jobs:
         env:
           TOKEN: ${{ github.token }}
         run: |
-          docker load -i dist/goqueue-image-*.tar
+          for archive in dist/goqueue-image-*.tar; do docker load -i "$archive"; done
           docker login ghcr.io -u "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
           image=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/goqueue
-          [[ $GITHUB_REF_NAME == *-* ]] || docker tag "$image:${GITHUB_REF_NAME#v}" "$image:latest"
+          version=${GITHUB_REF_NAME#v}
+          tags=(--tag "$image:$version")
+          [[ $version == *-* ]] || tags+=(--tag "$image:latest")
           docker push --all-tags "$image"
+          docker buildx imagetools create "${tags[@]}" "$image:$version-amd64" "$image:$version-arm64"
       - if: endsWith(matrix.upload, '.nupkg')
         id: nuget
         uses: NuGet/login@v1
