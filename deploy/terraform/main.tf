@@ -62,6 +62,7 @@ resource "helm_release" "goqueue" {
   depends_on = [google_container_node_pool.brokers]
   values = [yamlencode({
     replicas  = 3
+    zones     = { nodeLookup = true }
     image     = { repository = var.image, tag = var.image_tag }
     storage   = { size = var.storage, storageClass = "premium-rwo" }
     resources = { memory = var.memory }

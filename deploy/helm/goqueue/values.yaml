@@ -1,4 +1,7 @@
-# docs/deployment.md describes how to install, upgrade and scale a release.
+# docs/kubernetes.md describes how to install and operate a release. deploy/production/values.yaml is a complete example.
+
+# For the `condition` of a parent chart.
+enabled: true
 
 # Number of nodes. With 3, no acknowledged message is lost when one node fails. Use 1 for evaluation only.
 # The chart rejects 2, because a cluster of two nodes tolerates no failure.
@@ -40,6 +43,11 @@ config: {}
 # Environment variables of the container. `config` can refer to them as ${NAME}, for example to read a value from a Secret.
 env: []
 
+# One bootstrap admin key for all nodes: a Secret with the key admin.key. If this is empty, each node accepts only its own key, so the
+# goqueue command in a pod needs --key-file for commands that connect to other nodes, such as produce and debug bundle.
+adminKey:
+  secretName: ""
+
 # Mutual TLS between nodes: a Secret with tls.crt, tls.key and ca.crt. See docs/security.md.
 peerTls:
   secretName: ""
@@ -69,7 +77,7 @@ tls:
 clusterDomain: cluster.local
 
 # Access for clients outside Kubernetes: one LoadBalancer Service per pod for Kafka and gRPC, and one more for SQS.
-# Needs config.auth.enabled=true.
+# Needs config.auth.enabled=true. With config.kafka-port_external, Kafka clients inside Kubernetes keep the internal addresses.
 external:
   domain: ""         # each pod advertises POD.DOMAIN; empty: no external access
   annotations: {}    # for every LoadBalancer Service
@@ -89,10 +97,35 @@ metrics:
   dashboards: false       # ConfigMaps with the label that Grafana's sidecar selects
   labels: {}              # added to these three resources, to match the operator's selectors
 
-# The broker places the replicas of a partition in different racks. Not every Kubernetes version exposes a node's zone to its pods,
-# so set the zone here if you run one release per zone.
+# One release spans all zones. Each pod's zone is its rack, and the broker places the replicas of a partition in different racks.
+zones:
+  # The number of zones that the pods must use; a pod stays pending otherwise. 0: spread the pods where possible.
+  minimum: 0
+  # Kubernetes 1.35 and later copy the zone label to each pod. For earlier versions or another label, set this to true:
+  # an init container then reads the label from the node, with a ClusterRole that the chart creates.
+  nodeLookup: false
+  label: topology.kubernetes.io/zone
+
+# One rack for all pods, instead of their zones; "none" for no rack.
 rack: ""
 
+# The pods that start without opening their data directory, such as [goqueue-1] or [all]. It applies when a pod restarts.
+maintenance:
+  pods: []
+
+# Fields that replace those of the chart. By default, the pods meet the restricted Pod Security Standard and run as user 10001.
+podSecurityContext: {}
+securityContext: {}
+# For OpenShift: omits runAsUser, runAsGroup and fsGroup.
+platformAssignsUser: false
+
+# For example, a shared directory for backups. A mount at /tmp replaces the chart's emptyDir.
+extraVolumes: []
+extraVolumeMounts: []
+
+priorityClassName: ""
+affinity: {}
+topologySpreadConstraints: []   # replaces the chart's constraints for machines and zones
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}

@@ -14,7 +14,7 @@ import struct
 import subprocess
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -28,8 +28,9 @@ CHART = f"{os.environ['GOQUEUE_ROOT']}/deploy/helm/goqueue"
 NAMESPACE = "trade"
 
 
-def render(*values: str, release: str = "shop") -> list[Manifest]:
-    command = ["helm", "template", release, CHART, "--namespace", NAMESPACE, *(f"--set={value}" for value in values)]
+def render(*values: str, release: str = "shop", files: Sequence[Path] = (), chart: str = CHART) -> list[Manifest]:
+    command = ["helm", "template", release, chart, "--namespace", NAMESPACE, *(f"--set={value}" for value in values)]
+    command += [f"--values={file}" for file in files]
     result = subprocess.run(command, capture_output=True, text=True, check=False)
     if result.returncode != 0:
         raise ValueError(result.stderr)
@@ -67,7 +68,8 @@ def start_name_server(addresses: list[str]) -> str:
 class Pod:
     def __init__(self, manifests: list[Manifest], secrets: Secrets, index: int, address: str, name_server: str, root: Path) -> None:
         (stateful_set,) = of_kind(manifests, "StatefulSet")
-        spec = stateful_set["spec"]["template"]["spec"]
+        self.manifests = manifests
+        self.spec = spec = stateful_set["spec"]["template"]["spec"]
         (self.container,) = spec["containers"]
         self.name = f"{stateful_set['metadata']['name']}-{index}"
         self.dns_name = f"{self.name}.{stateful_set['spec']['serviceName']}.{NAMESPACE}.svc"
@@ -78,16 +80,21 @@ class Pod:
         self._mount(spec["volumes"], manifests, secrets)
 
         # The image sets GOQUEUE_DATA, and the container runtime sets HOME.
-        self.env = {name: value for name, value in os.environ.items() if name in ("PATH", "DOTNET_ROOT")}
+        self.env = {name: value for name, value in os.environ.items() if name in ("PATH", "DOTNET_ROOT", "DOTNET_TC_CallCountThreshold")}
         self.env |= {"GOQUEUE_DATA": f"{self.root}/var/lib/goqueue", "HOME": str(self.root)}
+        fields = {"metadata.name": self.name, "metadata.labels['topology.kubernetes.io/zone']": f"label-{index}"}
         for variable in self.container["env"]:
-            self.env[variable["name"]] = self._localize(variable["value"]) if "value" in variable else self.name
+            value = variable["value"] if "value" in variable else fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
+            self.env[variable["name"]] = self._localize(value)
         self.env |= {"GOQUEUE_BIND": address, "GOQUEUE_SEED_DNS_SERVER": name_server}
 
     def start(self) -> None:
+        config_maps = {config_map["metadata"]["name"]: config_map["data"] for config_map in of_kind(self.manifests, "ConfigMap")}
+        (source,) = self.container["envFrom"]
+        env = config_maps.get(source["configMapRef"]["name"], {}) | self.env
         with open(self.root / "log", "ab") as log:
             command = [f"{BIN}/goqueue-server", *map(self._localize, self.container["args"])]
-            self.process = subprocess.Popen(command, env=self.env, stdout=log, stderr=log)
+            self.process = subprocess.Popen(command, env=env, stdout=log, stderr=log)
 
     def kill(self) -> None:
         if self.process:

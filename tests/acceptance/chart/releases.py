@@ -12,7 +12,7 @@ import ssl
 import struct
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from kubelet import BIN, NAMESPACE, Manifest, Pod, Secrets, of_kind, render, start_name_server, wait_for
@@ -36,8 +36,8 @@ MUTUAL_TLS = [
 ]
 
 
-def create_secrets() -> Secrets:
-    folder = TMP / "pki"
+def create_secrets(directory: str = "pki") -> Secrets:
+    folder = TMP / directory
     hosts = [f"--host={host}" for host in (SERVICE, *ADDRESSES)]
     subprocess.run([f"{BIN}/goqueue", "cert", "create", f"--out={folder}", "--client=hook", *hosts], check=True, capture_output=True)
 
@@ -49,12 +49,13 @@ def create_secrets() -> Secrets:
 
 
 @contextlib.contextmanager
-def install(manifests: list[Manifest], secrets: Secrets) -> Iterator[list[Pod]]:
+def install(manifests: list[Manifest], secrets: Secrets, initialize: Callable[[Pod], None] = lambda _: None) -> Iterator[list[Pod]]:
     addresses = ADDRESSES[: of_kind(manifests, "StatefulSet")[0]["spec"]["replicas"]]
     root, name_server = Path(tempfile.mkdtemp(dir=TMP)), start_name_server(addresses)
     pods = [Pod(manifests, secrets, index, address, name_server, root) for index, address in enumerate(addresses)]
     try:
         for pod in pods:
+            initialize(pod)
             pod.start()
         for pod, probe in itertools.product(pods, ("startupProbe", "readinessProbe", "livenessProbe")):
             wait_for(f"the {probe} of {pod.name} succeeds", functools.partial(pod.probe, probe))
@@ -128,6 +129,45 @@ def check_manifests() -> None:
             raise AssertionError(f"the chart renders with {values}")
 
 
+def pod_spec(manifests: list[Manifest]) -> Manifest:
+    return dict(of_kind(manifests, "StatefulSet")[0]["spec"]["template"]["spec"])
+
+
+def check_pod_values() -> None:
+    volume = ["extraVolumes[0].name=scratch", "extraVolumeMounts[0].name=scratch", "extraVolumeMounts[0].mountPath=/tmp"]
+    contexts = ["podSecurityContext.runAsUser=1000680000", "securityContext.readOnlyRootFilesystem=false", "platformAssignsUser=true"]
+    spec = pod_spec(render(*volume, *contexts, "priorityClassName=high", "affinity.a=b", "topologySpreadConstraints[0].maxSkew=2"))
+    (container,) = spec["containers"]
+    assert (spec["priorityClassName"], spec["affinity"], spec["topologySpreadConstraints"]) == ("high", {"a": "b"}, [{"maxSkew": 2}])
+    assert [mount["name"] for mount in container["volumeMounts"] if mount["mountPath"] == "/tmp"] == [spec["volumes"][-1]["name"]]
+    assert [spec["securityContext"].get(key) for key in ("runAsUser", "fsGroup", "runAsNonRoot")] == [1000680000, None, True]
+    assert container["securityContext"]["readOnlyRootFilesystem"] is False
+    for rack in ("rack=a", "rack=none", "config.rack=a"):
+        assert "GOQUEUE_RACK" not in json.dumps(render(rack, "zones.nodeLookup=true")), f"the zone overrides {rack}"
+    reused = [f"{key}=null" for key in ("enabled", "zones", "maintenance", "podSecurityContext", "securityContext", "extraVolumeMounts")]
+    assert render(*reused) == render(), "helm upgrade --reuse-values changes the defaults"
+
+
+def check_external_kafka() -> None:
+    manifests = render(*AUTH, "config.kafka-port=9092", "config.kafka-port_external=9094", "external.domain=mq.example")
+    advertised = [one["name"] for one in pod_spec(manifests)["containers"][0]["env"] if "ADVERTISE_KAFKA" in one["name"]]
+    assert advertised == ["GOQUEUE_ADVERTISE_KAFKA_EXTERNAL"], advertised
+    balancers = [one["spec"] for one in of_kind(manifests, "Service") if one["spec"].get("type") == "LoadBalancer"]
+    assert [one["ports"][-1] for one in balancers] == [{"name": "kafka", "port": 9094, "targetPort": "kafka-external"}] * 3
+    assert of_kind(manifests, "NetworkPolicy")[0]["spec"]["ingress"][-1] == {"ports": [{"port": "grpc"}, {"port": "kafka-external"}]}
+
+
+def check_packaged_subchart() -> None:
+    parent = TMP / "parent"
+    subprocess.run([f"{os.environ['GOQUEUE_ROOT']}/deploy/package/chart", "registry.example/goqueue", parent / "charts"], check=True)
+    dependency = {"name": "goqueue", "version": ">=0.0.0-0", "alias": "jobQueue", "condition": "jobQueue.enabled"}
+    (parent / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "app", "version": "1.0.0", "dependencies": [dependency]}))
+    manifests = render("jobQueue.enabled=true", "global.team=shop", chart=str(parent))
+    assert pod_spec(manifests)["containers"][0]["image"].startswith("registry.example/goqueue:")
+    assert of_kind(manifests, "StatefulSet")[0]["metadata"]["name"] == "shop-jobqueue"
+    assert render("jobQueue.enabled=false", chart=str(parent)) == []
+
+
 def check_sqs_manifests() -> None:
     assert "sqs" not in json.dumps(render(*AUTH, "external.domain=mq.example")), "SQS is on by default"
 
@@ -191,6 +231,7 @@ def check_cluster() -> None:
     """Three nodes form a cluster with the generated secrets, and the hook does not let a second node stop."""
     manifests = render(*AUTH, *SQS, "metrics.serviceMonitor=true", "metrics.keySecretName=scraper")
     with install(manifests, {}) as (first, _, last):
+        assert "label-2" in succeed(first, [CLI, "cluster", "brokers"]), "the pods' zones are not their racks"
         succeed(first, [CLI, "topic", "create", "orders", "--partitions", "3"])
         succeed(first, [CLI, "key", "create", "prometheus", "--role", "admin", "--write", str(TMP / "scraper.key")])
         scrape(first, manifests, {"scraper": {"key": (TMP / "scraper.key").read_bytes()}})
@@ -211,6 +252,9 @@ def check_cluster() -> None:
 
 def main() -> None:
     check_manifests()
+    check_pod_values()
+    check_external_kafka()
+    check_packaged_subchart()
     check_sqs_manifests()
     secrets = create_secrets()
     for tls, auth in itertools.product(([], TLS, MUTUAL_TLS), ([], AUTH)):

@@ -1,8 +1,8 @@
-{{/* A Service name must start with a letter and cannot contain a dot. A release name has neither restriction. */}}
+{{/* A Service name must start with a letter and cannot contain a dot. A release name has neither restriction, nor has a subchart's alias. */}}
 {{- define "goqueue.name" -}}
 {{- $name := ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name) (contains .Chart.Name .Release.Name) }}
 {{- if regexMatch "^[0-9]" $name }}{{ $name = printf "%s-%s" .Chart.Name .Release.Name }}{{ end }}
-{{- $name | replace "." "-" | trunc 40 | trimAll "-" }}
+{{- $name | lower | replace "." "-" | replace "_" "-" | trunc 40 | trimAll "-" }}
 {{- end }}
 
 {{/* The selector of a StatefulSet is immutable, so it contains no version. */}}
@@ -22,4 +22,36 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | quote }}
 {{- with .Values.image }}
 {{- if .digest }}{{ .repository }}@{{ .digest }}{{ else }}{{ .repository }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
 {{- end }}
+{{- end }}
+
+{{/*
+Arguments: (list DEFAULTS VALUES). A value replaces the default of the same key, and null removes it.
+The defaults are not in values.yaml, because `helm upgrade --reuse-values` would omit them.
+*/}}
+{{- define "goqueue.override" -}}
+{{- $result := first . }}
+{{- range $key, $value := last . }}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $result $key }}{{ else }}{{ $_ := set $result $key $value }}{{ end }}
+{{- end }}
+{{- toYaml $result }}
+{{- end }}
+
+{{- define "goqueue.podSecurityContext" -}}
+{{- $defaults := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- if not .Values.platformAssignsUser }}{{ $_ := merge $defaults (dict "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001) }}{{ end }}
+{{- include "goqueue.override" (list $defaults (.Values.podSecurityContext | default dict)) }}
+{{- end }}
+
+{{- define "goqueue.securityContext" -}}
+{{- $defaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+{{- include "goqueue.override" (list $defaults (.Values.securityContext | default dict)) }}
+{{- end }}
+
+{{- define "goqueue.zoneLabel" -}}
+{{- (.Values.zones).label | default "topology.kubernetes.io/zone" }}
+{{- end }}
+
+{{/* Where a pod gets its rack: from the user's "values", from its Kubernetes "node", or from the "pod" label that Kubernetes copies. */}}
+{{- define "goqueue.rackSource" -}}
+{{- if include "goqueue.option" (list . "rack" (.Values.rack | default "")) }}values{{ else if (.Values.zones).nodeLookup }}node{{ else }}pod{{ end }}
 {{- end }}

@@ -39,6 +39,9 @@ ports:
   {{- if int $kafka }}
   kafka: {{ int $kafka }}
   {{- end }}
+  {{- with int (include "goqueue.option" (list . "kafka-port_external" "none")) }}
+  kafka-external: {{ . }}
+  {{- end }}
   {{- $sqs := int (include "goqueue.option" (list . "sqs-port" "none")) }}
   {{- if $sqs }}
   sqs: {{ $sqs }}
@@ -123,7 +126,12 @@ rejects an unknown key, and a pod that is not upgraded yet reads the new ConfigM
 {{- end }}
 {{- with (.Values.external).domain }}
 {{- $_ := set $own "GOQUEUE_ADVERTISE_GRPC" (printf "$(GOQUEUE_NODE_ID).%s" .) }}
-{{- $_ := set $own "GOQUEUE_ADVERTISE_KAFKA" (printf "$(GOQUEUE_NODE_ID).%s" .) }}
+{{- $_ := set $own (ternary "GOQUEUE_ADVERTISE_KAFKA_EXTERNAL" "GOQUEUE_ADVERTISE_KAFKA" (hasKey $server.ports "kafka-external")) (printf "$(GOQUEUE_NODE_ID).%s" .) }}
+{{- end }}
+{{- $rackSource := include "goqueue.rackSource" . }}
+{{- if eq $rackSource "node" }}{{ $_ := set $own "GOQUEUE_RACK_FILE" "/etc/goqueue/zone/rack" }}{{ end }}
+{{- if eq $rackSource "pod" }}
+{{- $_ := set $own "GOQUEUE_RACK" (dict "fieldRef" (dict "fieldPath" (printf "metadata.labels['%s']" (include "goqueue.zoneLabel" .)))) }}
 {{- end }}
 
 {{- /* For the goqueue command in this container, which the preStop hook runs. The certificate is issued for the pod's name. */}}
@@ -133,8 +141,14 @@ rejects an unknown key, and a pod that is not upgraded yet reads the new ConfigM
 {{- $_ := set $own "GOQUEUE_CLI_TLS_CERT" "/etc/goqueue/client-tls/tls.crt" }}
 {{- $_ := set $own "GOQUEUE_CLI_TLS_KEY" "/etc/goqueue/client-tls/tls.key" }}
 {{- end }}
+{{- /* `goqueue cluster recover` starts the server, whose variables can be valid only together with the file. */}}
+{{- $_ := set $own "GOQUEUE_CONFIG" "/etc/goqueue/goqueue.yaml" }}
 {{- if $server.auth }}
 {{- $file := include "goqueue.option" (list . "auth.admin-key-file" "data") }}
+{{- if (.Values.adminKey).secretName }}
+{{- if ne $file "data" }}{{ fail "set only one of adminKey.secretName and config.auth.admin-key-file" }}{{ end }}
+{{- $file = "/etc/goqueue/admin-key/admin.key" }}{{ $_ := set $own "GOQUEUE_AUTH_ADMIN_KEY_FILE" $file }}
+{{- end }}
 {{- $_ := set $own "GOQUEUE_KEY_FILE" (ternary "/var/lib/goqueue/admin.key" $file (eq $file "data")) }}
 {{- end }}
 
@@ -145,6 +159,6 @@ rejects an unknown key, and a pod that is not upgraded yet reads the new ConfigM
 {{- $_ := unset $own .name }}{{ $given = append $given . }}
 {{- end }}
 {{- end }}
-{{- range $name, $value := $own }}{{ $env = append $env (dict "name" $name "value" $value) }}{{ end }}
+{{- range $name, $value := $own }}{{ $env = append $env (dict "name" $name (ternary "valueFrom" "value" (kindIs "map" $value)) $value) }}{{ end }}
 {{- toYaml (concat $env $given) }}
 {{- end }}

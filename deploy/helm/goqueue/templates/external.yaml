@@ -24,8 +24,9 @@ spec:
     statefulset.kubernetes.io/pod-name: {{ $pod }}
   ports:
     - { name: grpc, port: {{ $server.ports.grpc }}, targetPort: grpc }
-    {{- with $server.ports.kafka }}
-    - { name: kafka, port: {{ . }}, targetPort: kafka }
+    {{- $listener := ternary "kafka-external" "kafka" (hasKey $server.ports "kafka-external") }}
+    {{- with get $server.ports $listener }}
+    - { name: kafka, port: {{ . }}, targetPort: {{ $listener }} }
     {{- end }}
 {{- end }}
 {{- if $server.ports.sqs }}

@@ -16,6 +16,9 @@ spec:
   endpoints:
     - port: metrics
       interval: 15s
+      {{- if ne .Chart.Name "goqueue" }}
+      relabelings: [{ targetLabel: job, replacement: goqueue }] # a subchart's alias changes the label
+      {{- end }}
       {{- with .Values.metrics.keySecretName }}
       authorization:
         credentials: { name: {{ . | quote }}, key: key }

@@ -1,6 +1,7 @@
 {{- if .Values.access.networkPolicy }}
 {{- $server := include "goqueue.server" . | fromYaml }}
 {{- $kafka := ternary ", { port: kafka }" "" (hasKey $server.ports "kafka") }}
+{{- $external := ternary ", { port: kafka-external }" "" (hasKey $server.ports "kafka-external") }}
 {{- $sqs := ternary ", { port: sqs }" "" (hasKey $server.ports "sqs") }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -12,7 +13,7 @@ spec:
     matchLabels: {{- include "goqueue.selector" . | nindent 6 }}
   policyTypes: ["Ingress"]
   ingress:
-    - ports: [{ port: http }, { port: grpc }{{ $kafka }}{{ $sqs }}]
+    - ports: [{ port: http }, { port: grpc }{{ $kafka }}{{ $external }}{{ $sqs }}]
       from: {{- .Values.access.from | default (list (dict "podSelector" dict)) | toYaml | nindent 8 }}
     - ports: [{ port: http }, { port: grpc }, { port: peer }{{ $kafka }}{{ $sqs }}]
       from:
@@ -20,6 +21,6 @@ spec:
             matchLabels: {{- include "goqueue.selector" . | nindent 14 }}
     - ports: [{ port: metrics }] # open to all sources, because Prometheus usually runs in another namespace
     {{- if (.Values.external).domain }}
-    - ports: [{ port: grpc }{{ $kafka }}{{ $sqs }}] # a load balancer may hide the client's address; external.sourceRanges filters there
+    - ports: [{ port: grpc }{{ $external | default $kafka }}{{ $sqs }}] # a load balancer may hide the client's address; external.sourceRanges filters there
     {{- end }}
 {{- end }}

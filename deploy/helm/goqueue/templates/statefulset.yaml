@@ -1,6 +1,10 @@
+{{- if eq (toString .Values.enabled) "false" }}{{ fail "enabled=false works only as the condition of a dependency in a parent chart" }}{{ end }}
 {{- $name := include "goqueue.name" . }}
 {{- $server := include "goqueue.server" . | fromYaml }}
 {{- $scheme := ternary ", scheme: HTTPS" "" $server.tls.http }}
+{{- $looksUpZone := eq (include "goqueue.rackSource" .) "node" }}
+{{- $needsTmp := true }}
+{{- range .Values.extraVolumeMounts }}{{ if eq (clean .mountPath) "/tmp" }}{{ $needsTmp = false }}{{ end }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -23,41 +27,70 @@ spec:
         {{- include "goqueue.labels" . | nindent 8 }}
       annotations:
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- if not (hasKey (.Values.podAnnotations | default dict) "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes") }}
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: zone,staging
+        {{- end }}
         # expected-nodes matters only when the cluster forms. It is left out so that changing `replicas` restarts no pod.
         checksum/config: {{ omit (include "goqueue.config" . | fromYaml) "expected-nodes" | toYaml | sha256sum | quote }}
     spec:
       enableServiceLinks: false # otherwise a Service named goqueue-http would set GOQUEUE_HTTP_PORT
       automountServiceAccountToken: false
-      {{- with .Values.serviceAccountName }}
+      {{- with .Values.serviceAccountName | default (ternary $name "" $looksUpZone) }}
       serviceAccountName: {{ . | quote }}
       {{- end }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . | quote }}
+      {{- end }}
+      securityContext: {{- include "goqueue.podSecurityContext" . | nindent 8 }}
+      {{- with .Values.affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
+      {{- end }}
       topologySpreadConstraints:
+        {{- with .Values.topologySpreadConstraints }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels: {{- include "goqueue.selector" . | nindent 14 }}
-        - topologyKey: topology.kubernetes.io/zone
+        - topologyKey: {{ include "goqueue.zoneLabel" . }}
           maxSkew: 1
+          {{- with (.Values.zones).minimum }}
+          minDomains: {{ . }}
+          whenUnsatisfiable: DoNotSchedule
+          {{- else }}
           whenUnsatisfiable: ScheduleAnyway
+          {{- end }}
           labelSelector:
             matchLabels: {{- include "goqueue.selector" . | nindent 14 }}
+        {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- if $looksUpZone }}
+      initContainers:
+        - name: zone
+          image: {{ include "goqueue.image" . | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: ["/opt/goqueue/goqueue", "cluster", "kubernetes-zone"]
+          args: ["$(NODE_NAME)", {{ include "goqueue.zoneLabel" . | quote }}, "/etc/goqueue/account", "/etc/goqueue/zone/rack"]
+          env:
+            - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
+          resources:
+            requests: { memory: 256Mi, cpu: 100m }
+            limits: { memory: 256Mi }
+          securityContext: {{- include "goqueue.securityContext" . | nindent 12 }}
+          volumeMounts:
+            - { name: zone, mountPath: /etc/goqueue/zone }
+            - { name: zone-account, mountPath: /etc/goqueue/account } # the broker's container gets no token
       {{- end }}
       containers:
         - name: goqueue
@@ -65,6 +98,8 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: ["--config", "/etc/goqueue/goqueue.yaml", "--set", "advertise.peer=$(GOQUEUE_NODE_ID).{{ $name }}-nodes.{{ .Release.Namespace }}.svc"]
           env: {{- include "goqueue.env" . | nindent 12 }}
+          envFrom:
+            - configMapRef: { name: {{ $name }}-maintenance, optional: true }
           ports:
             {{- range $port, $number := $server.ports }}
             - { name: {{ $port }}, containerPort: {{ $number }} }
@@ -90,10 +125,7 @@ spec:
           resources:
             requests: { memory: {{ .Values.resources.memory | quote }}, cpu: {{ .Values.resources.cpu | quote }} }
             limits: { memory: {{ .Values.resources.memory | quote }} }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: ["ALL"] }
+          securityContext: {{- include "goqueue.securityContext" . | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/goqueue }
             - { name: config, mountPath: /etc/goqueue/goqueue.yaml, subPath: goqueue.yaml }
@@ -106,6 +138,9 @@ spec:
             {{- if $server.clientSecret }}
             - { name: client-tls, mountPath: /etc/goqueue/client-tls }
             {{- end }}
+            {{- if (.Values.adminKey).secretName }}
+            - { name: admin-key, mountPath: /etc/goqueue/admin-key }
+            {{- end }}
             {{- if $server.peerSecret }}
             - { name: peer-auth, mountPath: /etc/goqueue/peer-auth }
             {{- end }}
@@ -115,6 +150,13 @@ spec:
             {{- if (.Values.tiering).credentialsSecretName }}
             - { name: tiering, mountPath: /etc/goqueue/tiering }
             {{- end }}
+            {{- if $looksUpZone }}
+            - { name: zone, mountPath: /etc/goqueue/zone }
+            {{- end }}
+            {{- if $needsTmp }}
+            - { name: staging, mountPath: /tmp } # for goqueue snapshot
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: config
           configMap: { name: {{ $name }} }
@@ -130,6 +172,10 @@ spec:
         - name: client-tls
           secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
         {{- end }}
+        {{- with (.Values.adminKey).secretName }}
+        - name: admin-key
+          secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
+        {{- end }}
         {{- with $server.peerSecret }}
         - name: peer-auth
           secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
@@ -142,6 +188,18 @@ spec:
         - name: tiering
           secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
         {{- end }}
+        {{- if $looksUpZone }}
+        - { name: zone, emptyDir: {} }
+        - name: zone-account
+          projected:
+            sources:
+              - serviceAccountToken: { path: token }
+              - configMap: { name: kube-root-ca.crt }
+        {{- end }}
+        {{- if $needsTmp }}
+        - { name: staging, emptyDir: {} }
+        {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   # This field is immutable, so it contains nothing that changes with the chart version, such as labels.
   volumeClaimTemplates:
     - metadata:
