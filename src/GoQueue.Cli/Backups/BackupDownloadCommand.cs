@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using GoQueue.Cli.Data;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
 using GoQueue.Cli.Output;
@@ -16,7 +17,7 @@ internal static class BackupDownloadCommand
 
     public static void AddTo(CommandTree tree, Command group)
     {
-        Argument<string> folder = new("folder") { Description = "A new or empty directory." };
+        Argument<string> folder = new("folder") { Description = "A new or empty directory, or - for a tar archive on standard output." };
         Option<string?> from = BackupCommands.NonEmpty("--from", "The location of the backup. Default: the nodes' tiering.url.", "URL");
         Option<string?> backup = BackupCommands.NonEmpty("--backup", "A backup from `goqueue backup list`. Default: the newest.", "ID");
         tree.Add(
@@ -43,6 +44,9 @@ internal static class BackupDownloadCommand
 
     private static async Task<ExitCode> RunAsync(Session session, GoQueueClient client, BackupsDownloadRequest request, string folder)
     {
+        Stream? archive = folder == StandardStream.Name ? session.Streams.BinaryOutput() : null;
+        using StagingDirectory? staging = archive is null ? null : StagingDirectory.CreateTemporary();
+        folder = staging?.Path ?? folder;
         List<string> keys = [];
         while (await client.Backups.DownloadAsync(request, session.Cancel) is { Keys.Count: > 0 } page)
         {
@@ -64,6 +68,13 @@ internal static class BackupDownloadCommand
         ParallelOptions options = new() { MaxDegreeOfParallelism = ConcurrentObjects, CancellationToken = session.Cancel };
         await Parallel.ForEachAsync(keys.SkipLast(1), options, (key, cancel) => CopyAsync(client, request.Url, key, folder, cancel));
         await CopyAsync(client, request.Url, keys[^1], folder, session.Cancel);
+        BackupOutput.Say(session, "warning", job.Warnings);
+        if (archive is not null)
+        {
+            await DirectoryArchive.WriteAsync(staging!.List(), archive, session.Cancel);
+            return ExitCode.Ok;
+        }
+
         session.Results.Write(
             new CommandResult(
                 new JsonObject
@@ -75,7 +86,7 @@ internal static class BackupDownloadCommand
                 new ResultTable("BACKUP", "TIME", "OBJECTS").Add(request.BackupId, BackupOutput.TimeOf(job.TimeMs), $"{keys.Count}")
             )
         );
-        BackupOutput.Say(session, "warning", job.Warnings);
+
         return ExitCode.Ok;
     }
 

@@ -72,6 +72,7 @@ def prepare(region: Region) -> None:
     node.ok("POST", "/v1/topics/archive/publish", {"value": "tomorrow", "delayMs": 86_400_000})
     node.ok("POST", "/schemas/subjects/archive-value/versions", {"schemaType": "JSON", "schema": "{}"})
     region.run("goqueue backup create")
+    assert "cuts/" in region.run("goqueue backup download - | tar t")
 
 
 def switch_and_return(traffic: Traffic, east: Region, west: Region) -> None:
