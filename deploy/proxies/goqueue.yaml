@@ -3,18 +3,18 @@ node-id: n1
 advertise:
   grpc: n1.example.com
   kafka: n1.example.com                # for clients in the nodes' network
-  kafka_external: mq.example.com:9501  # this node's port on the proxy
+  kafka-external: mq.example.com:9501  # this node's port on the proxy
 
 data: /var/lib/goqueue
 bind: 0.0.0.0
 peers: n1=n1.example.com:7000,n2=n2.example.com:7000,n3=n3.example.com:7000
 kafka-port: 9092
-kafka-port_external: 9094
+kafka-external-port: 9094
 sqs-port: 9324
 
 proxy:
   trusted: 192.0.2.10  # the addresses from which the proxies connect
-  protocol: kafka_external
+  protocol: kafka-external
 http.allowed-hosts: mq.example.com
 
 auth.enabled: true

@@ -77,7 +77,7 @@ tls:
 clusterDomain: cluster.local
 
 # Access for clients outside Kubernetes: one LoadBalancer Service per pod for Kafka and gRPC, and one more for SQS.
-# Needs config.auth.enabled=true. With config.kafka-port_external, Kafka clients inside Kubernetes keep the internal addresses.
+# Needs config.auth.enabled=true. With config.kafka-external-port, Kafka clients inside Kubernetes keep the internal addresses.
 external:
   domain: ""         # each pod advertises POD.DOMAIN; empty: no external access
   annotations: {}    # for every LoadBalancer Service

@@ -4,8 +4,8 @@ namespace GoQueue.Server.Configuration;
 internal static class KafkaOptionCatalog
 {
     public static readonly Option<int> ExternalPort = OptionKinds.PortOrNone(
-        "kafka-port_external",
-        "Port of a second Kafka listener, whose clients receive the addresses in advertise.kafka_external. Set it on all nodes or on none."
+        "kafka-external-port",
+        "Port of a second Kafka listener, whose clients receive the addresses in advertise.kafka-external. Set it on all nodes or on none."
     );
 
     public static readonly Option<TimeSpan> InitialRebalanceDelay = OptionKinds

@@ -651,7 +651,7 @@ internal static class OptionCatalog
     public static readonly Option<string> AdvertiseKafka = Advertised("advertise.kafka", "Kafka clients use to reach this node");
 
     public static readonly Option<string> AdvertiseKafkaExternal = Advertised(
-        "advertise.kafka_external",
+        "advertise.kafka-external",
         "clients of the external Kafka listener use to reach this node"
     );
 

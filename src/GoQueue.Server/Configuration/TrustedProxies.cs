@@ -6,7 +6,7 @@ namespace GoQueue.Server.Configuration;
 /// <param name="ProtocolListeners">The listeners on which these hosts use the PROXY protocol.</param>
 internal sealed record TrustedProxies(IReadOnlyList<IPNetwork> Networks, IReadOnlyList<string> ProtocolListeners)
 {
-    public const string ExternalKafka = "kafka_external";
+    public const string ExternalKafka = "kafka-external";
 
     public static TrustedProxies None { get; } = new([], []);
 

@@ -149,7 +149,7 @@ def check_pod_values() -> None:
 
 
 def check_external_kafka() -> None:
-    manifests = render(*AUTH, "config.kafka-port=9092", "config.kafka-port_external=9094", "external.domain=mq.example")
+    manifests = render(*AUTH, "config.kafka-port=9092", "config.kafka-external-port=9094", "external.domain=mq.example")
     advertised = [one["name"] for one in pod_spec(manifests)["containers"][0]["env"] if "ADVERTISE_KAFKA" in one["name"]]
     assert advertised == ["GOQUEUE_ADVERTISE_KAFKA_EXTERNAL"], advertised
     balancers = [one["spec"] for one in of_kind(manifests, "Service") if one["spec"].get("type") == "LoadBalancer"]

@@ -41,7 +41,7 @@ def start_nodes(folder: Path) -> list[Process]:
     nodes = []
     for number, address in enumerate(NODES, 1):
         own = [f"node-id=n{number}", f"data={folder}/n{number}", f"bind={address}"]
-        own += [f"advertise.kafka={address}", f"advertise.kafka_external={PROXY}:950{number}"]
+        own += [f"advertise.kafka={address}", f"advertise.kafka-external={PROXY}:950{number}"]
         command = [f"{BIN}/goqueue-server", f"--config={folder}/goqueue.yaml", *(f"--set={option}" for option in own)]
         nodes.append(Process(command, folder / f"n{number}.log"))
     return nodes

@@ -39,7 +39,7 @@ ports:
   {{- if int $kafka }}
   kafka: {{ int $kafka }}
   {{- end }}
-  {{- with int (include "goqueue.option" (list . "kafka-port_external" "none")) }}
+  {{- with int (include "goqueue.option" (list . "kafka-external-port" "none")) }}
   kafka-external: {{ . }}
   {{- end }}
   {{- $sqs := int (include "goqueue.option" (list . "sqs-port" "none")) }}

@@ -12,9 +12,9 @@ public sealed class ExternalListenerTests
     {
         await using TestNode node = await TestNode.StartAsync([
             "kafka-port=0",
-            "kafka-port_external=0",
+            "kafka-external-port=0",
             "advertise.kafka=inside.test:1",
-            "advertise.kafka_external=outside.test:2",
+            "advertise.kafka-external=outside.test:2",
         ]);
         using KafkaWire inside = await KafkaWire.ConnectAsync(node.Host.Addresses.Kafka!);
         using KafkaWire outside = await KafkaWire.ConnectAsync(node.Host.Addresses.KafkaExternal!);
