@@ -20,7 +20,9 @@ internal sealed class SchemaRequests(BrokerEnvironment environment, IMetadataLog
     private readonly SemaphoreSlim mediumRequests = new(8, 8);
 
     public async ValueTask<Result<SchemaRegistry>> ReadAsync(CancellationToken cancellationToken) =>
-        await environment.CatchUpAsync(cancellationToken) is { } unsure ? unsure : metadata.Image.Schemas;
+        (await environment.CatchUpAsync(cancellationToken) ?? metadata.Image.Role.Unrestored) is { } unsure
+            ? unsure
+            : metadata.Image.Schemas;
 
     public async ValueTask<Result<SchemaImage>> FindAsync(int id, CancellationToken cancellationToken)
     {

@@ -76,7 +76,7 @@ internal static class FailureTranslation
                 failure,
                 "list the nodes with `goqueue cluster brokers`, then add nodes or lower --replication-factor of the topic"
             ),
-            ErrorCode.NotEnoughReplicas => Refused(failure, "find the unavailable replicas with `goqueue cluster health`"),
+            ErrorCode.NotEnoughReplicas => Refused(failure, "find the cause with `goqueue cluster health`"),
             ErrorCode.PreconditionFailed => Refused(failure, "check the current state and retry"),
             ErrorCode.UnknownGroup => Refused(
                 failure,

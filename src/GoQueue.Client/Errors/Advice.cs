@@ -40,7 +40,8 @@ internal static class Advice
             ErrorCode.OffsetNotAvailable => "Retry with backoff.",
             ErrorCode.ShuttingDown => "Retry on another node, or after this node has restarted.",
             ErrorCode.DiskFull => "Free disk space on the broker; it resumes without a restart.",
-            ErrorCode.MetadataUnavailable => "Retry with backoff; if the error persists, check that a majority of nodes is up.",
+            ErrorCode.MetadataUnavailable =>
+                "Retry with backoff; if the error persists, check that a majority of nodes is up and that the cluster is active.",
             ErrorCode.Timeout => "Check the broker's load and health; unless stated otherwise, the request may have taken effect.",
             ErrorCode.Unreachable => "Check that the node is running and that the address is its gRPC port (default 9000).",
             ErrorCode.NotEnoughReplicas =>

@@ -47,7 +47,11 @@ internal sealed class MetadataApi(IKafkaBroker broker, IKafkaClient client, Clus
         )
         {
             KafkaError error = names.Find(asked.Name, asked.Id, AccessActions.Describe, out TopicImage? topic);
-            if (error == KafkaError.UnknownTopicOrPartition && request.MayCreate && broker.AutoCreatesTopics)
+            if (error == KafkaError.UnknownTopicOrPartition && broker.Image.Role.Unrestored is not null)
+            {
+                error = KafkaError.LeaderNotAvailable;
+            }
+            else if (error == KafkaError.UnknownTopicOrPartition && request.MayCreate && broker.AutoCreatesTopics)
             {
                 error = await creation.CreateAsync(names.ToInternal(asked.Name!));
                 error = error == KafkaError.None ? names.Find(asked.Name!, AccessActions.Describe, out topic) : error;

@@ -19,7 +19,10 @@ internal static class ListApi
         call.Authorize(QueueNames.IsValid(name) ? name : throw SqsException.NoQueue(), AccessActions.Describe);
 
         // Workers must be able to start while the metadata quorum is unavailable.
-        if (await call.Broker.Offsets.CatchUpAsync(call.Caller.Gone) is { } unavailable && call.Find(name) is null)
+        if (
+            (await call.Broker.Offsets.CatchUpAsync(call.Caller.Gone) ?? call.Image.Role.Unrestored) is { } unavailable
+            && call.Find(name) is null
+        )
         {
             throw SqsException.From(unavailable);
         }

@@ -28,7 +28,8 @@ internal sealed record SqsCall(SqsListener Listener, BrokerApi Broker, SqsReques
     public string ArnOf(string queue) => $"arn:aws:sqs:{Listener.Region}:{Listener.Account}:{queue}";
 
     /// <summary>Waits until this node knows all changes from before the call.</summary>
-    public async ValueTask CatchUpAsync() => SqsException.ThrowIfFailed(await Broker.Offsets.CatchUpAsync(Caller.Gone));
+    public async ValueTask CatchUpAsync() =>
+        SqsException.ThrowIfFailed(await Broker.Offsets.CatchUpAsync(Caller.Gone) ?? Image.Role.Unrestored);
 
     /// <summary>
     /// Authorizes an action on a queue's topic. An action that changes the state of the queue's group is authorized on the group too.
@@ -66,7 +67,7 @@ internal sealed record SqsCall(SqsListener Listener, BrokerApi Broker, SqsReques
     public async ValueTask<SqsQueue?> FindLatestAsync(string name)
     {
         await CatchUpAsync();
-        return Image.Role.Unrestored is { } unrestored ? throw SqsException.From(unrestored) : Find(name);
+        return Find(name);
     }
 
     public SqsQueue? Find(string name) => SqsQueue.Find(Image, name, Caller.ToInternal(name));

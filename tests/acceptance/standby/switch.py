@@ -44,6 +44,7 @@ def follow(standby: Region, primary: Region) -> None:
     for path, body in (("/v1/topics", {"name": "orders"}), ("/v1/topics/orders/publish", {"value": "early"})):
         status, problem = standby.nodes[1].call("POST", path, body)
         assert status == 503 and "standby" in problem["detail"], problem
+    assert standby.nodes[1].call("GET", "/schemas/schemas/ids/1")[0] >= 500
 
 
 def switch(traffic: Traffic, standby: Region) -> None:
