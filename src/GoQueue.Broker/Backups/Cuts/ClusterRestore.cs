@@ -192,6 +192,15 @@ internal sealed class ClusterRestore(
             return [];
         }
 
+        if (!request.TakesOver && await own.IsRemoteAsync(newest, cancellationToken))
+        {
+            throw new BackupException(
+                ErrorCode.PreconditionFailed,
+                $"{own.Url} records that a cluster in another region is the primary, and nothing was changed. "
+                    + "To become its standby, add --from URL --follow. If that cluster is lost, add --take-over"
+            );
+        }
+
         if (!request.TakesOver && !Array.Exists(generations, one => one.Owner == cut.Generation.Owner))
         {
             throw new BackupException(
