@@ -120,7 +120,8 @@ public sealed class BackupMonitor
         }
 
         bool isStale = Interval > TimeSpan.Zero && TakesBackups && AgeOf(health.CompleteAt) > ToleratedIntervals * Interval.TotalSeconds;
-        if (StoreProblem is { } problem)
+        bool ownsStore = services.Role.Mode != ClusterMode.Superseded;
+        if (ownsStore && StoreProblem is { } problem)
         {
             problems.Add($"node {services.Options.Node} cannot use the object store: {problem}");
         }

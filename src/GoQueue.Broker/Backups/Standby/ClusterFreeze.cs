@@ -63,7 +63,12 @@ internal sealed class ClusterFreeze(
         }
 
         await services.ChangeRoleAsync(role.Next(ClusterMode.Active), cancellationToken);
-        return report with { Warnings = obstacle is null ? [] : [$"the cluster accepts writes, although {obstacle}"] };
+        return report with
+        {
+            Warnings = obstacle is null
+                ? []
+                : [$"the cluster accepts writes, although {obstacle}; a promotion of the final backup lacks these writes"],
+        };
     }
 
     /// <summary>Freezes the cluster if a promoted standby has claimed its store. The next backup saves the last writes.</summary>

@@ -41,6 +41,7 @@ internal sealed class Promotion(
                 Url = own.Url,
                 Backup = chosen!.Id,
                 Time = chosen.Time,
+                Topics = image.TopicCount,
                 Warnings = ["the cluster has already been promoted; nothing was changed"],
             };
         }
@@ -54,11 +55,12 @@ internal sealed class Promotion(
         try
         {
             StoredCut cut = await StoredCut.OpenForRestoreAsync(own, chosen, cancellationToken);
+            string[] losses = [.. DescribeLosses(cut)];
             BackupReport report = await new ClusterRestore(services, own, restore, progress, cancellationToken).PromoteAsync(
                 cut,
                 isSuspect: health.DamagedBackups.Contains(chosen.Id, StringComparer.Ordinal)
             );
-            return report with { Warnings = [.. DescribeLosses(cut), .. report.Warnings] };
+            return report with { Warnings = [.. losses, .. report.Warnings] };
         }
         catch (BackupException failure)
             when (!request.IsPreview
@@ -93,12 +95,25 @@ internal sealed class Promotion(
 
     private IEnumerable<string> DescribeLosses(StoredCut cut)
     {
-        if (request.TakesOver || cut.Manifest.Details is not { IsFinal: true })
+        // A frozen primary repeats its final backup. A silent one may have resumed by force.
+        DateTimeOffset time = DateTimeOffset.FromUnixTimeMilliseconds(cut.Name.Time.Value);
+        if (
+            request.TakesOver
+            || cut.Manifest.Details is not { IsFinal: true, Interval: var interval }
+            || (interval > TimeSpan.Zero && services.Time.GetUtcNow() - time > (3 * interval) + LastCopyTime)
+        )
         {
-            DateTimeOffset time = DateTimeOffset.FromUnixTimeMilliseconds(cut.Name.Time.Value);
             yield return FormattableString.Invariant(
                 $"the standby has the data up to {time:yyyy-MM-ddTHH:mm:ss.fff}Z; later writes to the old primary can be missing"
             );
+        }
+
+        if (
+            services.Metadata.Image.Brokers.Count > 1
+            && cut.Manifest.Image.Topics.Count(static topic => topic.Settings.ReplicationFactor == 1) is > 0 and var single
+        )
+        {
+            yield return $"{single} topics have one replica, as on the primary; raise their replicationFactor and minInSyncReplicas";
         }
 
         if (cut.Manifest.Image.Jobs.Values.Any(static job => job.IsActive))

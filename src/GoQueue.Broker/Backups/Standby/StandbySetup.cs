@@ -56,6 +56,19 @@ internal sealed class StandbySetup(
         }
 
         BackupReport report = BackupReport.Of(newest) with { PartitionsDone = 0 };
+        int nodes = services.Metadata.Image.Brokers.Count;
+        if (newest.Manifest.Image.Topics.Any(topic => topic.Settings.ReplicationFactor > nodes))
+        {
+            report = report with
+            {
+                Warnings =
+                [
+                    .. report.Warnings,
+                    $"a promotion lowers replicationFactor to {nodes}, the number of nodes, and a failback keeps that",
+                ],
+            };
+        }
+
         return details.Interval > TimeSpan.Zero && details.Interval <= TimeSpan.FromSeconds(10)
             ? report
             : report with

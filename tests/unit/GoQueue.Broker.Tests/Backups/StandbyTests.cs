@@ -170,6 +170,21 @@ public sealed class StandbyTests
         Assert.StartsWith("3-", (await BackUpAsync(east)).Backup, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_promotion_warns_if_the_frozen_primary_has_become_silent()
+    {
+        await using TestBroker west = site.Open("saved/west");
+        await using (TestBroker east = site.Open(options: new BackupOptions { Interval = TimeSpan.FromSeconds(5) }))
+        {
+            await StartAsync(east, west);
+            (await RunAsync(east, Freeze)).Require();
+        }
+
+        west.Time.Advance(TimeSpan.FromMinutes(1));
+
+        Assert.Contains("can be missing", Assert.Single((await RunAsync(west, Promote)).Require().Warnings), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("promote-")]
     [InlineData("resume-")]
