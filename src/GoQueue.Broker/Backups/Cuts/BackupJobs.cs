@@ -103,6 +103,12 @@ public sealed class BackupJobs
                 store.IsTieringStore ? (await Monitor.GetStatusAsync(cancellationToken)).DamagedBackups : [],
                 StringComparer.Ordinal
             );
+
+            // No retention applies to a one-off location.
+            bool isOneOff =
+                !store.IsTieringStore
+                && await store.ListPageAsync(HeartbeatObjects.Root, null, 1, cancellationToken) is []
+                && !await store.IsRemoteAsync((await store.ListGenerationsAsync(cancellationToken)).LastOrDefault(), cancellationToken);
             return new BackupListing(
                 store.Url,
                 [
@@ -111,7 +117,7 @@ public sealed class BackupJobs
                         .Select(cut => new ListedBackup(
                             cut.Id,
                             cut.Time,
-                            cut.IsPinned || !store.IsTieringStore,
+                            cut.IsPinned || isOneOff,
                             cut.IsIncomplete,
                             damaged.Contains(cut.Id)
                         )),

@@ -10,9 +10,11 @@ namespace GoQueue.Broker.Backups.Cuts;
 /// </summary>
 internal sealed class HeartbeatObjects(BackupStore store, Generation owner, CancellationToken cancellationToken)
 {
+    public const string Root = "heartbeats/";
+
     private const int ListedKeys = 8;
 
-    private string Prefix => $"heartbeats/{owner}/";
+    private string Prefix => $"{Root}{owner}/";
 
     /// <summary>The claim has the first heartbeat, and all heartbeats below format level 4.</summary>
     public async Task<Heartbeat?> ReadAsync()

@@ -162,6 +162,7 @@ public sealed class StandbyTests
         await UntilAsync(west, () => !west.Metadata.Image.Role.MustFence);
         await UntilAsync(east, () => site.Keys("tier/cuts/")[^1].EndsWith("-pinned", StringComparison.Ordinal));
         Assert.Contains("has been promoted", (await east.PublishAsync(orders, Batches.Of("lost"))).Error.Detail, StringComparison.Ordinal);
+        Assert.Single((await west.Api.BackupJobs.ListAsync(Tier, default)).Require().Backups, static backup => backup.IsPinned);
         (await RunAsync(west, new BackupJobRequest(BackupJobKind.Restore, Tier) { Topic = "orders", NewName = "tail" })).Require();
         Assert.Equal("4=late", (await west.ReadAllAsync(west.PartitionsOf("tail")[0]))[^1]);
 
