@@ -38,7 +38,7 @@ internal static class CommandLine
                 Error = environment.Streams.Error,
             };
             int code = await parse.InvokeAsync(configuration);
-            environment.Streams.Output.Flush();
+            BrokenPipeException.Ignore(environment.Streams.Output.Flush);
             return code;
         }
         catch (BrokenPipeException)

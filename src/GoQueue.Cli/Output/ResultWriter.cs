@@ -20,7 +20,10 @@ internal sealed class ResultWriter(CommandStreams streams, OutputFormat format, 
 
     public OutputFormat Format => format;
 
-    public void Write(CommandResult result)
+    /// <summary>A closed pipe does not end the command, so that it finishes its work and returns its own exit code.</summary>
+    public void Write(CommandResult result) => BrokenPipeException.Ignore(() => Print(result));
+
+    private void Print(CommandResult result)
     {
         if (format == OutputFormat.Table)
         {

@@ -216,6 +216,21 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
         Assert.Equal(Timeout.InfiniteTimeSpan, (await brokers.SettingsAsync(topic)).Retention);
     }
 
+    [UnixFact("a shell")]
+    [Trait("Speed", "Slow")]
+    public async Task A_closed_pipe_keeps_the_exit_code()
+    {
+        string topic = await brokers.CreateAsync();
+        await brokers.ImportAsync(topic);
+        await brokers.Target.RunAsync("produce", topic, "-m", "foreign");
+
+        CommandOutcome outcome = await Shell.RunAsync(
+            $"goqueue --server {brokers.Target.Grpc} {string.Join(' ', brokers.Arguments(topic))} | true; echo ${{PIPESTATUS[0]}}"
+        );
+
+        Assert.Equal("4\n", outcome.Text);
+    }
+
     [UnixFact("SIGTERM")]
     [Trait("Speed", "Slow")]
     public async Task Follow_copies_new_partitions_and_topics_and_compares_after_a_signal()
