@@ -93,7 +93,8 @@ internal sealed class ImportReport(CopyJournal journal, GroupCopy groups, Import
                 ExitCode.PartlyDone,
                 $"{different.Count} of {Comparisons.Count} partitions differ from Kafka; in {first.Partition.Topic}-{first.Partition.Partition.Value}, "
                     + first.Difference(options.AllowsOtherMessages),
-                first.SourceChecksum != first.TargetChecksum ? TopicPlan.StartOver(first.Partition.Topic)
+                first.SourceChecksum != first.TargetChecksum || first is { Undeleted: > 0, Lag: 0 }
+                        ? TopicPlan.StartOver(first.Partition.Topic)
                     : first.Lag != 0 ? "stop the producers in Kafka, let their transactions end, and rerun the import"
                     : "pass --allow-other-messages if other producers are meant to write to the topic here"
             );

@@ -28,6 +28,9 @@ internal sealed class PartitionComparison(TopicPartition partition)
     /// <summary>Messages in the target that only read-uncommitted consumers receive.</summary>
     public long Aborted { get; private set; }
 
+    /// <summary>Keys that are deleted in Kafka, but have a value in the target.</summary>
+    public int Undeleted { get; private set; }
+
     /// <summary>The number of source offsets after the compared range.</summary>
     public long Lag { get; set; }
 
@@ -36,12 +39,14 @@ internal sealed class PartitionComparison(TopicPartition partition)
         TargetMessages < SourceMessages ? $"{SourceMessages - TargetMessages} messages are missing"
         : TargetChecksum != SourceChecksum ? "the checksums differ"
         : Lag != 0 ? $"{Lag} offsets are not copied"
+        : Undeleted > 0 ? $"{Undeleted} keys are deleted only in Kafka"
         : Others > 0 && !allowsOthers ? $"{Others} messages are not from Kafka"
         : null;
 
     public async Task RunAsync(GoQueueClient client, SourceReader reader, ImportOffsetMap map, bool isCompacted, CancellationToken cancel)
     {
         long unmapped = 0;
+        DeletedKeys? deleted = isCompacted ? new() : null;
         await using IAsyncEnumerator<ConsumedMessage> target = TargetReader
             .ReadAsync(client, partition, 0, Isolation.Uncommitted, cancel)
             .GetAsyncEnumerator(cancel);
@@ -53,11 +58,13 @@ internal sealed class PartitionComparison(TopicPartition partition)
             long? copy = map.CopyOf(message.Offset);
             while (stored?.Offset < copy)
             {
+                deleted?.Add(stored!, map.IsCopy(stored!.Offset));
                 stored = await NextAsync();
             }
 
             if (stored is not null && stored.Offset == copy)
             {
+                deleted?.Add(stored, isGoneFromSource: false);
                 TargetMessages++;
                 TargetChecksum = MessageCopy.Append(TargetChecksum, MessageCopy.Checksum(stored, message));
                 stored = await NextAsync();
@@ -74,9 +81,11 @@ internal sealed class PartitionComparison(TopicPartition partition)
 
         while (stored is not null)
         {
+            deleted?.Add(stored, map.IsCopy(stored.Offset));
             stored = await NextAsync();
         }
 
+        Undeleted = deleted is { IsEmpty: false } ? deleted.CountFrom(map.TargetOffsetOf(reader.StartOf(partition))) : 0;
         if (unmapped > 0)
         {
             Others = await TargetReader

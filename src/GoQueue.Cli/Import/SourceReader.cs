@@ -80,5 +80,7 @@ internal sealed class SourceReader : IDisposable
         }
     }
 
+    public long StartOf(TopicPartition partition) => consumer.QueryWatermarkOffsets(partition, MaxSilence).Low;
+
     public void Dispose() => consumer.Dispose();
 }

@@ -231,6 +231,30 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
         Assert.Equal("4\n", outcome.Text);
     }
 
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_tombstone_that_expired_between_two_runs_fails_the_comparison()
+    {
+        string topic = await brokers.CreateAsync(
+            "cleanup.policy=compact",
+            "segment.ms=100",
+            "delete.retention.ms=1",
+            "max.compaction.lag.ms=100"
+        );
+        await brokers.ImportAsync(topic);
+        await brokers.ProduceAsync(topic, [null]);
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                await brokers.Source.RunAsync("produce", topic, "--key", "other", "-m", "next");
+                return (await TwoBrokers.ReadAsync(brokers.There, topic)).TrueForAll(static one => one.KeyText != "k");
+            },
+            "compaction removes the tombstone"
+        );
+
+        await brokers.AssertFailsAsync(topic, 4, "1 keys are deleted only in Kafka");
+    }
+
     [UnixFact("SIGTERM")]
     [Trait("Speed", "Slow")]
     public async Task Follow_copies_new_partitions_and_topics_and_compares_after_a_signal()
