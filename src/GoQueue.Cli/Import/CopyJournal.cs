@@ -165,6 +165,10 @@ internal sealed class CopyJournal(GoQueueClient client, string source) : IDispos
             TopicPartition partition = new(entry.Topic, entry.Partition);
             maps.TryAdd(partition, new ImportOffsetMap(file));
             maps[partition].Add(entry.Runs.Select(static run => new CopyRun(run[0], run[1], run[2])), entry.Next);
+            foreach ((string group, long offset) in entry.Commits ?? [])
+            {
+                maps[partition].Commits[group] = offset;
+            }
         }
     }
 

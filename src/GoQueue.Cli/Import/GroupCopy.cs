@@ -9,6 +9,7 @@ namespace GoQueue.Cli.Import;
 /// </summary>
 internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Action<string> say)
 {
+    private const int EntriesPerBatch = 500;
     private const string HasMembers = "has members here and keeps its offsets";
 
     /// <summary>The offsets that this run has committed.</summary>
@@ -51,6 +52,25 @@ internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Actio
         }
     }
 
+    /// <summary>Records this run's commits, so that the next run can tell them from the progress of a group.</summary>
+    public async Task RecordAsync()
+    {
+        JournalEntry[] entries =
+        [
+            .. from commit in written
+            let partition = new Confluent.Kafka.TopicPartition(commit.Value.Topic, commit.Value.Partition)
+            where journal.HasStarted(partition) && journal[partition].Commits.GetValueOrDefault(commit.Key.Group) != commit.Value.Offset
+            select journal.Progress(partition, [], 0) with
+            {
+                Commits = new() { [commit.Key.Group] = commit.Value.Offset },
+            },
+        ];
+        foreach (JournalEntry[] batch in entries.Chunk(EntriesPerBatch))
+        {
+            await journal.WriteAsync(_ => Task.FromResult(batch));
+        }
+    }
+
     /// <summary>Returns the native name of a Kafka group id (docs/kafka.md, "Group ids").</summary>
     private static string NameOf(string id) => Uri.EscapeDataString(id).Replace("~", "%7E", StringComparison.Ordinal).Replace('%', '~');
 
@@ -89,8 +109,8 @@ internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Actio
             CommittedOffset? last = written.GetValueOrDefault((group.Key, partition));
             long? here = current.GetValueOrDefault(partition);
 
-            // An offset reset in Kafka is copied only if the higher offset here is this run's own commit.
-            if (here > offset.Offset && here != last?.Offset)
+            // An offset reset in Kafka is copied only if the higher offset here is an import's own commit.
+            if (here > offset.Offset && here != (last?.Offset ?? journal[commit.Partition].Commits.GetValueOrDefault(group.Key)))
             {
                 ahead++;
             }

@@ -148,6 +148,7 @@ internal sealed class Import
 
         await limits.RestoreAsync();
         await CopyGroupsAsync();
+        await groups.RecordAsync();
     }
 
     /// <summary>Picks up new topics, partitions and settings, and reports the lag.</summary>

@@ -21,6 +21,9 @@ internal sealed class ImportOffsetMap(RunFile? file = null)
 
     public long Count { get; private set; }
 
+    /// <inheritdoc cref="JournalEntry.Commits"/>
+    public Dictionary<string, long> Commits { get; } = [];
+
     public void Add(IEnumerable<CopyRun> copied, long next)
     {
         foreach (CopyRun run in copied)

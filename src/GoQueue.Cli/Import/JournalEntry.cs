@@ -12,6 +12,9 @@ internal sealed record JournalEntry(string Source, string Topic, int Partition, 
 
     /// <summary>True if the earlier entries of the topic belong to a target topic that was deleted.</summary>
     public bool? StartsOver { get; init; }
+
+    /// <summary>The target offsets that the import has committed, by group.</summary>
+    public Dictionary<string, long>? Commits { get; init; }
 }
 
 /// <summary>Identifies a source topic and its copy. The ids are null in an import that an older release began.</summary>

@@ -59,6 +59,10 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
 
         await brokers.ImportAsync(topic);
         Assert.Equal((1, "état"), await CommittedAsync());
+        await CommitAsync(brokers.There, 0, "reset");
+        await brokers.ImportAsync(topic);
+        Assert.Equal((0, "reset"), await CommittedAsync());
+
         await CommitAsync(brokers.Here, 2, "later");
         await brokers.ImportAsync(topic);
         Assert.Equal((2, "later"), await CommittedAsync());
