@@ -22,6 +22,8 @@ internal static partial class ClientProperties
         "enable.auto.commit",
         "isolation.level",
         "max.poll.*",
+        "fetch.max.bytes",
+        "ssl.client.auth",
         "ssl.protocol",
         "ssl.enabled.protocols",
         "ssl.provider",

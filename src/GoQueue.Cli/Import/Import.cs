@@ -103,6 +103,11 @@ internal sealed class Import
             );
         }
 
+        foreach (string pattern in options.Topics.Where(pattern => !found.Any(topic => KafkaSource.MatchesAny(topic.Name, [pattern]))))
+        {
+            notes.Add($"no topic in Kafka matches {pattern}");
+        }
+
         topics =
             found.Count > 0
                 ? found

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Confluent.Kafka;
+using GoQueue.Cli.Failures;
 using Source = Confluent.Kafka.ConsumeResult<byte[], byte[]>;
 
 namespace GoQueue.Cli.Import;
@@ -31,7 +32,14 @@ internal sealed class SourceReader : IDisposable
         config.FetchMaxBytes ??= Math.Max(4 << 20, config.MessageMaxBytes ?? 0);
         config.FetchQueueBackoffMs ??= 10;
         config.FetchWaitMaxMs ??= 100; // a waiting fetch delays the next assignment
-        consumer = new ConsumerBuilder<byte[], byte[]>(config).SetLogHandler((_, line) => log(line.Message)).Build();
+        try
+        {
+            consumer = new ConsumerBuilder<byte[], byte[]>(config).SetLogHandler((_, line) => log(line.Message)).Build();
+        }
+        catch (InvalidOperationException wrong)
+        {
+            throw CommandFailure.Usage($"invalid Kafka consumer settings: {wrong.Message}", "remove the property from --kafka-config");
+        }
     }
 
     public void Assign(IEnumerable<TopicPartitionOffset> positions) => consumer.Assign(positions);

@@ -90,6 +90,13 @@ internal sealed class TargetTopics(GoQueueClient client, CopyJournal journal, Im
             try
             {
                 await AlterAsync(name, [setting]);
+                if (setting is { Key: "minInSyncReplicas", Value: "1" })
+                {
+                    notes.Add(
+                        name,
+                        "minInSyncReplicas is 1, as in Kafka; raise it so that acknowledged messages survive the loss of a node"
+                    );
+                }
             }
             catch (GoQueueException rejected) when (rejected.Code is ErrorCode.InvalidConfiguration or ErrorCode.PermissionDenied)
             {
