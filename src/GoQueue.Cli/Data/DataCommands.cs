@@ -111,11 +111,19 @@ internal static class DataCommands
         await using Stream? single = Directory.Exists(path) ? null : new InputFiles([], Stream.Null).Open(path);
         using IDisposable? held = single is not null || data.IsAside(path) ? null : data.Lock();
         await using FileStream? file = target == StandardStream.Name ? null : PrivateFiles.OpenWrite(target, FileMode.CreateNew);
-        await (
-            single?.CopyToAsync(file ?? session.Streams.Output, session.Cancel)
-            ?? DirectoryArchive.WriteAsync(data.Contents(path), file ?? session.Streams.BinaryOutput(), session.Cancel)
-        );
-        file?.Flush(flushToDisk: true);
+        try
+        {
+            await (
+                single?.CopyToAsync(file ?? session.Streams.Output, session.Cancel)
+                ?? DirectoryArchive.WriteAsync(data.Contents(path), file ?? session.Streams.BinaryOutput(), session.Cancel)
+            );
+            file?.Flush(flushToDisk: true);
+        }
+        catch when (file is not null && !OperatingSystem.IsWindows())
+        {
+            File.Delete(target); // a partial file may have filled the disk
+            throw;
+        }
     }
 
     private static Task DeleteAsync(Session session, NodeDirectory data, string path)

@@ -13,7 +13,17 @@ internal static class DirectoryArchive
 #pragma warning disable CA2000 // disposal only writes the end marker
         TarWriter archive = new(output, leaveOpen: true);
 #pragma warning restore CA2000
-        await AddAsync(archive, string.Empty, entries, cancel);
+
+        // The output can be one of the files. It is empty when they are listed, and reading it would never end.
+        foreach ((string name, string path, bool isEmpty) in List(string.Empty, entries).ToArray())
+        {
+            await (
+                isEmpty
+                    ? archive.WriteEntryAsync(new PaxTarEntry(TarEntryType.RegularFile, name), cancel)
+                    : archive.WriteEntryAsync(path, name, cancel)
+            );
+        }
+
         await archive.DisposeAsync();
         await output.FlushAsync(cancel);
     }
@@ -39,15 +49,9 @@ internal static class DirectoryArchive
         }
     }
 
-    private static async Task AddAsync(TarWriter archive, string prefix, IEnumerable<FileSystemInfo> entries, CancellationToken cancel)
-    {
-        foreach (FileSystemInfo entry in entries)
-        {
-            await archive.WriteEntryAsync(entry.FullName, prefix + entry.Name, cancel);
-            if (entry is DirectoryInfo { LinkTarget: null } directory)
-            {
-                await AddAsync(archive, $"{prefix}{entry.Name}/", directory.GetFileSystemInfos(), cancel);
-            }
-        }
-    }
+    private static IEnumerable<(string Name, string Path, bool IsEmpty)> List(string prefix, IEnumerable<FileSystemInfo> entries) =>
+        entries.SelectMany(entry =>
+            List($"{prefix}{entry.Name}/", entry is DirectoryInfo { LinkTarget: null } directory ? directory.GetFileSystemInfos() : [])
+                .Prepend((prefix + entry.Name, entry.FullName, entry is FileInfo { LinkTarget: null, Length: 0 }))
+        );
 }

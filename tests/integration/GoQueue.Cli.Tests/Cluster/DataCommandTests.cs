@@ -37,6 +37,16 @@ public sealed class DataCommandTests : IDisposable
         Assert.Equal("identity\nnode.lock\npartitions/\n", (await RunAsync("list", ".")).Text);
     }
 
+    [Fact]
+    public async Task An_export_into_the_data_directory_does_not_read_its_own_output()
+    {
+        await File.WriteAllBytesAsync(Full("identity"), new byte[1 << 20]);
+
+        Assert.Equal(0, (await cli.RunAsync("data", "export", data.Path, "--file", Full("partitions/self.tar"))).Code);
+
+        Assert.InRange(new FileInfo(Full("partitions/self.tar")).Length, 1 << 20, 1_100_000);
+    }
+
     [Theory]
     [InlineData("set-aside", "partitions", "cannot lock")]
     [InlineData("export", ".", "cannot lock")]
