@@ -37,7 +37,7 @@ internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Actio
             }
             catch (GoQueueException busy) when (busy.Code is ErrorCode.FencedMember or ErrorCode.GroupNotEmpty)
             {
-                result = HasMembers;
+                result = Fail(group.Key, "a member has joined it here");
             }
             catch (GoQueueException rejected) when (!rejected.IsRetriable)
             {
@@ -83,10 +83,6 @@ internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Actio
             KafkaSemantics = true,
         };
         ConsumerGroupDescription? found = await FindAsync(request.Group);
-        if (found?.Members.Count > 0)
-        {
-            return HasMembers;
-        }
 
         if (found?.Positions.FirstOrDefault(static one => one.Error is not null) is { } unavailable)
         {
@@ -95,6 +91,17 @@ internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Actio
 
         Dictionary<PartitionName, long?> current = found?.Positions.ToDictionary(static one => one.Partition, static one => one.Committed)
             ?? [];
+        if (found?.Members.Count > 0)
+        {
+            return
+                group.FirstOrDefault(commit =>
+                    current.GetValueOrDefault(new(commit.Partition.Topic, commit.Partition.Partition.Value)) is null
+                )
+                    is { } missing
+                ? Fail(group.Key, $"it has members here, but no offset in {missing.Partition.Topic}; stop its members")
+                : HasMembers;
+        }
+
         int ahead = 0;
         foreach (SourceCommit commit in group)
         {

@@ -259,6 +259,39 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
         await brokers.AssertFailsAsync(topic, 4, "1 keys are deleted only in Kafka");
     }
 
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_group_that_consumes_another_topic_here_fails_the_import()
+    {
+        string topic = await brokers.CreateAsync();
+        await brokers.There.Groups.CommitAsync(
+            new V1.GroupsCommitRequest
+            {
+                Group = "busy",
+                KafkaSemantics = true,
+                Offsets =
+                {
+                    new V1.CommittedOffset { Topic = topic, Offset = 1 },
+                },
+            }
+        );
+        using GoQueueProcess member = brokers.Target.Start(
+            "consume",
+            await brokers.Target.CreateTopicAsync(),
+            "--group",
+            "busy",
+            "--follow"
+        );
+        await Eventually.TrueAsync(
+            async () =>
+                (await brokers.Target.RunAsync("group", "describe", "busy")).Code == 0
+                && (await brokers.Here.Groups.DescribeAsync("busy")).Members.Count > 0,
+            "the member has joined"
+        );
+
+        await brokers.AssertFailsAsync(topic, 4, "stop its members");
+    }
+
     [UnixFact("SIGTERM")]
     [Trait("Speed", "Slow")]
     public async Task Follow_copies_new_partitions_and_topics_and_compares_after_a_signal()
