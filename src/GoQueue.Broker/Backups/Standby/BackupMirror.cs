@@ -149,6 +149,17 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
         byte[] manifest = await Source.GetAsync(name, cancellationToken);
         StoredCut cut = new(Source, name, CutManifest.Read(manifest).OrThrow());
         BackupSteps.ThrowIfFailed(cut.Manifest.Image.Level > services.Metadata.Image.Level ? services.UpgradeRequired() : null);
+        if (
+            last is { Manifest.Image: { TopicCount: > 0 } before }
+            && last.Name.Generation.Owner != name.Generation.Owner
+            && !before.Topics.Any(topic => cut.Manifest.Image.TryGetTopic(topic.Id, out _))
+        )
+        {
+            throw Unfit(
+                $"a cluster without the primary's topics has taken over {Source.Url}; promote the standby with --force, or rebuild it"
+            );
+        }
+
         BackupHealth health = continuous.Health;
         string[] damaged = [.. health.DamagedParts, .. health.Damage.Select(static problem => problem.Key)];
         await CopyPartsAsync(cut, damaged, cancellationToken);

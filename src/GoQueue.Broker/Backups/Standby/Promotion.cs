@@ -58,7 +58,7 @@ internal sealed class Promotion(
             string[] losses = [.. DescribeLosses(cut)];
             BackupReport report = await new ClusterRestore(services, own, restore, progress, cancellationToken).PromoteAsync(
                 cut,
-                isSuspect: health.DamagedBackups.Contains(chosen.Id, StringComparer.Ordinal)
+                isSuspect: request.IsPreview || health.DamagedBackups.Contains(chosen.Id, StringComparer.Ordinal)
             );
             return report with { Warnings = [.. losses, .. report.Warnings] };
         }
@@ -104,7 +104,7 @@ internal sealed class Promotion(
         )
         {
             yield return FormattableString.Invariant(
-                $"the standby has the data up to {time:yyyy-MM-ddTHH:mm:ss.fff}Z; later writes to the old primary can be missing"
+                $"the standby has the data up to {time:yyyy-MM-ddTHH:mm:ss.fff}Z; later writes and transactions that committed later can be missing"
             );
         }
 

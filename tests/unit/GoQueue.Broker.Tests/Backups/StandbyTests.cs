@@ -186,6 +186,24 @@ public sealed class StandbyTests
         Assert.Contains("can be missing", Assert.Single((await RunAsync(west, Promote)).Require().Warnings), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_standby_keeps_its_data_if_an_empty_cluster_replaces_the_primary()
+    {
+        await using TestBroker west = site.Open("saved/west");
+        TopicPartition orders;
+        await using (TestBroker east = site.Open())
+        {
+            orders = await StartAsync(east, west);
+        }
+
+        await using TestBroker empty = site.Open();
+        (await RunAsync(empty, new BackupJobRequest(BackupJobKind.Create, string.Empty) { TakesOver = true })).Require();
+
+        await FailsAsync(west, Promote, "without the primary's topics");
+        (await RunAsync(west, Force)).Require();
+        Assert.Equal(4, (await west.ReadAllAsync(orders)).Count);
+    }
+
     [Theory]
     [InlineData("promote-")]
     [InlineData("resume-")]
@@ -255,6 +273,7 @@ public sealed class StandbyTests
         await using TestBroker west = site.Open("saved/west");
         await StartAsync(east, west, new TopicSettingsPatch { Tiered = isTiered });
         await site.CorruptAsync("saved/west/", "history");
+        await FailsAsync(west, Force with { IsPreview = true }, "cannot restore these topics in full");
 
         Assert.NotEmpty((await RunAsync(west, BackupJobKind.Verify, string.Empty)).Require().Damage);
         await FailsAsync(west, Force, "cannot restore these topics in full");
