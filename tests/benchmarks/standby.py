@@ -18,6 +18,7 @@ from regions import Region, two_regions
 
 PARTITIONS, RATE = 100, 5000
 SIZE_MIB = int(os.environ.get("BENCH_STANDBY_MIB", "10240"))
+NODES = int(os.environ.get("BENCH_STANDBY_NODES", "1"))
 SECONDS = 6 * int(os.environ.get("BENCH_SECONDS", "10"))
 LOAD = f"{PARTITIONS} partitions, {RATE:,} messages of 1 KiB per second"
 
@@ -81,7 +82,7 @@ def metric(region: Region, name: str) -> float:
 
 
 def switch() -> None:
-    with two_regions() as (east, west):
+    with two_regions(NODES) as (east, west):
         follow(east, west)
         with load(east, west):
             lags, started, stored = [], time.monotonic(), metric(east, "storage_size_bytes")
@@ -96,7 +97,7 @@ def switch() -> None:
                     time.sleep(0.05)
         promote(west)
         pause = time.monotonic() - writable
-    conditions = f"two clusters of three nodes, {LOAD} ({reached / 1e6:.1f} MB/s stored)"
+    conditions = f"nodes per region: {NODES}, {LOAD} ({reached / 1e6:.1f} MB/s stored)"
     row("writes that a forced promotion loses", f"{statistics.median(lags):.1f} s, at most {max(lags):.1f} s", "5 s", conditions)
     row("write pause of a planned switch", f"{pause:.1f} s", "15 s", conditions)
 
