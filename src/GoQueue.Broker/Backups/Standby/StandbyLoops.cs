@@ -127,7 +127,7 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
                     BackupLog.BackupFailed(services.Environment.Logger, cause.Message);
                 }
 
-                failure = cause.Message;
+                failure = services.IsController ? cause.Message : null; // a later term must not report it
             }
         }
     }
