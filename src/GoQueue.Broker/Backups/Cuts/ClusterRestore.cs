@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Scheduling;
 using GoQueue.Core.Tiering;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Backups;
@@ -22,6 +23,8 @@ internal sealed class ClusterRestore(
 {
     /// <summary>For requests that transfer little data.</summary>
     private const int ConcurrentRequests = 32;
+
+    private static readonly TimeSpan UnusedStoreTimeout = TimeSpan.FromSeconds(2);
 
     private IReadOnlySet<TopicId> lost = new HashSet<TopicId>();
     private OwnerActivity? owner;
@@ -109,6 +112,7 @@ internal sealed class ClusterRestore(
     {
         (_, CutName cut, CutManifest manifest) = stored;
 
+        await (own is null ? CheckUnusedStoreAsync() : Task.CompletedTask);
         string[] takeover = own is null ? [] : await CheckOwnerAsync(own, cut);
         RestoreCheck check = await RestoreCheck.RunAsync(
             services,
@@ -194,11 +198,7 @@ internal sealed class ClusterRestore(
 
         if (!request.TakesOver && await own.IsRemoteAsync(newest, cancellationToken))
         {
-            throw new BackupException(
-                ErrorCode.PreconditionFailed,
-                $"{own.Url} records that a cluster in another region is the primary, and nothing was changed. "
-                    + "To become its standby, add --from URL --follow. If that cluster is lost, add --take-over"
-            );
+            throw Superseded(own);
         }
 
         if (!request.TakesOver && !Array.Exists(generations, one => one.Owner == cut.Generation.Owner))
@@ -217,6 +217,40 @@ internal sealed class ClusterRestore(
         owner = new OwnerActivity(services, own, cancellationToken);
         return !request.TakesOver && await owner.IsRunningAsync() ? throw InUse(own) : [];
     }
+
+    /// <summary>A restore that does not need the tiering store must also work while that store is down.</summary>
+    private async Task CheckUnusedStoreAsync()
+    {
+        if (services.Locations.Resolve(string.Empty) is not { IsOk: true, Value: var own })
+        {
+            return;
+        }
+
+        using CancellationTokenSource timeout = new(UnusedStoreTimeout, services.Time);
+        try
+        {
+            Result<bool> isRemote = await BackupSteps
+                .CatchAsync(async () =>
+                    await own.ListGenerationsAsync(timeout.Token) is [.., var newest] && await own.IsRemoteAsync(newest, timeout.Token)
+                )
+                .UnlessCancelledAsync(timeout.Token);
+            if (isRemote is { IsOk: true, Value: true })
+            {
+                throw Superseded(own);
+            }
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            // The store is down.
+        }
+    }
+
+    private static BackupException Superseded(BackupStore own) =>
+        new(
+            ErrorCode.PreconditionFailed,
+            $"{own.Url} records that a cluster in another region is the primary, and nothing was changed. "
+                + "To become its standby, use --from URL --follow. If that cluster is lost, add --take-over"
+        );
 
     private BackupException InUse(BackupStore own) =>
         new(

@@ -86,6 +86,7 @@ public sealed class StandbyTests
         await UntilAsync(west, () => !west.Metadata.Image.Role.MustFence);
         await using TestBroker rebuilt = site.Open();
         await FailsAsync(rebuilt, new(BackupJobKind.Restore, string.Empty), "another region is the primary");
+        await FailsAsync(rebuilt, new(BackupJobKind.Restore, West), "another region is the primary");
         (await RunAsync(rebuilt, Follow with { Url = West })).Require();
         await FailsAsync(rebuilt, Force, "no complete backup"); // the store has only the backups of the former primary
         (await RunAsync(west, Freeze)).Require();
