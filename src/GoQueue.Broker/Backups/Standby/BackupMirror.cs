@@ -152,6 +152,7 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
         if (
             last is { Manifest.Image: { TopicCount: > 0 } before }
             && last.Name.Generation.Owner != name.Generation.Owner
+            && cut.Manifest.Image.Role.Cut.Length == 0
             && !before.Topics.Any(topic => cut.Manifest.Image.TryGetTopic(topic.Id, out _))
         )
         {
