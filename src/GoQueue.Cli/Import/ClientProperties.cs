@@ -24,6 +24,8 @@ internal static partial class ClientProperties
         "max.poll.*",
         "fetch.max.bytes",
         "ssl.client.auth",
+        "sasl.enabled.mechanisms",
+        "session.timeout.ms",
         "ssl.protocol",
         "ssl.enabled.protocols",
         "ssl.provider",

@@ -59,7 +59,7 @@ internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Actio
         [
             .. from commit in written
             let partition = new Confluent.Kafka.TopicPartition(commit.Value.Topic, commit.Value.Partition)
-            where journal.HasStarted(partition) && journal[partition].Commits.GetValueOrDefault(commit.Key.Group) != commit.Value.Offset
+            where journal.HasStarted(partition) && journal[partition].Commits.GetValueOrDefault(commit.Key.Group, -1) != commit.Value.Offset
             select journal.Progress(partition, [], 0) with
             {
                 Commits = new() { [commit.Key.Group] = commit.Value.Offset },
@@ -93,9 +93,11 @@ internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Actio
             ?? [];
         if (found?.Members.Count > 0)
         {
+            // The description of an active group has only the topics of its members.
             return
                 group.FirstOrDefault(commit =>
-                    current.GetValueOrDefault(new(commit.Partition.Topic, commit.Partition.Partition.Value)) is null
+                    !journal[commit.Partition].Commits.ContainsKey(group.Key)
+                    && current.GetValueOrDefault(new(commit.Partition.Topic, commit.Partition.Partition.Value)) is null
                 )
                     is { } missing
                 ? Fail(group.Key, $"it has members here, but no offset in {missing.Partition.Topic}; stop its members")

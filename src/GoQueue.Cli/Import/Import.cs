@@ -153,7 +153,6 @@ internal sealed class Import
 
         await limits.RestoreAsync();
         await CopyGroupsAsync();
-        await groups.RecordAsync();
     }
 
     /// <summary>Picks up new topics, partitions and settings, and reports the lag.</summary>
@@ -179,6 +178,7 @@ internal sealed class Import
     {
         List<SourceCommit> commits = await source.CommitsAsync(options.Groups, topics);
         await groups.CopyAsync(commits, await source.OffsetsAsync(topics, OffsetSpec.Latest()));
+        await groups.RecordAsync();
         foreach (
             string group in options.Groups.Where(static name => !name.Contains('*')).Except(commits.Select(static commit => commit.Group))
         )

@@ -259,15 +259,18 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
         await brokers.AssertFailsAsync(topic, 4, "1 keys are deleted only in Kafka");
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("Speed", "Slow")]
-    public async Task A_group_that_consumes_another_topic_here_fails_the_import()
+    public async Task A_group_that_consumes_another_topic_here_needs_offsets_from_an_earlier_run(bool wasImported)
     {
+        string group = $"busy-{wasImported}";
         string topic = await brokers.CreateAsync();
         await brokers.There.Groups.CommitAsync(
             new V1.GroupsCommitRequest
             {
-                Group = "busy",
+                Group = group,
                 KafkaSemantics = true,
                 Offsets =
                 {
@@ -275,21 +278,22 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
                 },
             }
         );
+        await (wasImported ? brokers.ImportAsync(topic) : Task.CompletedTask);
         using GoQueueProcess member = brokers.Target.Start(
             "consume",
             await brokers.Target.CreateTopicAsync(),
             "--group",
-            "busy",
+            group,
             "--follow"
         );
         await Eventually.TrueAsync(
             async () =>
-                (await brokers.Target.RunAsync("group", "describe", "busy")).Code == 0
-                && (await brokers.Here.Groups.DescribeAsync("busy")).Members.Count > 0,
+                (await brokers.Target.RunAsync("group", "describe", group)).Code == 0
+                && (await brokers.Here.Groups.DescribeAsync(group)).Members.Count > 0,
             "the member has joined"
         );
 
-        await brokers.AssertFailsAsync(topic, 4, "stop its members");
+        await (wasImported ? brokers.ImportAsync(topic) : brokers.AssertFailsAsync(topic, 4, "stop its members"));
     }
 
     [UnixFact("SIGTERM")]
