@@ -34,7 +34,14 @@ internal sealed record StoredCut(BackupStore Store, CutName Name, CutManifest Ma
         CutName[] all = await store.ListCutsAsync(cancellationToken);
         string id = request.Backup.Trim();
         CutName[] cuts = Array.FindAll(all, cut => (id.Length == 0 || cut.Id == id) && (request.At is not { } at || cut.Time <= at));
-        while (request.At is { } limit && cuts is [.. var earlier, var last] && await EndOfAsync(store, last, cancellationToken) > limit)
+
+        // The exact time of a backup identifies that backup.
+        while (
+            request.At is { } limit
+            && cuts is [.. var earlier, var last]
+            && last.Time != limit
+            && await EndOfAsync(store, last, cancellationToken) > limit
+        )
         {
             cuts = earlier;
         }

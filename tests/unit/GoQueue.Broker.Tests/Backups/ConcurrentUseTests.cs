@@ -32,6 +32,7 @@ public sealed class ConcurrentUseTests
         {
             if (during is null && key.Contains("/000000000002-", StringComparison.Ordinal))
             {
+                broker.Time.Advance(TimeSpan.FromSeconds(1));
                 during = UnixMillis.From(broker.Time);
                 broker.Time.Advance(TimeSpan.FromSeconds(1));
                 await broker.PublishAsync(orders, Batches.Of("later"));
@@ -39,8 +40,9 @@ public sealed class ConcurrentUseTests
 
             return null;
         };
-        await BackUpAsync(broker);
+        UnixMillis exact = (await BackUpAsync(broker)).Time;
 
+        Assert.Equal("0-2", (await RunAsync(broker, Copy with { At = exact, NewName = "exact" })).Require().Backup);
         Assert.Equal("0-1", (await RunAsync(broker, Copy with { At = during })).Require().Backup);
     }
 
