@@ -1,4 +1,3 @@
-using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 
