@@ -119,9 +119,17 @@ internal static class DataCommands
             );
             file?.Flush(flushToDisk: true);
         }
-        catch when (file is not null && !OperatingSystem.IsWindows())
+        catch when (file is not null)
         {
-            File.Delete(target); // a partial file may have filled the disk
+            try
+            {
+                await file.DisposeAsync();
+            }
+            finally
+            {
+                File.Delete(target); // a partial file may have filled the disk
+            }
+
             throw;
         }
     }
