@@ -284,7 +284,7 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
             await brokers.Target.CreateTopicAsync(),
             "--group",
             group,
-            "--follow"
+            "--exclusive"
         );
         await Eventually.TrueAsync(
             async () =>
