@@ -1,4 +1,4 @@
-# Node n1 of a production cluster with TLS, authentication, continuous backup and metrics. See docs/production.md.
+# Node n1 of a production cluster with TLS, authentication, continuous backup and metrics. See docs/operate/checklist.md.
 # On n2 and n3, change node-id, rack and advertise.
 node-id: n1
 rack: zone-1

@@ -1,5 +1,5 @@
 # A production release in three zones with TLS, authentication, continuous backup and metrics.
-# docs/kubernetes.md has the commands that create the Secrets.
+# docs/operate/kubernetes.md has the commands that create the Secrets.
 replicas: 3
 zones:
   minimum: 3

@@ -1,4 +1,4 @@
-# Node n1 for haproxy.cfg and nginx.conf. On n2 and n3, change node-id and advertise. See docs/proxies.md.
+# Node n1 for haproxy.cfg and nginx.conf. On n2 and n3, change node-id and advertise. See docs/operate/proxies.md.
 node-id: n1
 advertise:
   grpc: n1.example.com

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace GoQueue.Replication;
 
 /// <summary>
-/// Bugs that tests inject to prove that the checkers detect them (docs/anomalies.md). Only a friend assembly can set them, and only if the
-/// host enables <see cref="GoQueue.Core.DeliberateBugSwitch"/>. Broker configuration cannot enable them (ADR 0015).
+/// Bugs that tests inject to prove that the checkers detect them (docs/internals/anomalies.md). Only a friend assembly can set them, and
+/// only if the host enables <see cref="GoQueue.Core.DeliberateBugSwitch"/>. Broker configuration cannot enable them (ADR 0015).
 /// </summary>
 [Flags]
 [SuppressMessage("Usage", "CA2217", Justification = "The analyzer does not accept the sign bit as a flag.")]

@@ -104,7 +104,7 @@ public enum FollowerMove
 /// <param name="TruncateTo">First offset to drop.</param>
 /// <param name="IsBelowHighWatermark">
 /// Whether the truncation removes committed records, which only an unclean election can cause. The caller raises an alert and keeps a copy
-/// (docs/rules.md, storage rule 5).
+/// (docs/internals/rules.md, storage rule 5).
 /// </param>
 public readonly record struct FollowerStep(FollowerMove Move, Offset TruncateTo, bool IsBelowHighWatermark)
 {

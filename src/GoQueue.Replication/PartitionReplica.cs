@@ -41,7 +41,7 @@ public sealed partial class PartitionReplica(NodeId self, ReplicaOptions options
     /// </summary>
     internal CommitCount LastCount { get; private set; } = new(PartitionView.Unknown, Offset.Zero);
 
-    /// <summary>Everything below is held by this replica as its flush mode demands (docs/rules.md, storage rule 1).</summary>
+    /// <summary>Everything below is held by this replica as its flush mode demands (docs/internals/rules.md, storage rule 1).</summary>
     public Offset DurableEnd { get; private set; } = Offset.Zero;
 
     /// <summary>The offset of the next record in this replica's log.</summary>

@@ -9,8 +9,8 @@ namespace GoQueue.Storage;
 public readonly record struct EpochStart(LeaderEpoch Epoch, Offset StartOffset);
 
 /// <summary>
-/// A partition's durable list of leader epochs and their start offsets (docs/rules.md E1, E3, E5). Both values increase; a conflicting new
-/// entry replaces the tail. Only the log's writer changes the list. Lookups are thread-safe and use an immutable copy.
+/// A partition's durable list of leader epochs and their start offsets (docs/internals/rules.md E1, E3, E5). Both values increase; a
+/// conflicting new entry replaces the tail. Only the log's writer changes the list. Lookups are thread-safe and use an immutable copy.
 /// </summary>
 public sealed class LeaderEpochs
 {

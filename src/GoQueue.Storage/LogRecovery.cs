@@ -12,7 +12,7 @@ public readonly record struct CorruptRange(Offset Start, Offset End, Offset Segm
 
 /// <summary>The result of recovering a log when it is opened.</summary>
 /// <param name="WasClean">
-/// The log was closed properly, so nothing was scanned (docs/rules.md, storage rule 8). Also true for a new log.
+/// The log was closed properly, so nothing was scanned (docs/internals/rules.md, storage rule 8). Also true for a new log.
 /// </param>
 /// <param name="TruncatedBytes">The number of bytes truncated from a torn tail.</param>
 /// <param name="ScannedSegments">The number of segments that were at least partly verified.</param>

@@ -173,9 +173,9 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// Removes all records from <paramref name="end"/> on, with the epochs, snapshots and index entries that refer to them (docs/rules.md
-    /// E8). A batch that contains <paramref name="end"/> is removed entirely. Crash-safe: an intent file is written first, and recovery
-    /// finishes an interrupted truncation.
+    /// Removes all records from <paramref name="end"/> on, with the epochs, snapshots and index entries that refer to them
+    /// (docs/internals/rules.md E8). A batch that contains <paramref name="end"/> is removed entirely. Crash-safe: an intent file is
+    /// written first, and recovery finishes an interrupted truncation.
     /// </summary>
     /// <exception cref="DiskFullException">The disk is too full for the intent file. The log is unchanged.</exception>
     /// <exception cref="IOException">The disk failed; <see cref="IsFailed"/> is true from now on.</exception>

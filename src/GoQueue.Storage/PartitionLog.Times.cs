@@ -10,9 +10,9 @@ public sealed partial class PartitionLog
     private const int LookUpChunkBytes = 64 * 1024;
 
     /// <summary>
-    /// Returns the first offset with a timestamp at or after <paramref name="time"/> (docs/rules.md X1), or <see cref="Offset.None"/> if
-    /// there is none below <paramref name="upTo"/>. Handles out-of-order timestamps: the index gives a lower bound, from which batches are
-    /// scanned. State records are skipped.
+    /// Returns the first offset with a timestamp at or after <paramref name="time"/> (docs/internals/rules.md X1), or
+    /// <see cref="Offset.None"/> if there is none below <paramref name="upTo"/>. Handles out-of-order timestamps: the index gives a lower
+    /// bound, from which batches are scanned. State records are skipped.
     /// </summary>
     /// <param name="from">The offset at which the search starts.</param>
     public Result<Offset> OffsetForTime(UnixMillis time, Offset upTo, Offset from = default)

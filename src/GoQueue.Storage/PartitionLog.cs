@@ -13,8 +13,8 @@ namespace GoQueue.Storage;
 /// the flush checkpoint. One writer at a time appends and performs maintenance. Reads may run concurrently on any thread.
 /// </summary>
 /// <remarks>
-/// Invariants (docs/rules.md, storage): <see cref="FlushedOffset"/> advances only after a successful flush. A failed flush or write stops
-/// the log until it is reopened. A torn tail is truncated; corrupt data is kept but never served. <see cref="Dispose"/> without
+/// Invariants (docs/internals/rules.md, storage): <see cref="FlushedOffset"/> advances only after a successful flush. A failed flush or
+/// write stops the log until it is reopened. A torn tail is truncated; corrupt data is kept but never served. <see cref="Dispose"/> without
 /// <see cref="Close"/> deliberately behaves like a crash.
 /// </remarks>
 public sealed partial class PartitionLog : IDisposable

@@ -15,7 +15,7 @@ public enum ClaimState : byte
     Broken,
 }
 
-/// <summary>A guarantee from docs/reliability.md, and the anomalies that would violate it.</summary>
+/// <summary>A guarantee from docs/reference/guarantees.md, and the anomalies that would violate it.</summary>
 /// <param name="Anomalies">Ids of the catalog.</param>
 public sealed record Claim(string Api, string Words, string NotClaimed, IReadOnlyList<string> Anomalies, Func<TrialReport, bool> IsUsed)
 {

@@ -1,4 +1,4 @@
-# docs/kubernetes.md describes how to install and operate a release. deploy/production/values.yaml is a complete example.
+# docs/operate/kubernetes.md describes how to install and operate a release. deploy/production/values.yaml is a complete example.
 
 # For the `condition` of a parent chart.
 enabled: true
@@ -24,7 +24,7 @@ resources:
   memory: 2Gi
   cpu: "1"
 
-# The object store for tiered topics and continuous backup (docs/tiered-storage.md). Other tiering options belong in `config`.
+# The object store for tiered topics and continuous backup (docs/operate/object-store.md). Other tiering options belong in `config`.
 tiering:
   url: "" # s3://BUCKET/PREFIX
   region: ""
@@ -35,7 +35,7 @@ tiering:
 # An existing ServiceAccount for the pods, for example one with an IAM role.
 serviceAccountName: ""
 
-# Options of goqueue-server, as in its configuration file (docs/configuration.md). The server does not start with an unknown key
+# Options of goqueue-server, as in its configuration file (docs/reference/configuration.md). The server does not start with an unknown key
 # or an invalid value, and its log names the option. Set kafka-port or sqs-port here to enable and expose that listener.
 # The chart reads the ports, the TLS options and auth.enabled from here, so give these options literal values, not ${NAME}.
 config: {}
@@ -48,7 +48,7 @@ env: []
 adminKey:
   secretName: ""
 
-# Mutual TLS between nodes: a Secret with tls.crt, tls.key and ca.crt. See docs/security.md.
+# Mutual TLS between nodes: a Secret with tls.crt, tls.key and ca.crt. See docs/operate/authentication.md.
 peerTls:
   secretName: ""
 

@@ -3,9 +3,10 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Delayed;
 
 /// <summary>
-/// The clock that decides when delayed messages are due (docs/rules.md DL6). It follows the wall clock, but accepts a forward jump only
-/// after a confirmation period. A briefly wrong clock therefore causes no early delivery, at the cost of slightly late delivery after a
-/// system suspend. A backward jump applies immediately and holds messages back. A return to the previous time also applies immediately.
+/// The clock that decides when delayed messages are due (docs/internals/rules.md DL6). It follows the wall clock, but accepts a forward
+/// jump only after a confirmation period. A briefly wrong clock therefore causes no early delivery, at the cost of slightly late delivery
+/// after a system suspend. A backward jump applies immediately and holds messages back. A return to the previous time also applies
+/// immediately.
 /// </summary>
 internal sealed class DueClock
 {

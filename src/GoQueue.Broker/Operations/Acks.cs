@@ -9,6 +9,6 @@ public enum Acks
     /// <summary>When the leader has stored the batch according to the topic's flush mode.</summary>
     Leader = 1,
 
-    /// <summary>When the high watermark has passed it: every in-sync replica has it (docs/rules.md R1).</summary>
+    /// <summary>When the high watermark has passed it: every in-sync replica has it (docs/internals/rules.md R1).</summary>
     All = 2,
 }

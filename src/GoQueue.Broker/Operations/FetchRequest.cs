@@ -15,7 +15,7 @@ public readonly record struct FetchRequest(TopicPartition Partition, Offset From
 
     /// <summary>
     /// Whether to include open and aborted transactions. Otherwise the read stops at the last stable offset and aborted batches are
-    /// returned empty (docs/rules.md RC1, RC3).
+    /// returned empty (docs/internals/rules.md RC1, RC3).
     /// </summary>
     public bool MayReadUncommitted { get; init; }
 
@@ -29,7 +29,8 @@ public readonly record struct FetchRequest(TopicPartition Partition, Offset From
     internal TimeSpan? StoreTimeout { get; init; }
 
     /// <summary>
-    /// The leader epoch known to the reader (docs/rules.md E7); null skips the check. Errors: FencedLeaderEpoch, UnknownLeaderEpoch.
+    /// The leader epoch known to the reader (docs/internals/rules.md E7); null skips the check. Errors: FencedLeaderEpoch,
+    /// UnknownLeaderEpoch.
     /// </summary>
     public LeaderEpoch? KnownEpoch { get; init; }
 

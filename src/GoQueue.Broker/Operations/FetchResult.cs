@@ -21,8 +21,8 @@ public sealed class FetchResult : IDisposable
 
     /// <summary>
     /// The leader epoch of the record before <see cref="NextOffset"/>, to pass as <see cref="FetchRequest.LastEpoch"/> next time
-    /// (docs/rules.md E7). None at the log start or if unknown. With LogTruncated, this log's largest epoch not above the reader's. A
-    /// reader that never saw that epoch rewinds to the end of its next lower one and retries (E4).
+    /// (docs/internals/rules.md E7). None at the log start or if unknown. With LogTruncated, this log's largest epoch not above the
+    /// reader's. A reader that never saw that epoch rewinds to the end of its next lower one and retries (E4).
     /// </summary>
     public LeaderEpoch LastEpoch { get; init; } = LeaderEpoch.None;
 

@@ -54,8 +54,8 @@ public interface IPartitionRequests
     ValueTask<Result<Offset>> LogStartAsync(TopicPartition partition, CancellationToken cancellationToken);
 
     /// <summary>
-    /// First offset whose timestamp is at or after <paramref name="time"/>; <see cref="Offset.None"/> when there is none (docs/rules.md
-    /// X1).
+    /// First offset whose timestamp is at or after <paramref name="time"/>; <see cref="Offset.None"/> when there is none
+    /// (docs/internals/rules.md X1).
     /// </summary>
     ValueTask<Result<Offset>> OffsetForTimeAsync(TopicPartition partition, UnixMillis time, CancellationToken cancellationToken);
 

@@ -3,7 +3,9 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Operations;
 
 /// <summary>The response to a publish. On failure, <see cref="Error"/> is set and the offset is <see cref="Offset.None"/>.</summary>
-/// <param name="BaseOffset">The offset of the batch's first record. For a duplicate, the original's offset (docs/rules.md I1).</param>
+/// <param name="BaseOffset">
+/// The offset of the batch's first record. For a duplicate, the original's offset (docs/internals/rules.md I1).
+/// </param>
 /// <param name="Timestamp">Largest timestamp of the batch as stored.</param>
 /// <param name="Replicas">Replicas that hold the batch now.</param>
 /// <param name="Flushed">Whether those replicas have all fsynced the batch.</param>

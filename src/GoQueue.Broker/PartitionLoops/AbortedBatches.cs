@@ -7,7 +7,7 @@ namespace GoQueue.Broker.PartitionLoops;
 
 /// <summary>
 /// Hides aborted transactions from read-committed consumers. Aborted batches are returned empty, as after compaction, so readers skip them
-/// and groups settle them like deleted records (docs/rules.md RC3, RC6).
+/// and groups settle them like deleted records (docs/internals/rules.md RC3, RC6).
 /// </summary>
 internal static class AbortedBatches
 {

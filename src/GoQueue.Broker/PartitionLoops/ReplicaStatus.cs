@@ -27,7 +27,7 @@ internal readonly record struct ReplicaStatus
     public required Offset ReadableEnd { get; init; }
 
     /// <summary>
-    /// The last stable offset, which limits read-committed consumers. No transaction is open below it (docs/rules.md RC1).
+    /// The last stable offset, which limits read-committed consumers. No transaction is open below it (docs/internals/rules.md RC1).
     /// </summary>
     public required Offset StableEnd { get; init; }
 

@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Registration;
 
 /// <summary>
-/// The time that a majority of the quorum voters' clocks have reached, as reported in heartbeat responses (docs/rules.md DL6). Between
-/// responses it advances by the monotonic clock. Thread-safe.
+/// The time that a majority of the quorum voters' clocks have reached, as reported in heartbeat responses (docs/internals/rules.md DL6).
+/// Between responses it advances by the monotonic clock. Thread-safe.
 /// </summary>
 public sealed class AgreedTime
 {

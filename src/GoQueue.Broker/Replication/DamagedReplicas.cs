@@ -9,9 +9,9 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Replication;
 
 /// <summary>
-/// Rebuilds corrupt local replicas (docs/rules.md, storage rule 4). A replica loses leadership and leaves the ISR as a failed one does,
-/// quarantines its files and copies the log from the leader. If no other replica has every committed record, it stays in place and rejects
-/// reads of the corrupt range.
+/// Rebuilds corrupt local replicas (docs/internals/rules.md, storage rule 4). A replica loses leadership and leaves the ISR as a failed one
+/// does, quarantines its files and copies the log from the leader. If no other replica has every committed record, it stays in place and
+/// rejects reads of the corrupt range.
 /// </summary>
 /// <param name="positioned">Sends a replica's position to its leader again.</param>
 /// <remarks>

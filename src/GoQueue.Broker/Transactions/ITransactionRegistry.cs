@@ -4,7 +4,8 @@ using GoQueue.Core;
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>
-/// Lets partition leaders verify that a transaction may write, and register the partition with the coordinator (docs/rules.md T4).
+/// Lets partition leaders verify that a transaction may write, and register the partition with the coordinator (docs/internals/rules.md
+/// T4).
 /// </summary>
 public interface ITransactionRegistry
 {

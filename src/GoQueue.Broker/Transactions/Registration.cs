@@ -8,7 +8,7 @@ namespace GoQueue.Broker.Transactions;
 
 /// <summary>
 /// A transaction's registration at one partition leader. Queues writes in order until the coordinator accepts the partition. A write that
-/// bypassed the registration could open a transaction that never gets a marker (docs/rules.md T4).
+/// bypassed the registration could open a transaction that never gets a marker (docs/internals/rules.md T4).
 /// </summary>
 internal sealed class Registration(
     ProducerIdentity transaction,

@@ -16,7 +16,7 @@ namespace GoQueue.Broker.Transactions;
 /// </summary>
 internal sealed class TransactionCoordinator : ITransactionRequests, ITransactionRegistry
 {
-    /// <summary>How long a write waits for the producer's previous transaction to complete (docs/rules.md T6).</summary>
+    /// <summary>How long a write waits for the producer's previous transaction to complete (docs/internals/rules.md T6).</summary>
     private static readonly TimeSpan WriteWait = TimeSpan.FromSeconds(2);
 
     private readonly TransactionOptions options;

@@ -1,6 +1,6 @@
 namespace GoQueue.Cli.Failures;
 
-/// <summary>Process exit codes. They are documented in docs/cli.md and never change meaning.</summary>
+/// <summary>Process exit codes. They are documented in docs/reference/cli.md and never change meaning.</summary>
 internal enum ExitCode
 {
     /// <summary>Everything asked for was done.</summary>

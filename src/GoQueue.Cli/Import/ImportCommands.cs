@@ -87,7 +87,7 @@ internal static class ImportCommands
                 "Each message is copied exactly once to the partition with the same number. If the import stops or fails, run it again to "
                     + "resume. Committed offsets are translated, so each group resumes at the copy of its next message. Missing topics are "
                     + "created with their Kafka settings. A final comparison of counts and checksums sets the exit code: 0 if every "
-                    + "partition is equal, and 4 otherwise. See docs/kafka-migration.md for the migration procedure.",
+                    + "partition is equal, and 4 otherwise. See docs/operate/kafka-migration.md for the migration procedure.",
                 ("goqueue import kafka old:9092 --dry-run", "list the topics that would be copied"),
                 ("goqueue import kafka old:9092 --topics 'orders*' --follow", "keep the copy up to date until the cutover")
             ),

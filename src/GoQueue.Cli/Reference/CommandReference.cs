@@ -5,12 +5,14 @@ using GoQueue.Cli.Hosting;
 
 namespace GoQueue.Cli.Reference;
 
-/// <summary>The command reference of docs/cli.md, written from the command tree itself so that it cannot differ from the tool.</summary>
+/// <summary>
+/// The command reference of docs/reference/cli.md, written from the command tree itself so that it cannot differ from the tool.
+/// </summary>
 internal static class CommandReference
 {
     /// <summary>The markers that enclose the generated part of the document.</summary>
     public const string Begin =
-        "<!-- reference: begin. Written by `goqueue __reference --update docs/cli.md`; do not edit below this line. -->";
+        "<!-- reference: begin. Written by `goqueue __reference --update docs/reference/cli.md`; do not edit below this line. -->";
 
     public const string End = "<!-- reference: end -->";
 

@@ -4,7 +4,7 @@ using GoQueue.Cli.Hosting;
 
 namespace GoQueue.Cli.Reference;
 
-/// <summary>The hidden <c>goqueue __reference</c>: prints the command reference, or writes it into docs/cli.md.</summary>
+/// <summary>The hidden <c>goqueue __reference</c>: prints the command reference, or writes it into docs/reference/cli.md.</summary>
 internal static class ReferenceCommand
 {
     public static void AddTo(CommandTree tree)

@@ -2,7 +2,7 @@ namespace GoQueue.Client.Consuming;
 
 /// <summary>
 /// The immutable leader epoch history of what a consumer has read. It lets the consumer detect log truncation at any time and on any node
-/// (docs/rules.md E7), and find the divergence offset (E4).
+/// (docs/internals/rules.md E7), and find the divergence offset (E4).
 /// </summary>
 internal sealed class ConsumedEpochs
 {

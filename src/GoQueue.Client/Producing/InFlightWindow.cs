@@ -20,7 +20,7 @@ internal enum BatchDisposition
 
 /// <summary>
 /// A partition's sent but unsettled batches in sequence order, with their producer identity (ID and epoch). Implements the client side of
-/// docs/rules.md I1 to I4. It uses no clock or I/O and is owned by the publish loop.
+/// docs/internals/rules.md I1 to I4. It uses no clock or I/O and is owned by the publish loop.
 /// </summary>
 /// <remarks>
 /// <para>A pending retry blocks new batches until no response is outstanding. All unsettled batches are then resent in sequence order under

@@ -1,8 +1,8 @@
 namespace GoQueue.Client.Producing;
 
 /// <summary>
-/// The broker-assigned producer ID and an epoch, which the client bumps per partition to recover from a sequence gap (docs/rules.md I2,
-/// I3).
+/// The broker-assigned producer ID and an epoch, which the client bumps per partition to recover from a sequence gap
+/// (docs/internals/rules.md I2, I3).
 /// </summary>
 internal readonly record struct ProducerIdentity(long Id, short Epoch)
 {

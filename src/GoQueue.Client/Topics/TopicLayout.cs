@@ -106,7 +106,7 @@ internal sealed class TopicLayout
 
     /// <summary>
     /// The partition whose range of key hashes holds this key's, unless the topic places keys as Kafka does. Ranges cover the whole space
-    /// without overlap (docs/rules.md Z1).
+    /// without overlap (docs/internals/rules.md Z1).
     /// </summary>
     public int PartitionOf(ReadOnlySpan<byte> key)
     {

@@ -16,7 +16,7 @@ namespace GoQueue.Client.Transport;
 internal sealed class GrpcChannel : IDisposable
 {
     /// <summary>
-    /// The stream flow-control window. A smaller one stalls a fast reader on window updates (docs/rules.md, performance rule 9).
+    /// The stream flow-control window. A smaller one stalls a fast reader on window updates (docs/internals/rules.md, performance rule 9).
     /// </summary>
     private const int CallWindowBytes = 4 << 20;
 

@@ -2,7 +2,7 @@ namespace GoQueue.Core;
 
 /// <summary>
 /// A closed range of 32-bit key hashes, <c>[First, Last]</c>. The ranges of a topic's partitions cover the hash space without overlap. A
-/// key therefore belongs to exactly one partition, and splitting a range moves no keys of other ranges (docs/rules.md Z1, Z2).
+/// key therefore belongs to exactly one partition, and splitting a range moves no keys of other ranges (docs/internals/rules.md Z1, Z2).
 /// </summary>
 public readonly record struct HashRange(uint First, uint Last)
 {

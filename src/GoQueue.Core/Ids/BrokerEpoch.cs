@@ -2,7 +2,7 @@ namespace GoQueue.Core;
 
 /// <summary>
 /// Identifies one registration of a broker by the metadata version that the registration created. A restarted broker has a higher epoch, so
-/// information about its earlier registration is recognised as stale (docs/rules.md R6, L3). The lowest valid epoch is 1.
+/// information about its earlier registration is recognised as stale (docs/internals/rules.md R6, L3). The lowest valid epoch is 1.
 /// </summary>
 public readonly record struct BrokerEpoch(long Value) : IComparable<BrokerEpoch>
 {

@@ -1,6 +1,8 @@
 namespace GoQueue.Core;
 
-/// <summary>The leader epoch of a partition. It starts at 0 and is incremented by every leader change (docs/rules.md E1).</summary>
+/// <summary>
+/// The leader epoch of a partition. It starts at 0 and is incremented by every leader change (docs/internals/rules.md E1).
+/// </summary>
 public readonly record struct LeaderEpoch(int Value) : IComparable<LeaderEpoch>
 {
     public static readonly LeaderEpoch Zero = new(0);

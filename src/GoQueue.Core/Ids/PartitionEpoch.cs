@@ -2,7 +2,7 @@ namespace GoQueue.Core;
 
 /// <summary>
 /// The version of a partition's metadata. It starts at 0 and is incremented by every change of the leader, replicas, ISR or ELR. A change
-/// carries the epoch that it was based on, and is rejected if another change was applied first (docs/rules.md R6).
+/// carries the epoch that it was based on, and is rejected if another change was applied first (docs/internals/rules.md R6).
 /// </summary>
 public readonly record struct PartitionEpoch(int Value) : IComparable<PartitionEpoch>
 {

@@ -5,7 +5,7 @@ namespace GoQueue.Core.Records;
 
 /// <summary>
 /// The content of a message's <c>traceparent</c> header (W3C Trace Context), which identifies the span that produced the message. The
-/// broker reads the header and never writes it (docs/rules.md W1, W4).
+/// broker reads the header and never writes it (docs/internals/rules.md W1, W4).
 /// </summary>
 /// <param name="TraceId">Not 0.</param>
 /// <param name="SpanId">Not 0.</param>

@@ -2,7 +2,7 @@ namespace GoQueue.Core.Scheduling;
 
 /// <summary>
 /// A small set of dedicated threads that run the turns of log owners. They block on writes and fsync, so they are separate from the thread
-/// pool (docs/rules.md, performance rule 10). Multiple threads let fsync calls on different files overlap.
+/// pool (docs/internals/rules.md, performance rule 10). Multiple threads let fsync calls on different files overlap.
 /// </summary>
 /// <remarks>
 /// The most recently idle thread gets work first. This reuses its CPU caches, and rarely used threads take little memory.

@@ -5,7 +5,7 @@ namespace GoQueue.Metadata.Topics;
 
 /// <summary>
 /// Builds and validates a topic's partitions: 1 to 10000, numbered consecutively from 0, with every key hash in exactly one range
-/// (docs/rules.md Z1, Z2).
+/// (docs/internals/rules.md Z1, Z2).
 /// </summary>
 public static class PartitionLayout
 {

@@ -5,7 +5,7 @@ namespace GoQueue.Metadata.Topics;
 
 /// <summary>
 /// Matches subscriptions, which contain topic names and patterns in which <c>*</c> matches any characters. A pattern also matches topics
-/// created later (docs/rules.md G8). It matches dead-letter topics only if it ends with <c>.dlq</c>.
+/// created later (docs/internals/rules.md G8). It matches dead-letter topics only if it ends with <c>.dlq</c>.
 /// </summary>
 public static class TopicPattern
 {

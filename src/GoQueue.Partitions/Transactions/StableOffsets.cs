@@ -3,8 +3,8 @@ using GoQueue.Core;
 namespace GoQueue.Partitions.Transactions;
 
 /// <summary>
-/// Maps each possible high watermark to its last stable offset (docs/rules.md RC1). Needed because the state includes uncommitted markers,
-/// which must not count yet. Immutable and thread-safe.
+/// Maps each possible high watermark to its last stable offset (docs/internals/rules.md RC1). Needed because the state includes uncommitted
+/// markers, which must not count yet. Immutable and thread-safe.
 /// </summary>
 public sealed class StableOffsets
 {

@@ -14,9 +14,9 @@ using GoQueue.Partitions.Schedule;
 namespace GoQueue.Partitions.Transactions;
 
 /// <summary>
-/// Tracks a partition's open and aborted transactions (docs/rules.md RC1, RC2). A transaction is a producer at one epoch, and its marker
-/// has a higher epoch. Its state records are buffered until the marker commits or aborts them. A partition without transactions pays one
-/// comparison per batch.
+/// Tracks a partition's open and aborted transactions (docs/internals/rules.md RC1, RC2). A transaction is a producer at one epoch, and its
+/// marker has a higher epoch. Its state records are buffered until the marker commits or aborts them. A partition without transactions pays
+/// one comparison per batch.
 /// </summary>
 public sealed class TransactionPart : IStatePart
 {

@@ -14,7 +14,9 @@ public static class TransactionRecords
     private const int NoCoordinatorEpoch = 0;
 
     /// <summary>Ends the transaction of a producer in this partition.</summary>
-    /// <param name="raisedEpoch">The transaction's epoch plus one. Later writes with a lower epoch are rejected (docs/rules.md T2).</param>
+    /// <param name="raisedEpoch">
+    /// The transaction's epoch plus one. Later writes with a lower epoch are rejected (docs/internals/rules.md T2).
+    /// </param>
     /// <param name="keepsSequence">Whether the producer continues its sequence instead of restarting at 0.</param>
     public static SharedBuffer Marker(ProducerId producer, short raisedEpoch, bool isCommit, UnixMillis now, bool keepsSequence = false)
     {

@@ -615,7 +615,7 @@ internal static class OptionCatalog
         "128MiB",
         "0",
         "16GiB",
-        "Maximum disk space for message traces (docs/tracing.md). The oldest events are deleted first. A search scans the events, "
+        "Maximum disk space for message traces (docs/build/tracing.md). The oldest events are deleted first. A search scans the events, "
             + "so a larger value makes searches slower. 0 disables tracing, including failure traces."
     );
 

@@ -4,8 +4,8 @@ using GoQueue.Core.Records;
 namespace GoQueue.Storage.Cleaning;
 
 /// <summary>
-/// Decides which parts of a batch survive compaction (docs/rules.md X2). Records of aborted transactions are removed. These are kept:
-/// - The latest record of each key.
+/// Decides which parts of a batch survive compaction (docs/internals/rules.md X2). Records of aborted transactions are removed. These are
+/// kept: - The latest record of each key.
 /// - Records without a key, because dropping them would silently lose data.
 /// - State records that no snapshot in the log supersedes. Batches of delivered delayed messages are kept on the same terms, because they
 ///   remove those messages from the schedule (DL3).

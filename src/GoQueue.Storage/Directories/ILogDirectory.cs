@@ -6,8 +6,8 @@ namespace GoQueue.Storage.Directories;
 /// </summary>
 /// <remarks>
 /// Throws <see cref="DiskFullException"/> if the disk is full (no part of the operation may be assumed written),
-/// <see cref="FlushFailedException"/> if an fsync of a file or directory fails (fatal for that file: docs/rules.md, storage rule 2), and
-/// <see cref="IOException"/> otherwise. Thread-safe, but each file has one writer at a time.
+/// <see cref="FlushFailedException"/> if an fsync of a file or directory fails (fatal for that file: docs/internals/rules.md, storage rule
+/// 2), and <see cref="IOException"/> otherwise. Thread-safe, but each file has one writer at a time.
 /// </remarks>
 public interface ILogDirectory
 {

@@ -1,4 +1,4 @@
-#pragma warning disable RS0030 // The only file system access below the server (docs/architecture.md).
+#pragma warning disable RS0030 // The only file system access below the server (docs/internals/architecture.md).
 using System.IO.Enumeration;
 using System.Text;
 using GoQueue.Platform;

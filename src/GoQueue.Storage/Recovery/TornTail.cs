@@ -10,10 +10,10 @@ namespace GoQueue.Storage.Recovery;
 internal readonly record struct GoodBatch(long Position, Offset BaseOffset);
 
 /// <summary>
-/// Classifies invalid data at or after the checkpoint (docs/rules.md, storage rule 4). With no valid batch after it, it is a torn tail.
-/// Otherwise it is corruption, with one exception: the disk may have persisted a later batch of an unflushed write but not an earlier one.
-/// That is also a torn tail. It is recognized because the unwritten sectors still hold preallocated zeros and all data from there on fits
-/// in the unflushed window.
+/// Classifies invalid data at or after the checkpoint (docs/internals/rules.md, storage rule 4). With no valid batch after it, it is a torn
+/// tail. Otherwise it is corruption, with one exception: the disk may have persisted a later batch of an unflushed write but not an earlier
+/// one. That is also a torn tail. It is recognized because the unwritten sectors still hold preallocated zeros and all data from there on
+/// fits in the unflushed window.
 /// </summary>
 internal static class TornTail
 {

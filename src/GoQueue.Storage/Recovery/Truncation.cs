@@ -9,7 +9,7 @@ using GoQueue.Storage.Segments;
 namespace GoQueue.Storage.Recovery;
 
 /// <summary>
-/// Crash-safe truncation (docs/rules.md E8):
+/// Crash-safe truncation (docs/internals/rules.md E8):
 /// 1. Write the intent file.
 /// 2. Truncate the cleaner state and the epochs.
 /// 3. Lower the checkpoint.

@@ -1,4 +1,4 @@
-"""Starts clusters from the files in deploy/production, and follows the offline procedures of docs/kubernetes.md without a shell.
+"""Starts clusters from the files in deploy/production, and follows the offline procedures of docs/operate/kubernetes.md without a shell.
 
 A directory replaces the bucket. The init containers use the API server of `run`, with the rendered ServiceAccount and ClusterRole.
 """

@@ -48,7 +48,7 @@ const open = async (place) => {
   await page.locator('h1').first().waitFor();
 };
 const see = (text) => page.getByText(text).first().waitFor();
-/** Screens that docs/console.md shows. */
+/** Screens that docs/clients/console.md shows. */
 const inDocs = ['health', 'messages', 'find', 'redrive', 'jobs'];
 const pictures = process.env.CONSOLE_PICTURES && join(process.env.GOQUEUE_ROOT, process.env.CONSOLE_PICTURES);
 const shoot = async (name) => {

@@ -1,6 +1,6 @@
 """Runs the shell blocks of docs/*.md against a broker. Lines that begin with { are the answer to the command before them: the real one has to have the same fields.
 
-README.md, docs/getting-started.md and docs/tutorial.md are run by the judge first-steps, docs/kafka.md by kafka, the C# of client.md and testing.md by packages, docs/cli.md is written by the program itself.
+README.md, docs/start/getting-started.md and docs/start/tutorial.md are run by the judge first-steps, docs/clients/kafka.md by kafka, the C# of client.md and testing.md by packages, docs/reference/cli.md is written by the program itself.
 """
 import json
 import os
@@ -90,7 +90,7 @@ def shell(command, receipt="", producer="17", plan="4711", shown=""):
 
 
 def secured():
-    """A broker that asks who one is, as docs/security.md starts it."""
+    """A broker that asks who one is, as docs/operate/authentication.md starts it."""
     arguments = [f"--{port}-port=0" for port in ("http", "grpc", "metrics", "peer", "kafka")]
     broker = subprocess.Popen([f"{BIN}/goqueue-server", "--set", "auth.enabled=true", *arguments], stdout=subprocess.PIPE, stderr=open("secured.log", "w"), text=True,
                               env={name: value for name, value in os.environ.items() if not name.startswith("GOQUEUE_")})

@@ -11,7 +11,7 @@ from typing import Any
 from nodes import Cluster, wait
 from seaweed import SECRET, Seaweed
 
-GUIDE = Path(os.environ["GOQUEUE_ROOT"], "docs/tiered-storage.md").read_text(encoding="utf-8")
+GUIDE = Path(os.environ["GOQUEUE_ROOT"], "docs/operate/object-store.md").read_text(encoding="utf-8")
 
 
 class Scenario:
@@ -94,7 +94,7 @@ class Scenario:
 
     def metrics(self) -> None:
         text = self.shell(f"curl -fsS 127.0.0.1:{self.node.ports['metrics']}/metrics | grep '^# TYPE goqueue_tiering_'")
-        reference = Path(os.environ["GOQUEUE_ROOT"], "docs/metrics.md").read_text(encoding="utf-8")
+        reference = Path(os.environ["GOQUEUE_ROOT"], "docs/reference/metrics.md").read_text(encoding="utf-8")
         assert set(re.findall(r"goqueue_tiering_\w+", text)) == set(re.findall(r"goqueue_tiering_\w+", reference))
 
     def deletion(self) -> None:

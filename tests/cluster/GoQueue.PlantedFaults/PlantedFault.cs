@@ -1,7 +1,7 @@
 namespace GoQueue.PlantedFaults;
 
 /// <summary>
-/// What a broker does wrong now and then before its clients, whatever goes on behind. Ids are those of docs/anomalies.md.
+/// What a broker does wrong now and then before its clients, whatever goes on behind. Ids are those of docs/internals/anomalies.md.
 /// </summary>
 public enum PlantedFault
 {

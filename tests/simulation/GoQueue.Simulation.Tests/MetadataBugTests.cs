@@ -5,8 +5,8 @@ using GoQueue.Testing.Framework;
 namespace GoQueue.Simulation.Tests;
 
 /// <summary>
-/// Each rule of the metadata (docs/anomalies.md, M1 to M7) has a bug that breaks it, and within a bounded number of seeds the check of that
-/// very rule says so.
+/// Each rule of the metadata (docs/internals/anomalies.md, M1 to M7) has a bug that breaks it, and within a bounded number of seeds the
+/// check of that very rule says so.
 /// </summary>
 [Trait("Speed", "SeedSearch")]
 public sealed class MetadataBugTests

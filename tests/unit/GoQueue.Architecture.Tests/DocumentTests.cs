@@ -36,7 +36,7 @@ public sealed class DocumentTests
 
     [Fact]
     public void Every_rule_of_delivery_has_a_test() =>
-        Check.None(Documents.RulesWithoutTest(Repository.Read("docs/rules.md"), Repository.Read(Documents.DeliveryChecks)));
+        Check.None(Documents.RulesWithoutTest(Repository.Read("docs/internals/rules.md"), Repository.Read(Documents.DeliveryChecks)));
 
     [Fact]
     public void Every_decision_record_says_context_choice_and_consequences() =>
@@ -58,7 +58,7 @@ public sealed class DocumentTests
                 "Makefile",
                 ".ci/run",
                 Documents.Architecture,
-                "docs/development.md",
+                "docs/internals/development.md",
                 "docs/benchmarks.md",
             }.Where(file => !Files.Contains(file))
         );

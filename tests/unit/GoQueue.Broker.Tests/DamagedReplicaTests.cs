@@ -14,8 +14,8 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests;
 
 /// <summary>
-/// Damage of stored bytes (docs/rules.md, storage rule 4): others take over, and the damaged replica begins anew from them; the last one
-/// keeps what it has.
+/// Damage of stored bytes (docs/internals/rules.md, storage rule 4): others take over, and the damaged replica begins anew from them; the
+/// last one keeps what it has.
 /// </summary>
 public sealed class DamagedReplicaTests
 {

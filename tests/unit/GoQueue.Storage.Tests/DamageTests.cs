@@ -5,7 +5,7 @@ using GoQueue.Storage.Segments;
 
 namespace GoQueue.Storage.Tests;
 
-/// <summary>Torn tail versus damage (docs/rules.md, storage rule 4): what is cut, what is kept and refused.</summary>
+/// <summary>Torn tail versus damage (docs/internals/rules.md, storage rule 4): what is cut, what is kept and refused.</summary>
 public sealed class DamageTests
 {
     private const string FirstSegment = "00000000000000000000.log";

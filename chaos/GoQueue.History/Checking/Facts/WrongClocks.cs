@@ -3,9 +3,9 @@ using GoQueue.History.Events;
 namespace GoQueue.History.Checking.Facts;
 
 /// <summary>
-/// Tracks when clock faults may excuse early or late delivery (docs/rules.md DL6). Peers correct a single clock once it is 5 s off. A
-/// forward jump of most clocks is no excuse at first, because brokers wait a minute before accepting it. Fast-running clocks are an excuse,
-/// as is a jump for a broker that starts during it.
+/// Tracks when clock faults may excuse early or late delivery (docs/internals/rules.md DL6). Peers correct a single clock once it is 5 s
+/// off. A forward jump of most clocks is no excuse at first, because brokers wait a minute before accepting it. Fast-running clocks are an
+/// excuse, as is a jump for a broker that starts during it.
 /// </summary>
 internal sealed class WrongClocks(int nodes)
 {

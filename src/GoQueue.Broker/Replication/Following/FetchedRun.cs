@@ -24,9 +24,9 @@ internal sealed class FetchedRun : IDisposable
     public HashedIds? Ids { get; }
 
     /// <summary>
-    /// Validates fetched data once per hop (docs/rules.md, storage rule 3): framing, checksums, increasing offsets, and epochs that neither
-    /// decrease nor exceed the leader's. Then retains the buffer. A run that is a small part of the response is copied, so that the tail
-    /// cache does not pin the whole response.
+    /// Validates fetched data once per hop (docs/internals/rules.md, storage rule 3): framing, checksums, increasing offsets, and epochs
+    /// that neither decrease nor exceed the leader's. Then retains the buffer. A run that is a small part of the response is copied, so
+    /// that the tail cache does not pin the whole response.
     /// </summary>
     public static Result<FetchedRun> Check(SharedBuffer response, int start, int length, in PartitionFetchResponse partitionFetchResponse)
     {

@@ -11,7 +11,7 @@ namespace GoQueue.Client.Transport.Http2;
 internal sealed partial class Http2Connection : IDisposable
 {
     /// <summary>
-    /// The stream flow-control window. A smaller one stalls a fast reader on window updates (docs/rules.md, performance rule 9).
+    /// The stream flow-control window. A smaller one stalls a fast reader on window updates (docs/internals/rules.md, performance rule 9).
     /// </summary>
     public const int CallWindowBytes = 4 << 20;
 

@@ -6,7 +6,7 @@ namespace GoQueue.Server.Api.Traces;
 
 /// <summary>
 /// Converts trace events into spans: <c>store</c> from receipt to replication, and <c>deliver</c> from a lease to its outcome. Spans belong
-/// to the producer's trace and link to the producer's span and the previous delivery (docs/rules.md W4, W7). Not thread-safe.
+/// to the producer's trace and link to the producer's span and the previous delivery (docs/internals/rules.md W4, W7). Not thread-safe.
 /// </summary>
 internal sealed class MessageSpans : IDisposable
 {

@@ -10,7 +10,7 @@ namespace GoQueue.Server.Protocols.Calls;
 
 /// <summary>
 /// Every call of the REST and gRPC interfaces. The endpoints, their permissions and audit flags, the OpenAPI document, server
-/// reflection and the health service all come from this table. See "Adding a call" in docs/development.md.
+/// reflection and the health service all come from this table. See "Adding a call" in docs/internals/development.md.
 /// </summary>
 internal sealed class CallTable
 {

@@ -15,7 +15,7 @@ public sealed class ReferenceTests : IDisposable
 
         Assert.True(
             string.Equals(document, CommandReference.Update(document, cli.Tree()), StringComparison.Ordinal),
-            "docs/cli.md is out of date: run `goqueue __reference --update docs/cli.md`"
+            "docs/reference/cli.md is out of date: run `goqueue __reference --update docs/reference/cli.md`"
         );
     }
 
@@ -72,6 +72,6 @@ public sealed class ReferenceTests : IDisposable
             folder = Path.GetDirectoryName(folder);
         }
 
-        return Path.Combine(folder ?? throw new DirectoryNotFoundException("the tests do not run below the solution"), "docs", "cli.md");
+        return Path.Combine(folder ?? throw new DirectoryNotFoundException("the tests do not run below the solution"), "docs", "reference", "cli.md");
     }
 }

@@ -265,7 +265,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public void The_reference_page_has_the_line_of_every_option()
     {
-        string[] page = File.ReadAllLines(Path.Combine(Repository.Root, "docs", "configuration.md"));
+        string[] page = File.ReadAllLines(Path.Combine(Repository.Root, "docs", "reference", "configuration.md"));
         string[] lines =
         [
             .. OptionCatalog.All.Select(option =>
@@ -274,7 +274,7 @@ public sealed class ConfigurationTests : IDisposable
         ];
         Assert.True(
             !lines.Except(page).Any(),
-            $"these lines are missing in docs/configuration.md:\n{string.Join('\n', lines.Except(page))}"
+            $"these lines are missing in docs/reference/configuration.md:\n{string.Join('\n', lines.Except(page))}"
         );
     }
 

@@ -8,7 +8,7 @@ namespace GoQueue.Simulation.Clients;
 
 /// <summary>
 /// All that anybody outside has learnt about one partition: which value stands at which offset. Every acknowledgement and every read is
-/// held against it at once, and the whole of it against the logs at the end. Ids of the anomalies are those of docs/anomalies.md.
+/// held against it at once, and the whole of it against the logs at the end. Ids of the anomalies are those of docs/internals/anomalies.md.
 /// </summary>
 internal sealed class PartitionHistory(TopicPartition partition, bool isCompacted, Func<Offset> committedEnd, CommittedBatches committed)
 {

@@ -1,7 +1,7 @@
 namespace GoQueue.Simulation.Hosts;
 
 /// <summary>
-/// Deliberate bugs of the metadata, each breaking one rule of docs/anomalies.md. They stand before the real log
+/// Deliberate bugs of the metadata, each breaking one rule of docs/internals/anomalies.md. They stand before the real log
 /// (<see cref="FaultyMetadata"/>), not in it.
 /// </summary>
 internal enum MetadataFault

@@ -6,8 +6,8 @@ namespace GoQueue.Simulation.Invariants;
 
 /// <summary>
 /// What is committed of one partition, byte for byte, as whoever saw it first had it: every replica below its high watermark and every
-/// reader must have the same (L14, L3, invariants b and d of docs/rules.md), and every state folded from it must be the same. Of a
-/// compacted topic it is the records that must be the same, because each replica compacts by itself: see <see cref="Keys"/>.
+/// reader must have the same (L14, L3, invariants b and d of docs/internals/rules.md), and every state folded from it must be the same. Of
+/// a compacted topic it is the records that must be the same, because each replica compacts by itself: see <see cref="Keys"/>.
 /// </summary>
 internal sealed class CommittedBatches(TopicPartition partition, bool isCompacted)
 {

@@ -10,7 +10,7 @@ namespace GoQueue.Simulation.Invariants;
 
 /// <summary>
 /// What must hold of the replicas of all nodes together, checked after every step for what the step changed. It sees all disks at once,
-/// which no node does. Ids: docs/rules.md and docs/anomalies.md.
+/// which no node does. Ids: docs/internals/rules.md and docs/internals/anomalies.md.
 /// </summary>
 internal sealed class ReplicaChecker(SimulationLoop loop, IReadOnlyList<SimulatedHost> hosts)
 {

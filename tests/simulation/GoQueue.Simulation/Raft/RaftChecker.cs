@@ -7,7 +7,7 @@ namespace GoQueue.Simulation.Raft;
 
 /// <summary>
 /// What must hold of all members together, after every step of one of them. Only what the step changed is looked at. Names of the
-/// properties are those of the paper's figure 3; M ids are those of docs/anomalies.md.
+/// properties are those of the paper's figure 3; M ids are those of docs/internals/anomalies.md.
 /// </summary>
 internal sealed class RaftChecker
 {

@@ -3,7 +3,9 @@ namespace GoQueue.Simulation.World;
 /// <summary>What a run found: a broken promise of the system, or a breach of determinism. Ends the run.</summary>
 internal sealed class SimulationFailure : Exception
 {
-    /// <param name="rule">Id of the broken rule, as in docs/rules.md and docs/anomalies.md, or a word for what is not in them.</param>
+    /// <param name="rule">
+    /// Id of the broken rule, as in docs/internals/rules.md and docs/internals/anomalies.md, or a word for what is not in them.
+    /// </param>
     /// <param name="detail">What was expected, what was seen, and where.</param>
     public SimulationFailure(string rule, string detail, Exception? inner = null)
         : base($"{rule}: {detail}", inner)

@@ -5,7 +5,7 @@ namespace GoQueue.Architecture.Tests.Rules;
 /// <summary>Documents exist, can be found, and do not point into the void.</summary>
 internal static partial class Documents
 {
-    public const string Architecture = "docs/architecture.md";
+    public const string Architecture = "docs/internals/architecture.md";
     public const string DeliveryChecks = "docs/internals/testing/delivery-checks.md";
 
     public static IEnumerable<string> MissingReadmes(IReadOnlyCollection<string> files) =>

@@ -26,7 +26,7 @@ public sealed class BackupCoverageTests
         Assert.True(
             undecided.Length == 0,
             $"Decide in BackupDecisions.cs what a backup does with: {string.Join(", ", undecided)}. Restore the state (BackupEntries, "
-                + "MetadataImport, RestoreRecords) and generate it in RandomState, or name it in BackupOmissions and docs/backup.md."
+                + "MetadataImport, RestoreRecords) and generate it in RandomState, or name it in BackupOmissions and docs/operate/backup.md."
         );
     }
 

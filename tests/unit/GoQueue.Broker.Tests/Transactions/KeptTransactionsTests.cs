@@ -8,7 +8,7 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Tests.Transactions;
 
 /// <summary>
-/// Clients that keep their identity over transactions (ADR 0043), and what the network may do to them (docs/rules.md T10).
+/// Clients that keep their identity over transactions (ADR 0043), and what the network may do to them (docs/internals/rules.md T10).
 /// </summary>
 [Trait("Speed", "Slow")]
 public sealed class KeptTransactionsTests

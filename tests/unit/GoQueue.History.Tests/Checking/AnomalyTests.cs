@@ -4,7 +4,8 @@ using GoQueue.History.Tests.Checking.Cases;
 namespace GoQueue.History.Tests.Checking;
 
 /// <summary>
-/// Each anomaly of docs/anomalies.md has a history that must be flagged, with exactly that anomaly, and a near-miss that must not.
+/// Each anomaly of docs/internals/anomalies.md has a history that must be flagged, with exactly that anomaly, and a near-miss that must
+/// not.
 /// </summary>
 public sealed class AnomalyTests
 {
@@ -38,7 +39,7 @@ public sealed class AnomalyTests
             folder = folder.Parent;
         }
 
-        IEnumerable<string> rows = File.ReadLines(Path.Combine(folder!.FullName, "docs", "anomalies.md"))
+        IEnumerable<string> rows = File.ReadLines(Path.Combine(folder!.FullName, "docs", "internals", "anomalies.md"))
             .Where(static line => line.StartsWith("| ", StringComparison.Ordinal) && char.IsDigit(line, 3));
         Assert.Equal(AnomalyCatalog.All.Select(static definition => $"| {definition.Id} | {definition.Name} | {definition.Words} |"), rows);
     }

@@ -6,7 +6,7 @@ using static GoQueue.Metadata.Tests.Cluster.TestCluster;
 
 namespace GoQueue.Metadata.Tests.Cluster;
 
-/// <summary>L1-L5 of docs/rules.md and M1-M3 of docs/anomalies.md, in apply and in the policy that feeds it.</summary>
+/// <summary>L1-L5 of docs/internals/rules.md and M1-M3 of docs/internals/anomalies.md, in apply and in the policy that feeds it.</summary>
 public sealed class ElectionTests
 {
     [Fact]

@@ -5,7 +5,7 @@ namespace GoQueue.Replication.Tests.Randomised;
 /// <summary>
 /// Three to five production replicas of one partition, a controller, a network that loses, delays and repeats, crashes that lose un-flushed
 /// tails, wiped disks, pauses and moved leaderships, all drawn from one seed. After every step the invariants of replication in
-/// docs/rules.md are checked.
+/// docs/internals/rules.md are checked.
 /// </summary>
 internal sealed partial class ReplicationModel
 {
