@@ -224,7 +224,6 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
 
         hasFlushTimedOut = false;
         context.WaitsForTopics = context.Options.WaitForTopics ?? hasHandler;
-        membership?.Start();
         if (renewing.IsCompleted && membership is null)
         {
             renewing = Task.Run(RenewAsync);
@@ -232,6 +231,7 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
 
         MessageSource source = new(context, membership);
         context.Source = source;
+        membership?.Start(); // reports its failures to the source
         source.Start(runsHandlers);
         return source;
     }

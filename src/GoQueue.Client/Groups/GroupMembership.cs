@@ -22,8 +22,10 @@ internal sealed partial class GroupMembership(GroupContext context)
     private TaskCompletionSource joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource nextHeartbeat = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task running = Task.CompletedTask;
+    private Task? committing;
     private CancellationTokenSource? pausing;
     private bool isHeartbeatDue;
+    private bool isRunning;
     private TimeSpan interval = DefaultInterval;
     private string? member; // null until joined
     private string? joinId; // sent with every join attempt until one gets a response
@@ -54,11 +56,11 @@ internal sealed partial class GroupMembership(GroupContext context)
     {
         lock (gate)
         {
-            if (running.IsCompleted && !stopping.IsCancellationRequested)
+            if (!isRunning && !stopping.IsCancellationRequested)
             {
-                running = context.Options.AutoCommit
-                    ? Task.WhenAll(Task.Run(RunAsync), Task.Run(CommitRegularlyAsync))
-                    : Task.Run(RunAsync);
+                isRunning = true;
+                running = Task.Run(RunAsync);
+                committing ??= context.Options.AutoCommit ? Task.Run(CommitRegularlyAsync) : null;
             }
         }
     }
@@ -144,7 +146,7 @@ internal sealed partial class GroupMembership(GroupContext context)
     public async Task StopAsync()
     {
         await stopping.CancelAsync().ConfigureAwait(false);
-        await running.ConfigureAwait(false);
+        await Task.WhenAll(running, committing ?? Task.CompletedTask).ConfigureAwait(false);
         await Task.WhenAll(revocations).ConfigureAwait(false);
         if (member is null)
         {
@@ -212,7 +214,12 @@ internal sealed partial class GroupMembership(GroupContext context)
             return true;
         }
 
-        context.Fault(failure ?? problem);
+        lock (gate)
+        {
+            isRunning = false; // before the reader fails, because it may read again immediately
+        }
+
+        context.Fault(problem);
         return false;
     }
 

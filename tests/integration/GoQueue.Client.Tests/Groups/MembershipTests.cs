@@ -323,6 +323,25 @@ public sealed class MembershipTests
         });
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_rejected_join_fails_every_enumeration(bool autoCommit)
+    {
+        await using ClientFixture fixture = await StartAsync(0, owned: 0);
+        fixture.Server.OnCall = call => call.EndsWith("Join", StringComparison.Ordinal) ? ErrorCode.GroupTypeMismatch : ErrorCode.None;
+        GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options with { AutoCommit = autoCommit });
+        using CancellationTokenSource deadline = new(TimeSpan.FromMinutes(1));
+
+        for (int attempt = 0; attempt < 3; attempt++)
+        {
+            GoQueueException failure = await Assert.ThrowsAsync<GoQueueException>(async () =>
+                await consumer.ReadAsync(deadline.Token).FirstAsync()
+            );
+            Assert.Equal(ErrorCode.GroupTypeMismatch, failure.Code);
+        }
+    }
+
     private static async Task<ClientFixture> StartAsync(int messages, int owned)
     {
         ClientFixture fixture = await GroupConsumerTests.StartAsync(messages);
