@@ -16,6 +16,7 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     public async Task A_delayed_message_is_answered_at_once_and_read_when_it_is_due(string delay)
     {
         string topic = await FreshTopicAsync();
+        long sent = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         RestAnswer answer = await node.SendAsync(
             "POST",
             $"/v1/topics/{topic}/publish",
@@ -23,7 +24,7 @@ public sealed class DelayedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         );
         Assert.Equal(HttpStatusCode.OK, answer.Status);
         long due = answer.Json.GetProperty("deliverAt").GetInt64();
-        Assert.InRange(due - answer.Json.GetProperty("timestamp").GetInt64(), 150, 200);
+        Assert.InRange(due - 200, sent, answer.Json.GetProperty("timestamp").GetInt64());
         Assert.True(answer.Json.GetProperty("durability").GetProperty("flushed").GetBoolean());
 
         JsonElement message = Assert.Single((await node.ReadAsync(topic, "?waitMs=30000")).GetProperty("messages").EnumerateArray());
