@@ -17,7 +17,8 @@ import tempfile
 import time
 
 BIN, SECONDS = sys.argv[1], float(sys.argv[2]) if len(sys.argv) > 2 else 10
-IDLE_WORKERS, WAIT_MS, SATURATED_MS = 10_000, 30_000, 25
+IDLE_WORKERS, WAIT_MS = 10_000, 30_000
+REPEATS = int(os.environ.get("BENCH_REPEATS", "3"))
 
 
 class Connection:
@@ -161,20 +162,29 @@ def row(*cells):
     print(f"| {' | '.join(cells)} |", flush=True)
 
 
+async def compare_fleets(cluster):
+    """Compares each fleet with one worker and 3 partitions, in interleaved rounds."""
+    nodes = len(cluster.ports)
+    # One worker polls and acknowledges in turn. Near its capacity, the latency would measure its backlog.
+    rate = 100 if nodes == 1 else 25
+    ratios = {(1000, 3): [], (1, 48): [], (1000, 48): []}
+    for number in range(REPEATS):
+        base = await paced(cluster, f"base-{number}", 1, 3, rate)
+        for (workers, partitions), rounds in ratios.items():
+            cpu, p50 = await paced(cluster, f"jobs-{workers}-{partitions}-{number}", workers, partitions, rate)
+            rounds.append((cpu / base[0], p50 / base[1]))
+    for (workers, partitions), rounds in ratios.items():
+        cpu, p50 = (f"{statistics.median(one):.2f} ({min(one):.2f} to {max(one):.2f})" for one in zip(*rounds, strict=True))
+        name = f"job cost: nodes {nodes}, workers {workers}, partitions {partitions}"
+        row(name, f"{cpu} x CPU, {p50} x p50", "<= 1.5 x", f"{rate} jobs/s over REST")
+
+
 async def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     for nodes in (1, 3):
         async with start(nodes) as cluster:
             await warm(cluster)
-            for rate in (100, 50, 25):  # one worker polls and acknowledges in turn, which a slow machine cannot do 100 times a second
-                base = await paced(cluster, f"base-{rate}", 1, 3, rate)
-                if base[1] < SATURATED_MS:
-                    break
-            conditions = f"{rate} jobs/s over REST; one worker and 3 partitions: {base[0]:.2f} ms CPU, p50 {base[1]:.1f} ms"
-            for workers, partitions in ((1000, 3), (1, 48), (1000, 48)):
-                cpu, p50 = await paced(cluster, f"jobs-{workers}-{partitions}", workers, partitions, rate)
-                name = f"job cost: nodes {nodes}, workers {workers}, partitions {partitions}"
-                row(name, f"{cpu / base[0]:.2f} x CPU, {p50 / base[1]:.2f} x p50", "<= 1.5 x", conditions)
+            await compare_fleets(cluster)
             if nodes > 1:
                 memory = cluster.memory_kib()
                 async with fleet(cluster, "idle", IDLE_WORKERS, 3, []):
