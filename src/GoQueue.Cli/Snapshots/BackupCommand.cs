@@ -19,7 +19,7 @@ internal sealed class BackupCommand
     {
         Description = "A new or empty directory; - for a tar archive on standard output, which is staged in TMPDIR.",
     };
-    private readonly Option<string[]> topics = OptionOf.Texts("--topic", [], "Back up only this topic. Default: all topics.", "TOPIC");
+    private readonly Option<string[]> topics = OptionOf.Texts("--topic", [], "Save only this topic. Default: all topics.", "TOPIC");
     private readonly Option<bool> noDelayed = OptionOf.Flag("--no-delayed", "Exclude pending delayed messages. Implies --format json.");
     private readonly Option<bool> credentials = OptionOf.Flag("--credentials", "Include the hashes of API keys and passwords.");
     private readonly Option<TimeSpan?> wait = OptionOf.Duration(
@@ -37,7 +37,7 @@ internal sealed class BackupCommand
     public void AddTo(CommandTree tree, Command group) =>
         tree.Add(
             group,
-            new Command("create", "Back up topics to a directory while they are in use.")
+            new Command("create", "Save topics to a directory while they are in use.")
             {
                 folder,
                 topics,
@@ -51,8 +51,8 @@ internal sealed class BackupCommand
                     + "transactions and fails if one does not end. A transaction that commits while the command runs may be included in "
                     + "some partitions and not in others. The native format preserves offsets and all consumer state, and requires the "
                     + "admin role. Other tools and earlier releases can read the JSON format. The command prints what it omits.",
-                ("goqueue snapshot create backup-monday", "back up everything"),
-                ("goqueue snapshot create orders-before-migration --topic orders --topic orders.dlq", "back up two topics")
+                ("goqueue snapshot create snapshot-monday", "save everything"),
+                ("goqueue snapshot create orders-before-migration --topic orders --topic orders.dlq", "save two topics")
             ),
             session => session.WithClientAsync(client => RunAsync(session, client))
         );

@@ -57,7 +57,7 @@ internal sealed class NativeBackup(GoQueueClient client, Session session, Snapsh
             if (topics.FirstOrDefault(topic => !saved.Exists(one => one.Name == topic.Name)) is { } deleted)
             {
                 throw CommandFailure.Refused(
-                    $"topic {deleted.Name} was deleted during the backup",
+                    $"topic {deleted.Name} was deleted during the snapshot",
                     "run the command again without this topic"
                 );
             }
@@ -146,7 +146,7 @@ internal sealed class NativeBackup(GoQueueClient client, Session session, Snapsh
         }
         catch (GoQueueException failure) when (failure.Code == ErrorCode.UnknownTopic)
         {
-            session.Notices.Info($"goqueue: warning: topic {topic} was deleted during the backup and is omitted");
+            session.Notices.Info($"goqueue: warning: topic {topic} was deleted during the snapshot and is omitted");
         }
     }
 

@@ -31,8 +31,8 @@ internal sealed class RestoreCommand
                     + "the same command again. Retention periods restart. With --topic or --prefix, only topics and their groups are "
                     + "restored. With --prefix, schedules are not restored. A native snapshot requires the admin role and preserves "
                     + "offsets. The messages of a JSON snapshot get new offsets, and its restore can be resumed only from a directory.",
-                ("goqueue snapshot restore backup-monday", "restore into an empty cluster"),
-                ("goqueue snapshot restore backup-monday --topic orders --prefix old-", "restore one topic alongside the current one")
+                ("goqueue snapshot restore snapshot-monday", "restore into an empty cluster"),
+                ("goqueue snapshot restore snapshot-monday --topic orders --prefix old-", "restore one topic alongside the current one")
             ),
             session => session.WithClientAsync(client => RunAsync(session, client))
         );

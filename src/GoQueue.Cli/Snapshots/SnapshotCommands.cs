@@ -12,7 +12,7 @@ internal static class SnapshotCommands
     {
         Command group = tree.AddGroup(
             null,
-            new Command("snapshot", "Back up topics to a directory, and restore them."),
+            new Command("snapshot", "Save topics to a directory, and restore them."),
             new CommandText(
                 "A snapshot contains topics with their messages, delayed messages, schedules and consumer groups. A full snapshot also "
                     + "contains schemas, tenants, quotas, ACLs and cluster-wide settings. If the nodes have an object store or a shared "
