@@ -1,7 +1,7 @@
 namespace GoQueue.Broker.Backups;
 
 /// <summary>
-/// The state that no backup contains. <c>goqueue snapshot create</c> prints these texts, and docs/operate/backup.md explains each.
+/// The state that no snapshot contains. <c>goqueue snapshot create</c> prints these texts, and docs/reference/snapshots.md explains each.
 /// </summary>
 public static class BackupOmissions
 {

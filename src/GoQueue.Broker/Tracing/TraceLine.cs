@@ -6,7 +6,7 @@ using System.Text.Json.Serialization;
 namespace GoQueue.Broker.Tracing;
 
 /// <summary>
-/// One line of a trace file: an event for consecutive messages. Written by <see cref="TraceLines"/>; docs/build/tracing.md lists the
+/// One line of a trace file: an event for consecutive messages. Written by <see cref="TraceLines"/>; docs/reference/tracing.md lists the
 /// fields.
 /// </summary>
 public sealed record TraceLine

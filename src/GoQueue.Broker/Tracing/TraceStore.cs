@@ -8,8 +8,8 @@ namespace GoQueue.Broker.Tracing;
 internal delegate bool TraceLineVisitor(ReadOnlySpan<byte> line);
 
 /// <summary>
-/// Stores traces in JSON Lines files (docs/build/tracing.md) and deletes the oldest at the size limit. Files are not fsynced: a power loss
-/// may drop the last seconds, and torn lines are skipped. Thread-safe with a single appender.
+/// Stores traces in JSON Lines files (docs/reference/tracing.md) and deletes the oldest at the size limit. Files are not fsynced: a power
+/// loss may drop the last seconds, and torn lines are skipped. Thread-safe with a single appender.
 /// </summary>
 internal sealed class TraceStore
 {

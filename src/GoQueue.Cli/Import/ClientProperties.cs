@@ -94,7 +94,7 @@ internal static partial class ClientProperties
         {
             throw CommandFailure.Usage(
                 $"invalid Kafka client settings: {key} in {path} {(isValid is null ? "is unknown" : "has an unsupported value")}",
-                "check the spelling; docs/clients/kafka.md lists the supported client properties"
+                "check the spelling; docs/reference/kafka-import.md lists the supported client properties"
             );
         }
 

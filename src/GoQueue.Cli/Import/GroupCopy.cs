@@ -71,7 +71,7 @@ internal sealed class GroupCopy(GoQueueClient client, CopyJournal journal, Actio
         }
     }
 
-    /// <summary>Returns the native name of a Kafka group id (docs/clients/kafka.md, "Group ids").</summary>
+    /// <summary>Returns the native name of a Kafka group id (docs/reference/kafka.md, "Group ids").</summary>
     private static string NameOf(string id) => Uri.EscapeDataString(id).Replace("~", "%7E", StringComparison.Ordinal).Replace('%', '~');
 
     private async Task<string> CopyAsync(IGrouping<string, SourceCommit> group)

@@ -15,10 +15,10 @@ public static class FormatLevel
     /// <summary>Level 2: peer authentication with a cluster secret, and metadata snapshots that store the level.</summary>
     public const byte Two = 2;
 
-    /// <summary>Level 3: the formats that "From level 2 to level 3" in docs/operate/upgrading.md lists.</summary>
+    /// <summary>Level 3: the formats that docs/releases/0.2.0.md lists.</summary>
     public const byte Three = 3;
 
-    /// <summary>Level 4: the formats that "From level 3 to level 4" in docs/operate/upgrading.md lists.</summary>
+    /// <summary>Level 4: the formats that docs/releases/0.3.0.md lists.</summary>
     public const byte Four = 4;
 
     /// <summary>

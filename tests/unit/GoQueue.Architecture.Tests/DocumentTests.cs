@@ -71,8 +71,8 @@ public sealed class DocumentTests
     [Fact]
     public void An_unlinked_format_is_seen()
     {
-        Assert.NotEmpty(Documents.UnlinkedInternals(["docs/internals/segment.md"], "see [batch](internals/batch.md)"));
-        Assert.Empty(Documents.UnlinkedInternals(["docs/internals/batch.md"], "see [batch](internals/batch.md#header)"));
+        Assert.NotEmpty(Documents.UnlinkedInternals(["docs/internals/segment.md"], "see [batch](batch.md)"));
+        Assert.Empty(Documents.UnlinkedInternals(["docs/internals/batch.md"], "see [batch](batch.md#header)"));
     }
 
     [Fact]

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace GoQueue.Broker.Tracing;
 
-/// <summary>The kinds of trace events. The names appear in trace files and API responses; see docs/build/tracing.md.</summary>
+/// <summary>The kinds of trace events. The names appear in trace files and API responses; see docs/reference/tracing.md.</summary>
 [JsonConverter(typeof(TraceStepNames))]
 public enum TraceStep
 {

@@ -4,7 +4,7 @@ using GoQueue.Core.Records;
 namespace GoQueue.Metadata.Groups.Filters;
 
 /// <summary>
-/// A consumer group's filter: a subset of CEL over the key, headers and priority of a message (docs/build/filters.md). Immutable and
+/// A consumer group's filter: a subset of CEL over the key, headers and priority of a message (docs/reference/filters.md). Immutable and
 /// thread-safe. Evaluation does not allocate.
 /// </summary>
 public sealed class GroupFilter

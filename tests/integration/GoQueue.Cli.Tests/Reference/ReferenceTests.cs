@@ -72,6 +72,11 @@ public sealed class ReferenceTests : IDisposable
             folder = Path.GetDirectoryName(folder);
         }
 
-        return Path.Combine(folder ?? throw new DirectoryNotFoundException("the tests do not run below the solution"), "docs", "reference", "cli.md");
+        return Path.Combine(
+            folder ?? throw new DirectoryNotFoundException("the tests do not run below the solution"),
+            "docs",
+            "reference",
+            "cli.md"
+        );
     }
 }

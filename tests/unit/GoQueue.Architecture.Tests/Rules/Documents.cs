@@ -20,7 +20,7 @@ internal static partial class Documents
         HashSet<string> targets = [.. Targets(architecture)];
         return files
             .Where(file => file.StartsWith("docs/internals/", StringComparison.Ordinal) && file.EndsWith(".md", StringComparison.Ordinal))
-            .Where(file => !targets.Contains(file["docs/".Length..]))
+            .Where(file => file != Architecture && !targets.Contains(file["docs/internals/".Length..]))
             .Select(file => $"{file} is not linked from {Architecture}");
     }
 

@@ -26,7 +26,7 @@ public sealed class BackupCoverageTests
         Assert.True(
             undecided.Length == 0,
             $"Decide in BackupDecisions.cs what a backup does with: {string.Join(", ", undecided)}. Restore the state (BackupEntries, "
-                + "MetadataImport, RestoreRecords) and generate it in RandomState, or name it in BackupOmissions and docs/operate/backup.md."
+                + "MetadataImport, RestoreRecords) and generate it in RandomState, or name it in BackupOmissions and snapshots.md."
         );
     }
 
@@ -55,7 +55,7 @@ public sealed class BackupCoverageTests
     [Fact]
     public void Every_omission_is_printed_and_documented()
     {
-        string page = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "backup.md"));
+        string page = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "snapshots.md"));
 
         Assert.Empty(
             BackupDecisions.ByField.Values.Except(
