@@ -66,7 +66,7 @@ def read(node: Node, topic: str) -> dict[tuple[int, int], str]:
 
 
 def back_up(cluster: Cluster) -> tuple[set[str], set[str]]:
-    """Returns the orders that were published and settled before the backup."""
+    """Returns the orders that were published and settled before the snapshot."""
     n1, n2, _ = cluster.nodes
     for topic in ("archive", "invoices", "orders"):
         n1.ok("POST", "/v1/topics", {"name": topic, "partitions": PARTITIONS - 1})
@@ -79,19 +79,19 @@ def back_up(cluster: Cluster) -> tuple[set[str], set[str]]:
         try:
             wait("the worker has settled 100 orders", lambda: len(load.settled) >= 100 or any(client.done() for client in clients))
             before = set(load.published), set(load.settled)
-            assert "not in the snapshot: " in cluster.follow("Backing up a cluster")
+            assert "not in the snapshot: " in cluster.follow("Taking a snapshot")
         finally:
             load.stop.set()
         for client in clients:
             client.result()
-    assert len(load.published) > len(before[0]), "no message was published during the backup"
+    assert len(load.published) > len(before[0]), "no message was published during the snapshot"
     return before
 
 
 def interrupt_restore(cluster: Cluster) -> None:
     """Kills the command and a node after the first of four topics."""
     n1, _, n3 = cluster.nodes
-    command = [f"{BIN}/goqueue", "snapshot", "restore", "backup", "--server", f"127.0.0.1:{n1.ports['grpc']}"]
+    command = [f"{BIN}/goqueue", "snapshot", "restore", "snapshot-monday", "--server", f"127.0.0.1:{n1.ports['grpc']}"]
     environment = os.environ | {"GOQUEUE_CLI_CONFIG": str(cluster.folder / "cli.yaml")}
     with subprocess.Popen(command, cwd=cluster.folder, env=environment, stderr=subprocess.PIPE, text=True) as process:
         assert process.stderr is not None
@@ -111,7 +111,7 @@ def restore(cluster: Cluster) -> list[str]:
     with ThreadPoolExecutor() as pool:
         worker = pool.submit(load.consume)
         try:
-            assert "orders.dlq: already restored" in cluster.follow("Restoring a backup into a new cluster")
+            assert "orders.dlq: already restored" in cluster.follow("Restoring a snapshot into a new cluster")
             wait("the worker has caught up", lambda: worker.done() or load.is_caught_up())
         finally:
             load.stop.set()
@@ -125,7 +125,7 @@ def check(old: Cluster, new: Cluster) -> None:
     original, archive = read(old.nodes[0], "orders"), read(old.nodes[0], "archive")
     for node in old.nodes:
         node.kill()
-    shutil.move(old.folder / "backup", new.folder)
+    shutil.move(old.folder / "snapshot-monday", new.folder)
 
     new.start()
     received = restore(new)
@@ -134,14 +134,14 @@ def check(old: Cluster, new: Cluster) -> None:
     assert read(node, "archive") == archive
     assert orders.items() <= original.items(), "an order changed its partition or offset"
     assert published <= set(orders.values()), "an acknowledged order is missing"
-    assert settled.isdisjoint(received), "an order that was settled before the backup was redelivered"
+    assert settled.isdisjoint(received), "an order that was settled before the snapshot was redelivered"
     wait(
         "every order has an invoice or a dead letter",
         lambda: set(orders.values()) <= {*read(node, "invoices").values(), *read(node, "orders.dlq").values()},
     )
     for customer, partition in {int(value) % 50: partition for (partition, _), value in orders.items()}.items():
         assert node.ok("POST", "/v1/topics/orders/publish", {"key": f"customer-{customer}", "value": "new"})["partition"] == partition
-    print(f"restored {len(orders)} orders, {len(orders) - len(published)} of them published during the backup", flush=True)
+    print(f"restored {len(orders)} orders, {len(orders) - len(published)} of them published during the snapshot", flush=True)
 
 
 def check_credentials(cluster: Cluster) -> None:
@@ -170,7 +170,7 @@ def main() -> None:
     finally:
         for node in secured.nodes + old.nodes + new.nodes:
             node.kill()
-    print("followed the runbook: backup and restore under load")
+    print("followed the runbook: snapshot and restore under load")
 
 
 if __name__ == "__main__":
