@@ -641,7 +641,8 @@ internal static class OptionCatalog
 
     public static readonly Option<string> AdvertisePeer = Advertised(
         "advertise.peer",
-        "other nodes use to reach this node (a static peer list takes precedence)"
+        "other nodes use to reach this node (a static peer list takes precedence)",
+        "the machine's name"
     );
 
     public static readonly Option<string> AdvertiseHttp = Advertised("advertise.http", "REST clients use to reach this node");
@@ -774,13 +775,13 @@ internal static class OptionCatalog
     /// <summary>Suggests the closest key for a misspelled one.</summary>
     public static string? Nearest(string key) => NearestName.Of(key, [.. All.Select(static option => option.Key)]);
 
-    private static Option<string> Advertised(string key, string who) =>
+    private static Option<string> Advertised(string key, string who, string host = "the host of its peer address") =>
         OptionKinds.Text(
             key,
             ClusterTexts.None,
             "none, or host, or host:port",
             static text => ClusterTexts.IsNone(text) || ClusterTexts.TryEndpoint(text, needsPort: false, out _),
-            $"Address that {who}. Defaults to the bind address, or to the machine's name if the node binds to all addresses."
+            $"Address that {who}. Defaults to the bind address, or to {host} if the node binds to all addresses."
         );
 
     private static bool IsNodeId(string text) =>
