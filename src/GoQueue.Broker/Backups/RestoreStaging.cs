@@ -97,7 +97,7 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
         {
             return new Error(
                 ErrorCode.InvalidArgument,
-                $"the backup of partition {call.Partition.Partition} is invalid: {corrupt.Message}"
+                $"the saved data of partition {call.Partition.Partition} is invalid: {corrupt.Message}"
             );
         }
         catch (IOException failure)

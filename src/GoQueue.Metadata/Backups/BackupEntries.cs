@@ -45,7 +45,7 @@ public static class BackupEntries
     public static Result<MetadataImage> Decode(ReadOnlySpan<byte> bytes) =>
         MetadataSnapshotCodec.Read(bytes).TryGet(out MetadataImage? entry, out Error error)
             ? entry
-            : new Error(ErrorCode.InvalidArgument, $"an entry of the backup is unreadable: {error.Detail}");
+            : new Error(ErrorCode.InvalidArgument, $"a saved metadata entry is unreadable: {error.Detail}");
 
     /// <param name="nextProducerId">Exceeds the producer ids in the topic's logs.</param>
     public static MetadataImage Of(TopicImage topic, ProducerId nextProducerId) =>

@@ -49,7 +49,7 @@ internal static class SchemaImport
                 is { SubjectCount: > SchemaRegistry.MaxSubjects }
                     or { SchemaCount: > SchemaRegistry.MaxSchemas }
                     or { TextLength: > SchemaRegistry.MaxTextLength }
-            ? new Error(ErrorCode.PreconditionFailed, "the schemas of the backup would exceed the limits of the schema registry")
+            ? new Error(ErrorCode.PreconditionFailed, "the restored schemas would exceed the limits of the schema registry")
             : registry.With(
                 imported.Compatibility == defaults.Compatibility ? registry.Compatibility : imported.Compatibility,
                 imported.Mode == defaults.Mode ? registry.Mode : imported.Mode,
