@@ -24,13 +24,13 @@ export function RunbookScreen({ name }: { name: string }) {
   );
 }
 
-/** Commands as such. Links lead to other parts; those to other documents are only their words. */
+/** Commands as such. Links lead to other parts; those to other documents name the page of the manual. */
 const Words = ({ text }: { text: string }) => (
   <>
     {text.split(/(`[^`]+`|\[[^\]]+\]\([^)]+\))/).map((word, i) => {
       const [, said, target] = /^\[([^\]]+)\]\(([^)]+)\)$/.exec(word) ?? [];
       const other = [...parts.keys()].find((name) => target === `#${name.toLowerCase()}`);
-      return word.startsWith('`') ? <code key={i}>{word.slice(1, -1)}</code> : said === undefined ? word : other ? <a href={link(['runbook', other])} key={i}>{said}</a> : said;
+      return word.startsWith('`') ? <code key={i}>{word.slice(1, -1)}</code> : said === undefined ? word : other ? <a href={link(['runbook', other])} key={i}>{said}</a> : `${said} (docs/${target?.split('#')[0] || 'runbook.md'})`;
     })}
   </>
 );
