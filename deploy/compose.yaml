@@ -1,7 +1,7 @@
 # Three nodes on one machine, with Prometheus, and load on request:
 #   docker compose -f deploy/compose.yaml up -d --build
 #   docker compose -f deploy/compose.yaml --profile load up load
-# Only this machine reaches the published ports. The nodes tell clients their names in the compose network, so gRPC clients run inside it; REST and SQS work from outside too.
+# Only this machine reaches the published ports. They serve REST and SQS. For gRPC clients, also publish port 9000 of any node.
 name: goqueue
 
 x-node: &node

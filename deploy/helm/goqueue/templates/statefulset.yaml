@@ -104,7 +104,7 @@ spec:
             {{- range $port, $number := $server.ports }}
             - { name: {{ $port }}, containerPort: {{ $number }} }
             {{- end }}
-          # The probes check only this node, so that one failed node does not take the other nodes out of service.
+          # Liveness checks only this process. Readiness also fails while this node is fenced or cut off from the cluster.
           startupProbe:
             httpGet: { path: /health, port: http{{ $scheme }} }
             periodSeconds: 5
