@@ -1,4 +1,4 @@
-# One node, or the command line: docker build -f deploy/Dockerfile -t goqueue .     (docs/operate/servers.md)
+# One node, or the command line: docker build -f deploy/Dockerfile -t goqueue .     (docs/start/install.md)
 ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
 # "extra" has the time zones that schedules need. There is no shell in it.
 ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra

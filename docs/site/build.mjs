@@ -27,8 +27,10 @@ if (process.argv[3]) {
 const navigation = JSON.parse(readFileSync(join(here, 'navigation.json'), 'utf8'));
 if (!made.size) for (const section of navigation) delete section.pages['docs/calls.md'];
 const waiting = navigation.flatMap((section) => Object.keys(section.pages));
-const unlisted = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md') && !waiting.includes(`docs/${name}`));
+const documentsOf = (folder) => readdirSync(join(root, folder)).filter((name) => name.endsWith('.md')).map((name) => `${folder}/${name}`);
+const unlisted = ['start', 'build', 'clients', 'operate', 'reference', 'releases'].flatMap((part) => documentsOf(`docs/${part}`)).filter((path) => !waiting.includes(path));
 if (unlisted.length) throw new Error(`add these pages to docs/site/navigation.json: ${unlisted.join(', ')}`);
+waiting.push(...documentsOf('docs')); // released programs link to these
 
 /** Where a link leads: documents become pages, folders lists of their documents. */
 function follow(from, href) {

@@ -48,7 +48,7 @@ env: []
 adminKey:
   secretName: ""
 
-# Mutual TLS between nodes: a Secret with tls.crt, tls.key and ca.crt. See docs/operate/authentication.md.
+# Mutual TLS between nodes: a Secret with tls.crt, tls.key and ca.crt. See docs/operate/tls.md.
 peerTls:
   secretName: ""
 
