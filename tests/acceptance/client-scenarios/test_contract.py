@@ -1,4 +1,4 @@
-"""The contract of docs/clients/workers.md, for every client on three nodes. The clients run each scenario concurrently, on their own topics.
+"""The contract of docs/reference/workers.md, for every client on three nodes. The clients run each scenario concurrently, on their own topics.
 
 Each program takes a command, a connection string and JSON options.
 
