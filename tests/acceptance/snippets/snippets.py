@@ -18,7 +18,7 @@ ELSEWHERE = {
     r"(git clone|dotnet )": "packages",
     r"(bin/goqueue|peers=|goqueue dev|goqueue-server)": "run, kafka, access",
     r"(export AWS_|aws sqs )": "sqs",
-    r"(goqueue import kafka|send\(\) )": "kafka-tools; they need a second cluster",
+    r"goqueue import kafka": "kafka-tools; it needs a second cluster",
     r"goqueue cluster safe-to-stop": "chart; it needs other nodes",
     r".*broker1\.example|goqueue topic list --context prod": "tls",
 }
@@ -26,7 +26,7 @@ ELSEWHERE = {
 # Pages that other judges follow.
 FOLLOWED = (
     r"build/|start/|runbook|clients/(dotnet|kafka|testing|workers)|reference/(cli|cluster)"
-    r"|operate/(authentication|backup|cluster|kubernetes|monitoring|object-store|permissions|proxies|servers|tenants|tls)"
+    r"|operate/(authentication|backup|cluster|kafka-migration|kubernetes|monitoring|object-store|permissions|proxies|servers|tenants|tls)"
 )
 
 # These pages share a broker with authentication.
