@@ -36,7 +36,13 @@ internal static class GroupDeclarationCommands
             ("exclusive", ConsumerGroupType.Exclusive)
         );
         Option<string?> start = OptionOf.Text("--start", "Start position: earliest (default), latest, or a time such as -1h.", "POSITION");
-        Option<bool?> order = OptionOf.Choice("--order", [], "Delivery order. Default: none.", ("none", false), ("key", true));
+        Option<HandlingOrder?> order = OptionOf.Choice(
+            "--order",
+            [],
+            "Delivery order. Default: none.",
+            ("none", HandlingOrder.None),
+            ("key", HandlingOrder.PerKey)
+        );
         Option<PartitionAssignor?> assignor = OptionOf.Choice(
             "--assignor",
             [],
@@ -57,7 +63,7 @@ internal static class GroupDeclarationCommands
                 {
                     Type = session.Get(type),
                     Start = ReadStart(session, session.Get(start)),
-                    KeepKeyOrder = session.Get(order),
+                    KeepKeyOrder = session.Get(order) is { } given ? given == HandlingOrder.PerKey : null,
                     Assignor = session.Get(assignor),
                     Settings = settings.Read(session, session.Get(topics)),
                 };

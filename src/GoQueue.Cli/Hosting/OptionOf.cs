@@ -79,7 +79,7 @@ internal static class OptionOf
     public static Option<double?> Ratio(string name, string description) =>
         Parsed<double>(name, [], description, "RATIO", RatioText.TryParse, RatioText.Expected);
 
-    /// <summary>One of a few words; absent is null.</summary>
+    /// <summary>One of a few words; absent is null. The parser passes only the words true and false to an option of type bool.</summary>
     public static Option<T?> Choice<T>(string name, string[] aliases, string description, params (string Word, T Value)[] choices)
         where T : struct
     {

@@ -7,6 +7,16 @@ namespace GoQueue.Cli.Tests.Commands;
 [Collection(nameof(SharedBroker))]
 public sealed class GroupDeclarationTests(RunningBroker broker)
 {
+    [Theory]
+    [InlineData("key")]
+    [InlineData("none")]
+    public async Task A_group_is_created_with_the_given_order(string order)
+    {
+        string topic = await broker.CreateTopicAsync();
+
+        Assert.Matches($"order +{order}", (await broker.RunAsync("group", "create", topic, topic, "--order", order)).Text);
+    }
+
     [Fact]
     public async Task A_group_is_created_altered_and_described()
     {

@@ -59,6 +59,21 @@ public sealed class ReferenceTests : IDisposable
         }
     }
 
+    [Fact]
+    public void Every_word_that_an_option_offers_parses()
+    {
+        CommandTree tree = cli.Tree();
+        foreach (System.CommandLine.Command command in All(tree.Root))
+        {
+            foreach (System.CommandLine.Option option in command.Options.Where(option => option.HelpName?.Split('|').Length > 1))
+            {
+                Assert.All(option.HelpName!.Split('|'), word =>
+                    Assert.Equal(word, Assert.Single(command.Parse([option.Name, word]).GetResult(option)!.Tokens).Value)
+                );
+            }
+        }
+    }
+
     public void Dispose() => cli.Dispose();
 
     private static IEnumerable<System.CommandLine.Command> All(System.CommandLine.Command command) =>
