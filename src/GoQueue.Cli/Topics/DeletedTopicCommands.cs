@@ -89,7 +89,11 @@ internal static class DeletedTopicCommands
                     }
                     catch (GoQueueException e) when (e.Code == ErrorCode.UnknownTopic)
                     {
-                        throw CommandFailure.Refused(e.Detail, "list the restorable topics with `goqueue topic deleted`", e);
+                        throw CommandFailure.Refused(
+                            e.Detail,
+                            "list the restorable topics with `goqueue topic deleted`, or use `goqueue backup restore --topic`",
+                            e
+                        );
                     }
 
                     TopicCommands.Report(

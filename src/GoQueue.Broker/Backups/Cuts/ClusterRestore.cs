@@ -267,8 +267,9 @@ internal sealed class ClusterRestore(
         {
             throw new BackupException(
                 ErrorCode.PreconditionFailed,
-                "a restore needs a new cluster, but this cluster has topics or has deleted topics of the backup; "
-                    + "to restore one topic into this cluster, add --topic"
+                "a restore needs a new cluster, but this cluster has "
+                    + (image.Topics.Count > 0 ? $"topics, such as {image.Topics[0].Name}" : "deleted topics of the backup")
+                    + "; to restore one topic into this cluster, add --topic"
             );
         }
 
