@@ -131,7 +131,7 @@ internal static class DeadLetterCommands
                                     Text(deadLetter.Attempts),
                                     Text(deadLetter.Redrives),
                                     deadLetter.Group ?? "-",
-                                    Short(deadLetter.Reason),
+                                    Short(TerminalText.FirstLine(deadLetter.Reason)),
                                     Short(deadLetter.Message.KeyText),
                                     Short(deadLetter.Message.ValueText)
                                 );

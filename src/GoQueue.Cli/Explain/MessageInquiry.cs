@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using GoQueue.Cli.Groups;
+using GoQueue.Cli.Output;
 using GoQueue.Cli.Values;
 using GoQueue.Client;
 using GoQueue.Core;
@@ -118,7 +119,7 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         {
             return new Finding(
                 "dead-lettered",
-                $"dead-lettered after {deadLetter.Attempts} {(deadLetter.Attempts == 1 ? "attempt" : "attempts")}: {deadLetter.Reason}; the copy is at offset {deadLetter.Message.Offset} of {deadLetter.Message.Topic}/{deadLetter.Message.Partition}"
+                $"dead-lettered after {deadLetter.Attempts} {(deadLetter.Attempts == 1 ? "attempt" : "attempts")}: {TerminalText.FirstLine(deadLetter.Reason)}; the copy is at offset {deadLetter.Message.Offset} of {deadLetter.Message.Topic}/{deadLetter.Message.Partition}"
             );
         }
 

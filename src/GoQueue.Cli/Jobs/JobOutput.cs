@@ -55,18 +55,18 @@ internal static class JobOutput
                 .Column("PROGRESS", static job => job.Cancelling ? "(cancelling)" : Cell(job.Progress)),
             JobState.Retrying or JobState.Delayed => list.RightColumn("ATTEMPTS", AttemptsOf)
                 .Column("NEXT-RUN", static job => InstantText.Format(job.NextRunMs))
-                .Column("ERROR", static job => Cell(FirstLine(job.Error))),
+                .Column("ERROR", static job => Cell(TerminalText.FirstLine(job.Error))),
             JobState.Throttled => list.Column("LIMIT", static job => Cell(job.ThrottledBy)),
             JobState.Dead => list.NumberColumn("ATTEMPTS", static job => job.Attempts)
                 .Column("DEAD-LETTER", DeadLetterOf)
-                .Column("ERROR", static job => Cell(FirstLine(job.Error))),
+                .Column("ERROR", static job => Cell(TerminalText.FirstLine(job.Error))),
             JobState.Finished => list.Column("ID", static job => Cell(job.Message?.MessageId))
                 .NumberColumn("ATTEMPTS", static job => job.Attempts)
                 .Column("ENDED", static job => Cell(EndOf(job)))
                 .Column("RESULT", static job => Cell(ResultOf(job))),
             JobState.Cancelled => list.Column("ID", static job => Cell(job.Message?.MessageId))
                 .Column("ENDED", static job => Cell(EndOf(job)))
-                .Column("ERROR", static job => Cell(FirstLine(job.Error))),
+                .Column("ERROR", static job => Cell(TerminalText.FirstLine(job.Error))),
             _ => list,
         };
         return list.Column("VALUE", static job => Cell(ValueOf(job))).ToTable();
@@ -124,8 +124,6 @@ internal static class JobOutput
 
     private static string[] LinesOf(string text) =>
         [.. text.TrimEnd().Split('\n').Select(static line => line.TrimEnd('\r').Replace("\t", "    ", StringComparison.Ordinal))];
-
-    private static string FirstLine(string text) => LinesOf(text)[0];
 
     private static string? EndOf(Job job) => job.HasEndedMs ? InstantText.Format(job.EndedMs) : null;
 

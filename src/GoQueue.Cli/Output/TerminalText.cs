@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 
 namespace GoQueue.Cli.Output;
@@ -14,6 +15,10 @@ internal static class TerminalText
 
     /// <summary>Also replaces tabs and line ends, so that a cell cannot add rows to a listing.</summary>
     public static string OfCell(ReadOnlySpan<char> text) => Replace(text, keepsLayout: false);
+
+    /// <summary>Returns a failure reason without its stack trace.</summary>
+    [return: NotNullIfNotNull(nameof(text))]
+    public static string? FirstLine(string? text) => text?.Trim().ReplaceLineEndings("\n").Split('\n')[0];
 
     private static string Replace(ReadOnlySpan<char> text, bool keepsLayout)
     {

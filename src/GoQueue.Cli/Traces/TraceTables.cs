@@ -85,7 +85,7 @@ internal static class TraceTables
             new[]
             {
                 step.Attempt > 0 ? $"attempt {Text(step.Attempt)}" : null,
-                step.Reason,
+                TerminalText.FirstLine(step.Reason),
                 step.Until is { } until ? $"until {InstantText.Format(until.ToUnixTimeMilliseconds())}" : null,
             }.Where(static part => part is not null)
         );

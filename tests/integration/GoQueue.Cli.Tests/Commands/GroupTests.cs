@@ -169,8 +169,9 @@ public sealed class GroupTests(RunningBroker broker) : IClassFixture<RunningBrok
         string topic = await broker.CreateTopicAsync("--partitions", "1");
         await broker.RunAsync("produce", topic, "-m", "good", "-m", "bad");
         Assert.Contains("has no dead letters", (await broker.RunAsync("dlq", "peek", topic)).Error, StringComparison.Ordinal);
-        await RejectAsync(topic, "no number");
+        await RejectAsync(topic, "no number\n   at Parse");
 
+        Assert.DoesNotContain("at Parse", (await broker.RunAsync("dlq", "peek", topic)).Text, StringComparison.Ordinal);
         Assert.Contains("no number", (await broker.RunAsync("dlq", "peek", topic)).Text, StringComparison.Ordinal);
         JsonElement listed = JsonDocument
             .Parse((await broker.RunAsync("dlq", "list", "-o", "json")).Output)
