@@ -12,6 +12,8 @@ REHEARSAL = {
     "ssh n1.example.com sudo ": "",
     'sudo install -m 600 -o "$USER"': "cp",
     "/var/lib/goqueue": "n1",
+    "s3://example-backups/goqueue": "file://$PWD/store",
+    "--set tiering.region=eu-central-1 --set tiering.credentials-file=s3-credentials": "",
     **{f"n{number}.example.com": f"127.0.0.{number}" for number in (1, 2, 3)},
 }
 
@@ -33,11 +35,12 @@ def test_rehearsal_restores_the_jobs_of_a_secured_cluster(tmp_path, tmp_path_fac
         command = compiler(tmp_path_factory.mktemp(language), {"mailer": code("authentication", language)[0]})["mailer"]
         applications += shlex.join(map(str, command)) + "\n"
     start = code("servers")[-1]
-    backup, restore, *_ = code("backup")
+    backup, drill, restore, _ = code("backup")
     script = f"""
         ip link set lo up
         {start}
-        {rehearse(*code("authentication"), applications, *code("permissions"), *code("tenants"), *code("monitoring"), backup)}
+        {rehearse(*code("authentication"), applications, *code("permissions"), *code("tenants"), *code("monitoring"), backup, drill)}
+        wait $!
         kill $(jobs -p); wait; rm -r n1 n2 n3
         {start[start.index("for i") :]}
         {rehearse(restore)}
