@@ -1,4 +1,4 @@
-"""Follows each guide on a new broker: the commands before the example, the program, and the commands after it."""
+"""Follows each guide on a broker without topics and groups: the commands before the example, the program, and the commands after it."""
 
 import os
 import subprocess
@@ -34,16 +34,24 @@ def programs(language, tmp_path_factory):
     return COMPILERS[language](tmp_path_factory.mktemp(language), {name: "".join(blocks(text, language)) for name, text in GUIDES.items()})
 
 
-@pytest.fixture(autouse=True)
-def broker(tmp_path):
-    node = Node("n1", tmp_path)
+@pytest.fixture(scope="module")
+def broker(language, tmp_path_factory):
+    node = Node("n1", tmp_path_factory.mktemp(language))
     node.ports.update(PORTS)
     node.start()
     try:
         node.wait_ready()
-        yield
+        yield node
     finally:
         node.kill()
+
+
+@pytest.fixture(autouse=True)
+def empty_broker(broker):
+    for topic in broker.ok("GET", "/v1/topics")["topics"]:
+        broker.ok("DELETE", f"/v1/topics/{topic['name']}?now=true")
+    for group in broker.ok("GET", "/v1/groups")["groups"]:
+        broker.ok("DELETE", f"/v1/groups/{group['group']}")
 
 
 @pytest.mark.parametrize("guide", GUIDES)
