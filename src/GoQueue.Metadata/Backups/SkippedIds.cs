@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Recovery;
 using GoQueue.Metadata.Schemas;
@@ -21,6 +22,9 @@ public sealed record SkippedIds(MetadataImage Restored, MetadataImage Newest, in
     /// <inheritdoc cref="BackupState.JobIdBase"/>
     public long JobIdBase => After(static image => image.JobVersionAt(image.Version), SurvivorMetadata.VersionGap);
 
+    /// <summary>Schema ids stay consecutive after a backup of format level 2, as in the release that wrote it.</summary>
+    private long SchemaIdGap => Newest.Level < FormatLevel.Three ? 0 : LostIds.SchemaIdGap;
+
     /// <summary>Returns the entry that skips schema and ACL ids. It follows the restored ACLs, so that those keep their ids.</summary>
     public MetadataImage ToEntry() =>
         BackupEntries.Blank with
@@ -28,7 +32,7 @@ public sealed record SkippedIds(MetadataImage Restored, MetadataImage Newest, in
             Schemas = SchemaRegistry.Empty.With(
                 SchemaRegistry.Empty.Compatibility,
                 SchemaRegistry.Empty.Mode,
-                int.CreateSaturating(After(static image => image.Schemas.NextId, LostIds.SchemaIdGap))
+                int.CreateSaturating(After(static image => image.Schemas.NextId, SchemaIdGap))
             ),
             Access = AccessRegistry.Empty.SkipRuleIdsBelow(After(static image => image.Access.NextRule, RuleGap)),
         };
