@@ -14,7 +14,7 @@ using GoQueue.Testing;
 namespace GoQueue.Broker.Tests;
 
 /// <summary>
-/// Damage of stored bytes (docs/internals/rules.md, storage rule 4): others take over, and the damaged replica begins anew from them; the
+/// Damage of stored bytes (docs/internals/rules.md, storage rule 4): others take over, and the damaged replica is rebuilt from them; the
 /// last one keeps what it has.
 /// </summary>
 public sealed class DamagedReplicaTests
