@@ -33,6 +33,7 @@ public sealed class GroupCommitTests
 
         log.Loop.RunOne();
 
+        await Task.WhenAll(proposals[..2]).WaitAsync(TimeSpan.FromMinutes(1)); // the callers continue on other threads
         Assert.Equal([true, true, false, false, false], proposals.Select(p => p.IsCompleted));
         Assert.Equal(2, log.Image.TopicCount);
         log.Loop.RunAll();
