@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using GoQueue.Client.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Testing;
@@ -266,18 +267,24 @@ public sealed class ClusterTests : IAsyncLifetime
     public async Task What_a_node_says_that_lags_behind_is_not_believed()
     {
         Topic("t", "n1");
+        ConcurrentQueue<string> batches = new();
+        servers[0].OnPublish = (_, request) =>
+        {
+            batches.Enqueue(request.Batch.ToStringUtf8());
+            return PublishPlan.Store;
+        };
         GoQueueClient client = Connect();
         GoQueueProducer producer = Own(client.CreateProducer(new ProducerOptions { Linger = TimeSpan.Zero }));
-        await producer.SendAsync("t", Text("a", 0));
+        await producer.SendAsync("t", Text("before the election", 0));
         servers[1].NamesLeaders = false;
         cluster.Elect("t", 0, "n2");
-        await producer.SendAsync("t", Text("b", 0));
+        await producer.SendAsync("t", Text("b", 0)); // its first attempt can reach n1 after n2 has acknowledged the second
 
         // An old hint: epoch 1 was n1's.
-        int before = servers[0].Publishes;
         Assert.False(producer.Context.Catalog.ApplyLeaderHint("t", 0, new Transport.LeaderHint("n1", servers[0].Address, 1)));
-        await producer.SendAsync("t", Text("c", 0));
-        Assert.Equal(before, servers[0].Publishes);
+        await producer.SendAsync("t", Text("after the hint", 0));
+        Assert.Contains(batches, batch => batch.Contains("before the election", StringComparison.Ordinal));
+        Assert.DoesNotContain(batches, batch => batch.Contains("after the hint", StringComparison.Ordinal));
     }
 
     private GoQueueClient Connect(string? address = null) =>
