@@ -4,6 +4,7 @@ namespace GoQueue.Cli.Tests.Commands;
 public sealed class SqsTests(RunningBroker broker) : IClassFixture<RunningBroker>
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Dlq_list_counts_the_remaining_messages_of_a_dead_letter_queue()
     {
         const string Policy = """{"deadLetterTargetArn":"arn:aws:sqs:r:0:failed","maxReceiveCount":1}""";

@@ -12,6 +12,7 @@ namespace GoQueue.Cli.Tests.Migration;
 public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrokers>
 {
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task Settings_are_copied_without_changing_or_rejecting_messages()
     {
         string topic = await brokers.CreateAsync(
@@ -47,6 +48,7 @@ public sealed class KafkaImportTests(TwoBrokers brokers) : IClassFixture<TwoBrok
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_group_keeps_its_id_and_metadata_and_its_progress_in_the_target()
     {
         string topic = await brokers.CreateAsync();

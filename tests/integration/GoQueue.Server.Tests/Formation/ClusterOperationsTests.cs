@@ -83,6 +83,7 @@ public sealed class ClusterOperationsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_survivor_adopts_the_metadata_and_the_purges_that_it_missed_from_the_newest_backup()
     {
         string store = $"tiering.url=file://{Path.Combine(folder.Path, "store")}";

@@ -21,6 +21,7 @@ public sealed class PartitionAdminTests
     private static readonly NodeId Offline = new("node-2");
 
     [Fact]
+    [Trait("Speed", "Slow")]
     public async Task A_reassignment_is_started_listed_and_cancelled_per_partition()
     {
         await using TestNode node = await TestNode.StartAsync(["kafka-port=0"]);
