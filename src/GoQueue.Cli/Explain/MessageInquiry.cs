@@ -47,7 +47,8 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
             {
                 return new Finding(
                     "waiting",
-                    $"published at {Text(waiting.PublishedAt)} to be delivered at {Text(waiting.DeliverAt)}{DelayText.Origin(waiting.Headers)}; it gets a new offset on delivery"
+                    $"published at {Text(waiting.PublishedAt)} to be delivered at {Text(waiting.DeliverAt)}"
+                        + $"{DelayText.Origin(waiting.Headers)}; it gets a new offset on delivery"
                 );
             }
 
@@ -119,7 +120,9 @@ internal sealed class MessageInquiry(GoQueueClient client, string topic, int par
         {
             return new Finding(
                 "dead-lettered",
-                $"dead-lettered after {deadLetter.Attempts} {(deadLetter.Attempts == 1 ? "attempt" : "attempts")}: {TerminalText.FirstLine(deadLetter.Reason)}; the copy is at offset {deadLetter.Message.Offset} of {deadLetter.Message.Topic}/{deadLetter.Message.Partition}"
+                $"dead-lettered after {deadLetter.Attempts} {(deadLetter.Attempts == 1 ? "attempt" : "attempts")}: "
+                    + $"{TerminalText.FirstLine(deadLetter.Reason)}; the copy is at offset {deadLetter.Message.Offset} "
+                    + $"of {deadLetter.Message.Topic}/{deadLetter.Message.Partition}"
             );
         }
 
