@@ -86,7 +86,10 @@ public sealed record AccessRule
             ResourceKind.Cluster => "the cluster",
             _ => $"{NameOf(Resource)} {Name}{(IsPrefix ? "*" : string.Empty)}",
         };
-        string operation = IsKafka ? KafkaOperation.ToString() : NameOf(Actions);
+        string operation =
+            IsKafka ? KafkaOperation.ToString()
+            : Actions == AccessActions.All ? "perform any action on"
+            : NameOf(Actions);
         return $"{Subject} {(IsDenied ? "must not" : "may")} {operation} {what}{(Host.Length > 0 ? " from " : null)}{Host}";
     }
 
