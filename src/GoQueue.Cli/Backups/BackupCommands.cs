@@ -78,6 +78,7 @@ internal static class BackupCommands
                         TakeOver = session.Get(takeOver),
                     };
                     BackupJob job = await client.Backups.CreateAsync(request, BackupOutput.Progress(session), session.Cancel);
+                    BackupOutput.Say(session, "note", request.Pin ? [$"backup {job.BackupId} is kept until you delete it"] : []);
                     return BackupOutput.Write(session, job, ExitCode.PartlyDone);
                 })
         );
@@ -236,7 +237,10 @@ internal static class BackupCommands
         );
         BackupOutput.Say(session, "problem", status.Problems);
         BackupOutput.Say(session, "warning", status.Warnings);
-        return status is { IntervalMs: > 0, Problems.Count: 0 } ? ExitCode.Ok : ExitCode.Unhealthy;
+        // A failed backup is tolerable only while an earlier one protects the cluster.
+        bool hasOnlyFailed = status is { LastCompleteMs: 0, Warnings.Count: > 0 };
+        BackupOutput.Say(session, "problem", hasOnlyFailed ? ["the cluster has no complete backup"] : []);
+        return status is { IntervalMs: > 0, Problems.Count: 0 } && !hasOnlyFailed ? ExitCode.Ok : ExitCode.Unhealthy;
     }
 
     private static Argument<string?> Location()

@@ -13,9 +13,7 @@ internal static class BackupOutput
     public static Action<BackupJob> Progress(Session session) =>
         job =>
             session.Notices.Info(
-                job.Partitions == 0
-                    ? "waiting for the object store and the nodes"
-                    : $"{job.PartitionsDone} of {job.Partitions} partitions done"
+                job.Partitions == 0 ? "in progress; no partition is done yet" : $"{job.PartitionsDone} of {job.Partitions} partitions done"
             );
 
     /// <param name="whenDamaged">The exit code if the job reports damage.</param>

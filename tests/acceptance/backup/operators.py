@@ -77,6 +77,17 @@ def restore_download(cluster: Cluster, other: Cluster) -> None:
     assert values(target, "restored") == ["early", "late"]
 
 
+def use_foreign_store(cluster: Cluster, other: Cluster) -> None:
+    """The first failed backup changes the exit code, long before three intervals have passed."""
+    node = other.nodes[0]
+    node.kill()
+    node.options = ["--set", f"tiering.url={(cluster.folder / 'store').as_uri()}"]
+    node.start()
+    node.wait_ready()
+    other.shell(node, exits_with(1, "goqueue backup create"))
+    other.shell(node, exits_with(5, "goqueue backup status"))
+
+
 def main() -> None:
     cluster, other = Cluster("operated"), Cluster("downloaded")
     for node in cluster.nodes:
@@ -87,6 +98,7 @@ def main() -> None:
         undo_purge(cluster)
         recover(cluster, lose_partition(cluster))
         restore_download(cluster, other)
+        use_foreign_store(cluster, other)
     finally:
         for node in cluster.nodes + other.nodes:
             node.kill()
