@@ -52,7 +52,7 @@ internal sealed class ClusterRestore(
         CutManifest manifest = stored.Manifest;
         if (IsComplete(cut))
         {
-            return await ReportRepeatAsync(stored, BackupReport.Of(stored));
+            return await ReportRepeatAsync(stored, cuts[^1]);
         }
 
         PlannedTopic[] topics = await PrepareAsync(stored);
@@ -161,24 +161,31 @@ internal sealed class ClusterRestore(
         };
     }
 
-    /// <summary>A new controller repeats a job, so the repetition of a partial restore must report the damage too.</summary>
-    private async Task<BackupReport> ReportRepeatAsync(StoredCut stored, BackupReport report)
+    /// <summary>
+    /// A new controller repeats a job, so a repetition succeeds while the cluster has what was requested. The repetition of a partial
+    /// restore must report the damage too.
+    /// </summary>
+    private async Task<BackupReport> ReportRepeatAsync(StoredCut stored, CutName newest)
     {
         IEnumerable<string> names = stored.Manifest.Image.Topics.Select(static topic => topic.Name);
         string[] absent = [.. names.Where(name => !Image.TryGetTopic(name, out _))];
         string detail = absent.Length == 0 ? string.Empty : $", and these topics are absent: {string.Join(", ", absent)}";
+        string outcome = $"backup {stored.Name.Id} has already been restored into this cluster; nothing was changed{detail}";
+        if (absent.Length > 0 && !request.AllowsPartial)
+        {
+            throw new BackupException(ErrorCode.PreconditionFailed, $"{outcome}; to restore one topic, add --topic");
+        }
+
+        if (newest.Key != stored.Name.Key && newest.Generation.Owner != Image.Backup?.Owner)
+        {
+            throw new BackupException(ErrorCode.PreconditionFailed, $"{outcome}; the newer backup {newest.Id} needs a new cluster");
+        }
+
+        BackupReport report = BackupReport.Of(stored);
         RestoreCheck? check = request.AllowsPartial
             ? await RestoreCheck.RunAsync(services, stored, request, static _ => true, defers: false, cancellationToken)
             : null;
-        return report with
-        {
-            Damage = check?.Damage ?? [],
-            Warnings =
-            [
-                .. report.Warnings,
-                $"backup {stored.Name.Id} has already been restored into this cluster; nothing was changed{detail}",
-            ],
-        };
+        return report with { Damage = check?.Damage ?? [], Warnings = [.. report.Warnings, outcome] };
     }
 
     private bool IsMissing(TopicId topic) => !Image.TryGetTopic(topic, out _);
@@ -269,7 +276,7 @@ internal sealed class ClusterRestore(
                 ErrorCode.PreconditionFailed,
                 "a restore needs a new cluster, but this cluster has "
                     + (image.Topics.Count > 0 ? $"topics, such as {image.Topics[0].Name}" : "deleted topics of the backup")
-                    + "; to restore one topic into this cluster, add --topic"
+                    + "; start new nodes with empty data directories, or add --topic to restore one topic into this cluster"
             );
         }
 

@@ -46,6 +46,26 @@ public sealed class StoredBackupTests
     }
 
     [Fact]
+    public async Task A_repeated_restore_fails_if_a_topic_is_absent_or_the_source_has_a_newer_backup()
+    {
+        await using TestBroker source = site.Open(tier: null);
+        TopicPartition orders = await source.CreateAsync("orders");
+        await BackUpAsync(source, OneOff);
+        await using TestBroker drill = site.Open(tier: null);
+        string restored = (await RestoreAsync(drill, OneOff)).Backup;
+
+        await source.PublishAsync(orders, Batches.Of("later"));
+        string newer = (await BackUpAsync(source, OneOff)).Backup;
+        Result<BackupReport> outdated = await RunAsync(drill, BackupJobKind.Restore, OneOff);
+        Assert.Contains($"the newer backup {newer}", outdated.Error.Detail, StringComparison.Ordinal);
+        Assert.True((await RunAsync(drill, BackupJobKind.Restore, OneOff, restored)).IsOk);
+
+        await drill.Api.Topics.DeleteAsync("orders", default);
+        Result<BackupReport> incomplete = await RunAsync(drill, BackupJobKind.Restore, OneOff, restored);
+        Assert.Contains("absent: orders", incomplete.Error.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Trait("Speed", "Slow")]
     public async Task A_backup_completes_while_other_topics_are_deleted_one_after_another()
     {
