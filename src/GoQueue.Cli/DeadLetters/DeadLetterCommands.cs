@@ -47,25 +47,33 @@ internal static class DeadLetterCommands
 
                     // Counting would wait for an offline partition, and the other topics would not be listed.
                     long? count = null;
+                    string unknown = "unknown (a partition is offline)";
                     TimeSpan oldest = TimeSpan.Zero;
                     if (
                         topic.Partitions.All(static partition => !string.IsNullOrEmpty(partition.Leader))
                         && queues[topic.Name].All(static position => position.Error is null)
                     )
                     {
-                        IReadOnlyList<ConsumerGroupPosition> positions = isQueue
-                            ? [.. queues[topic.Name]]
-                            : await client.DeadLetters.CountAsync(topic.Name, session.Cancel);
-                        await OpenTransactions.WarnAsync(
-                            session,
-                            OpenTransactions.FindWarningAsync(client, topic.Name, null, session.Cancel)
-                        );
-                        (count, oldest) = (positions.Sum(position => position.Lag), positions.Max(position => position.LagAge));
+                        try
+                        {
+                            IReadOnlyList<ConsumerGroupPosition> positions = isQueue
+                                ? [.. queues[topic.Name]]
+                                : await client.DeadLetters.CountAsync(topic.Name, session.Cancel);
+                            await OpenTransactions.WarnAsync(
+                                session,
+                                OpenTransactions.FindWarningAsync(client, topic.Name, null, session.Cancel)
+                            );
+                            (count, oldest) = (positions.Sum(position => position.Lag), positions.Max(position => position.LagAge));
+                        }
+                        catch (GoQueueException denied) when (denied.Code == ErrorCode.PermissionDenied)
+                        {
+                            unknown = "unknown (permission denied)";
+                        }
                     }
 
                     table.Add(
                         isQueue ? $"{topic.Name} (SQS)" : topic.Name,
-                        count?.ToString(CultureInfo.InvariantCulture) ?? "unknown (a partition is offline)",
+                        count?.ToString(CultureInfo.InvariantCulture) ?? unknown,
                         oldest > TimeSpan.Zero ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(oldest.TotalSeconds))) : "-"
                     );
                     list.Add(
