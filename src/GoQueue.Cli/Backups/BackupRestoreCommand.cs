@@ -119,6 +119,11 @@ internal sealed class BackupRestoreCommand
                 : throw CommandFailure.Refused("the node has no tiering.url", "name the location of the backup with --from");
         }
 
+        if (request is { Topic: "", DryRun: false, Follow: false, TakeOver: false })
+        {
+            session.Notices.Info("if another cluster has used tiering.url, confirming that it has stopped takes about a minute");
+        }
+
         BackupJob job = await client.Backups.RestoreAsync(request, BackupOutput.Progress(session), session.Cancel);
         ExitCode code = BackupOutput.Write(session, job, ExitCode.PartlyDone);
         string state = code == ExitCode.Ok ? "restored" : "partly restored";

@@ -15,5 +15,5 @@ public readonly record struct AccessDecision(bool IsAllowed, AccessRule? Rule)
                 : IsForeign
                     ? "denied: the resource belongs to another tenant"
                     : "denied: no ACL allows it"
-            : $"{(IsAllowed ? "allowed" : "denied")}: {(Rule.Id == 0 ? "built in" : $"rule {Rule.Id}")}: {Rule}";
+            : $"{(IsAllowed ? "allowed" : "denied")}: {(Rule.Id == 0 ? "built in" : $"ACL {Rule.Id}")}: {Rule}";
 }

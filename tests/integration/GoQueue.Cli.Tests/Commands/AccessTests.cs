@@ -16,7 +16,7 @@ public sealed class AccessTests(RunningBroker broker) : IClassFixture<RunningBro
         CommandOutcome added = await broker.RunAsync("acl", "add", "--user", "cli-user", "--allow", "publish", "--topic", "orders.*");
         string rule = added.Text.Split('\n')[1].Split(' ')[0];
         CommandOutcome test = await broker.RunAsync("acl", "test", "publish", "--user", "cli-user", "--topic", "orders.eu");
-        Assert.Equal((0, $"allowed: rule {rule}: user cli-user may publish topic orders.*\n"), (test.Code, test.Text));
+        Assert.Equal((0, $"allowed: ACL {rule}: user cli-user may publish topic orders.*\n"), (test.Code, test.Text));
 
         Assert.Equal(0, (await broker.RunAsync("acl", "remove", rule)).Code);
         Assert.Equal(0, (await broker.RunAsync("key", "revoke", id)).Code);
