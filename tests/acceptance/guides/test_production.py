@@ -40,7 +40,13 @@ def test_rehearsal_restores_the_jobs_of_a_secured_cluster(tmp_path, tmp_path_fac
         ip link set lo up
         {start}
         {rehearse(*code("authentication"), applications, *code("permissions"), *code("tenants"), *code("monitoring"), backup, drill)}
-        wait $!
+        goqueue topic create emails.dlq
+        goqueue dlq redrive emails --key-file support.key
+        goqueue dlq list --key-file mailer.key >../listed
+        set +e
+        {rehearse(drill).replace("$PWD/store", "$PWD/missing")}
+        echo $? >../failed-drill
+        set -e
         kill $(jobs -p); wait; rm -r n1 n2 n3
         {start[start.index("for i") :]}
         {rehearse(restore)}
@@ -59,3 +65,5 @@ def test_rehearsal_restores_the_jobs_of_a_secured_cluster(tmp_path, tmp_path_fac
     )
 
     assert (tmp_path / "restored").read_text() == "welcome\n" * 3
+    assert "unknown (permission denied)" in (tmp_path / "listed").read_text()
+    assert (tmp_path / "failed-drill").read_text() == "1\n"
