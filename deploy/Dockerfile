@@ -2,9 +2,11 @@
 ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
 # "extra" has the time zones that schedules need. There is no shell in it.
 ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra
+# Podman 4.3 and Docker's legacy builder do not define BUILDPLATFORM.
+ARG SDK_PLATFORM=${BUILDPLATFORM:-linux/amd64}
 
 # The SDK cross-compiles, so --platform linux/arm64 needs no emulator.
-FROM --platform=${BUILDPLATFORM:-linux} ${SDK_IMAGE} AS build
+FROM --platform=${SDK_PLATFORM} ${SDK_IMAGE} AS build
 WORKDIR /source
 COPY . .
 # For the web console. Without it the image has everything else.
