@@ -40,11 +40,21 @@ internal sealed class ReadyQueue
         }
 
         admitted.Enqueue(run, (run.First, 0));
-        highest = Offset.Max(highest, run.First);
+        highest = Offset.Max(highest, run.First + (run.Count - 1));
     }
 
     /// <summary>Dequeues up to <paramref name="max"/> messages.</summary>
-    public bool TryTake(int max, out MessageRun run) => TryTake(admitted, max, out run);
+    public bool TryTake(int max, out MessageRun run)
+    {
+        if (admitted.TryDequeue(out run, out (Offset Rank, long Turn) order) && run.Count > max)
+        {
+            // The poll may give back some of its part. The rest must follow that, or an offset commit would skip it.
+            admitted.Enqueue(run.Skip(max), order.Turn == 0 ? (run.First + max, 0) : order);
+            run = run with { Count = max };
+        }
+
+        return run.Count > 0;
+    }
 
     /// <summary>Dequeues the next run if it starts within the range.</summary>
     public bool TryTake(OffsetRange range, out MessageRun run) =>
@@ -72,7 +82,7 @@ internal sealed class ReadyQueue
             long left = lane.IsAloneIn(queues) ? spare : 0;
             while (lane.TryPeek(out MessageRun run, out _) && Math.Max(left, lane.Yielded / run.History.Yields) is > 0 and long due)
             {
-                TryTake(lane, int.CreateSaturating(due), out run);
+                run = lane.Take(int.CreateSaturating(due));
                 left -= run.Count;
                 lane.Yielded = Math.Max(0, lane.Yielded - ((long)run.Count * run.History.Yields));
                 admitted.Enqueue(run with { History = run.History with { Yields = 0 } }, (goesLast ? highest : run.First, ++turn));
@@ -105,17 +115,6 @@ internal sealed class ReadyQueue
         yielding.Clear();
     }
 
-    private static bool TryTake<TOrder>(PriorityQueue<MessageRun, TOrder> queue, int max, out MessageRun run)
-    {
-        if (queue.TryDequeue(out run, out TOrder? order) && run.Count > max)
-        {
-            queue.Enqueue(run.Skip(max), order);
-            run = run with { Count = max };
-        }
-
-        return run.Count > 0;
-    }
-
     private YieldingLane YieldingIn(PriorityLane priority)
     {
         if (yielding.Find(one => one.Priority == priority) is not { } lane)
@@ -134,5 +133,16 @@ internal sealed class ReadyQueue
         public long Yielded { get; set; }
 
         public bool IsAloneIn(LaneQueues? queues) => queues?.Of(priority).IsEmpty is not false;
+
+        public MessageRun Take(int max)
+        {
+            if (TryDequeue(out MessageRun run, out (long, Offset) order) && run.Count > max)
+            {
+                Enqueue(run.Skip(max), order);
+                run = run with { Count = max };
+            }
+
+            return run;
+        }
     }
 }
