@@ -34,6 +34,42 @@ public sealed class MemberPollTests
         });
     }
 
+    /// <summary>The count and size limits of the polls split the returned messages at random offsets.</summary>
+    [Fact]
+    public async Task Redeliveries_have_no_gap_with_any_poll_limits()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.WhileTimePassesAsync(async () =>
+        {
+            Random random = new(1);
+            TopicPartition partition = await broker.CreateAsync("orders");
+            string[] values = [.. Enumerable.Range(0, 60).Select(i => $"{i}".PadRight(random.Next(10, 8000)))];
+            foreach (string value in values)
+            {
+                await broker.PublishAsync(partition, Batches.Of(value));
+            }
+
+            for (int round = 0; round < 20; round++)
+            {
+                JoinRequest join = new($"readers-{round}", ["orders"], GroupType.Exclusive, MemberImage.MaxSessionTimeout, null, "test");
+                Membership joined = (await broker.Groups.JoinAsync(join, CancellationToken.None)).Value;
+                MemberIdentity member = new(joined.Member, joined.Epoch);
+                PollRequest poll = new($"readers-{round}", null, random.Next(10, 60), 1 << 20, TimeSpan.Zero, null) { Member = member };
+                (await broker.Groups.PollAsync(poll, CancellationToken.None)).Value.Dispose(); // it never arrives
+
+                List<string> received = [];
+                for (int polls = 0; polls < values.Length && received.Count < values.Length; polls++)
+                {
+                    poll = poll with { MaxMessages = random.Next(1, 9), MaxBytes = random.Next(1000, 30_000), IsResumed = polls == 0 };
+                    using PollResult polled = (await broker.Groups.PollAsync(poll, CancellationToken.None)).Value;
+                    received.AddRange(Worker.Read(polled).Select(message => message.Value.Trim()));
+                }
+
+                Assert.Equal(values.Select(value => value.Trim()), received);
+            }
+        });
+    }
+
     /// <summary>
     /// One leader dies with its answer after another one has leased messages to the same poll: waiting for more would lose both.
     /// </summary>
