@@ -50,15 +50,7 @@ public sealed class PoisonMessageTests
                 if (held.Exists(static message => message.Value == "poison"))
                 {
                     crashes++;
-                    broker.Time.Advance(Visibility);
-                    await Eventually.TrueAsync(
-                        () =>
-                        {
-                            broker.Leader.Deliveries.Sweep(id => broker.LoopOf(id).LeadingEpoch);
-                            return !broker.Leader.Deliveries.IsExpiring;
-                        },
-                        "the leases expire"
-                    );
+                    await broker.ExpireLeasesAsync(Visibility);
                 }
                 else
                 {
@@ -91,7 +83,7 @@ public sealed class PoisonMessageTests
         {
             Delivered[] held = [await worker.NextAsync(visibility), await worker.NextAsync(visibility)];
             Assert.Equal([("good", good), ("bad", bad)], held.Select(static message => (message.Value, message.Attempt)));
-            broker.Time.Advance(visibility);
+            await broker.ExpireLeasesAsync(visibility);
         }
 
         Delivered isolated = await worker.NextAsync(visibility);
@@ -212,15 +204,7 @@ public sealed class PoisonMessageTests
             TopicPartition jobs = await broker.CreateAsync("jobs", new TopicSettingsPatch { MaxAttempts = maxAttempts });
             await broker.PublishAsync(jobs, Batches.Keyed("x=a", "y=b", "z=c"));
             Assert.Equal(3, (await new Worker(broker.Groups, "workers", "jobs", order: order).PollAsync(visibility: Visibility)).Count);
-            broker.Time.Advance(Visibility);
-            await Eventually.TrueAsync(
-                () =>
-                {
-                    broker.Leader.Deliveries.Sweep(id => broker.LoopOf(id).LeadingEpoch);
-                    return !broker.Leader.Deliveries.IsExpiring;
-                },
-                "the leases expire"
-            );
+            await broker.ExpireLeasesAsync(Visibility);
         }
 
         await using TestBroker restarted = TestBroker.Open(disk);
@@ -244,7 +228,7 @@ public sealed class PoisonMessageTests
         Worker worker = new(broker.Groups, "workers", "jobs");
         await worker.PollAsync(visibility: Visibility);
 
-        broker.Time.Advance(Visibility);
+        await broker.ExpireLeasesAsync(Visibility);
 
         Assert.Equal("high", (await worker.NextAsync(Visibility)).Value);
     }

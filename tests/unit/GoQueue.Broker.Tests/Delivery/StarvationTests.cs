@@ -76,9 +76,7 @@ public sealed class StarvationTests : IAsyncLifetime
         TopicPartition partition = await broker.CreateAsync("orders", new TopicSettingsPatch { MaxAttempts = 2 });
         await broker.PublishAsync(partition, Batches.Of("s1", "s2", "s3", "a", "b"));
         await new Worker(broker.Groups, "billing", "orders").PollAsync(max: 3, TimeSpan.FromSeconds(1));
-        broker.Time.Advance(TimeSpan.FromSeconds(1));
-        broker.Leader.Deliveries.Sweep(id => broker.LoopOf(id).LeadingEpoch);
-        await Eventually.TrueAsync(() => !broker.Leader.Deliveries.IsExpiring, "the leases expire");
+        await broker.ExpireLeasesAsync(TimeSpan.FromSeconds(1));
 
         Assert.Equal("s1 a+b s2 s3", await WorkAsync(4, max: 10));
     }

@@ -105,7 +105,7 @@ public sealed class StoryTests
         {
             Delivered message = await worker.NextAsync(Visibility);
             Assert.Equal(("poison", attempt), (message.Value, message.Attempt));
-            broker.Time.Advance(Visibility); // it says nothing more
+            await broker.ExpireLeasesAsync(Visibility); // it says nothing more
         }
 
         Assert.Equal("fine", (await worker.NextAsync(Visibility)).Value);

@@ -280,6 +280,20 @@ internal sealed class TestBroker : IAsyncDisposable
         await running;
     }
 
+    /// <summary>Advances the clock, and waits until the expired messages are queued. An earlier poll can receive other messages.</summary>
+    public Task ExpireLeasesAsync(TimeSpan elapsed)
+    {
+        Time.Advance(elapsed);
+        return Eventually.TrueAsync(
+            () =>
+            {
+                Leader.Deliveries.Sweep(id => LoopOf(id).LeadingEpoch);
+                return !Leader.Deliveries.IsExpiring;
+            },
+            "the leases expire"
+        );
+    }
+
     /// <summary>A stop that has no time left, before <see cref="DisposeAsync"/>.</summary>
     public Task CloseInAHurryAsync() => node.CloseAsync(new CancellationToken(canceled: true));
 
