@@ -74,7 +74,6 @@ public sealed class ClusterProcessTests : IDisposable
     }
 
     [Fact]
-    [Trait("Speed", "Slow")]
     public async Task What_a_replicated_partition_acknowledged_survives_the_kill_of_its_leader()
     {
         Array.ForEach(Nodes, Start);
