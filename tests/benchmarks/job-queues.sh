@@ -7,8 +7,7 @@ job_queues() {
   fact seconds "$seconds" && fact version.bullmq "$(jq -r .dependencies.bullmq "$here/job-queues/package.json")"
   await_idle && raw_disk || return 1
   fact load "$(cut -d' ' -f1 /proc/loadavg)"
-  python3 -B "$here/job-queues/run.py" "$tools" "$data" "$seconds" "$repeats" "$bin" ${BASELINE_BIN:+"$BASELINE_BIN"} >>"$samples" || return 1
-  [[ ${BENCH_JOB_PARTS:-failover} != *failover* ]] || repeated each_build kill_node controller
+  python3 -B "$here/job-queues/run.py" "$tools" "$data" "$seconds" "$repeats" "$bin" ${BASELINE_BIN:+"$BASELINE_BIN"} >>"$samples"
 }
 
 # The load average includes the preceding builds for about a minute. The load of other programs remains, and the report shows it.

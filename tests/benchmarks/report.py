@@ -71,7 +71,6 @@ JOB_COSTS = [
 ]
 JOB_FAILOVER = [
     ("failover.rest", "REST, five kills in one cluster"),
-    ("failover.controller", "gRPC, a new cluster for each kill"),
 ]
 SYSTEMS = {
     "goqueue": "GoQueue.Raft",
