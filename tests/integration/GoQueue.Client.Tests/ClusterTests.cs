@@ -245,7 +245,8 @@ public sealed class ClusterTests : IAsyncLifetime
         await producer.SendAsync("t", Text("first", 0));
         Task<ConsumedMessage> reading = Task.Run(async () => await consumer.ReadAsync().FirstAsync(message => message.Partition == 1));
         await Eventually.TrueAsync(() => consumer.Progress.Count > 0, "it reads");
-        Topic("t", "n1", "n2");
+        servers[0].SplitTopic("t");
+        cluster.Elect("t", 1, "n2");
         await Eventually.TrueAsync(
             async () =>
             {
@@ -301,16 +302,12 @@ public sealed class ClusterTests : IAsyncLifetime
 
     private ScriptedPartition[] Topic(string name, params string[] leaders)
     {
-        ScriptedPartition[]? before = cluster.Topics.TryGetValue(name, out var known) ? known.Partitions : null;
-        string? id = before is null ? null : known.Topic.Id;
         ScriptedPartition[] stored = servers[0].AddTopic(name, leaders.Length);
-        before?.CopyTo(stored, 0);
         for (int i = 0; i < leaders.Length; i++)
         {
             cluster.Topics[name].Topic.Partitions[i].Leader = leaders[i];
         }
 
-        cluster.Topics[name].Topic.Id = id ?? cluster.Topics[name].Topic.Id;
         cluster.Raise();
         return stored;
     }
