@@ -145,7 +145,7 @@ public sealed class ClusterMember
             && member.Member.Node != self
             && !new ClusterView(metadata.Image).IsGone(member.Member.Node)
         );
-        if (status.IsLeader && successor is not null)
+        if (status.Leader == self && successor is not null)
         {
             Error? rejection = await quorum.TransferLeadershipAsync(successor.Member.Node, stopping.Token);
             Log.ControllerHandedOver(environment.Logger, self, successor.Member.Node, rejection);

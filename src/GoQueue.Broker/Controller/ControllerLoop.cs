@@ -283,11 +283,11 @@ internal sealed partial class ControllerLoop
         seenVersion = 0;
         brokersSeen.Clear();
         dirty.Clear();
-        preferredAt = Now;
         RenewLiveness(loggedTerm == newTerm ? activeAt : null);
         if (loggedTerm != newTerm)
         {
             loggedTerm = newTerm;
+            preferredAt = Now;
             Log.ControllerBegins(environment.Logger, self, newTerm, image.Version);
         }
     }

@@ -292,6 +292,20 @@ public sealed class ControllerTests
     }
 
     [Fact]
+    public void A_controller_that_stops_hands_over_although_its_lease_has_lapsed()
+    {
+        using TestMembers members = Of(3);
+        members.Metadata.Members.AddRange(
+            Enumerable.Range(1, 3).Select(i => new QuorumMember(Node(i), members[i].Incarnation, Node(i).Value, 7000))
+        );
+        members[1].Metadata.HasLease = false;
+
+        members.Stop(1);
+
+        Assert.Equal(Node(2), members.Metadata.Leader);
+    }
+
+    [Fact]
     public void A_stop_without_a_controller_does_not_wait_for_ever()
     {
         using TestMembers members = Of(2);
@@ -333,8 +347,10 @@ public sealed class ControllerTests
         Assert.True(members.Stop(1));
     }
 
-    [Fact]
-    public void Preferred_leaders_lead_again_some_time_after_they_are_back_in_sync()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Preferred_leaders_lead_again_some_time_after_they_are_back_in_sync(bool leaseLapses)
     {
         using TestMembers members = Of(3);
         TopicImage topic = members.Create(Nodes(2, 3, 1), partitions: 5);
@@ -344,7 +360,15 @@ public sealed class ControllerTests
         members.Until(() => !members.Broker(2).IsFenced, 1000, "it is back");
         members.CatchUp(topic);
 
-        members.Until(() => members.Topic(topic).Partitions.All(partition => partition.Leader == Node(2)), 6000, "the preferred lead");
+        members.Until(
+            () =>
+            {
+                members[1].Metadata.HasLease = !leaseLapses || members.Context.Time.GetUtcNow().Millisecond >= 300;
+                return members.Topic(topic).Partitions.All(partition => partition.Leader == Node(2));
+            },
+            6000,
+            "the preferred lead"
+        );
     }
 
     [Fact]

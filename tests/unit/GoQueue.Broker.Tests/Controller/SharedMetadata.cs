@@ -73,6 +73,8 @@ internal sealed class NodeMetadata : IMetadataLog, IMetadataQuorum
 
     public bool IsCutOff { get; set; }
 
+    public bool HasLease { get; set; } = true;
+
     public bool HasFailed { get; set; }
 
     public long RunningTurn { get; set; }
@@ -87,7 +89,7 @@ internal sealed class NodeMetadata : IMetadataLog, IMetadataQuorum
         {
             Sequence = sequence,
             Leader = shared.Leader,
-            IsLeader = shared.Leader == self && !IsCutOff,
+            IsLeader = shared.Leader == self && !IsCutOff && HasLease,
             HasFailed = HasFailed,
             RunningTurn = RunningTurn,
             Term = shared.Term,
