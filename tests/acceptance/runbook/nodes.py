@@ -130,5 +130,5 @@ class Cluster:
             ["bash", "-euo", "pipefail", "-c", line], env=environment, cwd=self.folder, capture_output=True, text=True, timeout=TIMEOUT
         )
         print(result.stdout + result.stderr, end="", flush=True)
-        assert result.returncode == 0, f"exit code {result.returncode}: {line}"
+        assert result.returncode == 0, f"exit code {result.returncode}: {line}\n{result.stderr[-1000:]}"
         return result.stdout + result.stderr
