@@ -239,7 +239,7 @@ internal static class BackupCommands
         BackupOutput.Say(session, "warning", status.Warnings);
         // A failed backup is tolerable only while an earlier one protects the cluster.
         bool hasOnlyFailed = status is { LastCompleteMs: 0, Warnings.Count: > 0 };
-        BackupOutput.Say(session, hasOnlyFailed ? "problem" : "warning", status.LastCompleteMs == 0 ? ["no backup is complete yet"] : []);
+        BackupOutput.Say(session, hasOnlyFailed ? "problem" : "warning", status.LastCompleteMs == 0 ? ["no complete backup is known"] : []);
         return status is { IntervalMs: > 0, Problems.Count: 0 } && !hasOnlyFailed ? ExitCode.Ok : ExitCode.Unhealthy;
     }
 

@@ -69,7 +69,10 @@ public sealed class BackupJobs
             return services.UpgradeRequired();
         }
 
-        if (services.Environment is not { Peers: { } peers, Quorum.Status: { IsLeader: false, Leader: { } controller } })
+        if (
+            services.Environment is not { Peers: { } peers, Quorum.Status: { IsLeader: false, Leader: { } controller } }
+            || controller == services.Options.Node
+        )
         {
             return await RunHereAsync(request, cancellationToken);
         }
@@ -158,7 +161,7 @@ public sealed class BackupJobs
 
     private async Task<Result<BackupReport>> RunHereAsync(BackupJobRequest request, CancellationToken cancellationToken)
     {
-        if (!services.IsController)
+        if (!await services.ConfirmControllerAsync(cancellationToken))
         {
             return new Error(ErrorCode.MetadataUnavailable, "the controller is changing; retry");
         }

@@ -9,10 +9,14 @@ namespace GoQueue.Broker.Backups.Cuts;
 /// <summary>Reports the state of the object store and of the continuous backup, for cluster health and metrics. Thread-safe.</summary>
 public sealed class BackupMonitor
 {
+    internal const string Unknown = "the state of the backups is unknown, because the controller has not reported it";
+
     /// <summary>A failure makes the cluster unhealthy once the newest complete backup is this many intervals old.</summary>
     private const int ToleratedIntervals = 3;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ControllerWait = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
 
     private readonly BackupServices services;
     private readonly ContinuousBackup continuous;
@@ -57,6 +61,25 @@ public sealed class BackupMonitor
     /// <summary>Describes a tiered range of this node's partitions that the store lacks, or returns null. Reads from the store.</summary>
     public Task<string?> CheckRangesAsync(CancellationToken cancellationToken) => watch.Ranges.FindMissingAsync(cancellationToken);
 
+    /// <summary>As <see cref="GetStatusAsync"/>, but waits up to 10 seconds for a controller that is changing or slow.</summary>
+    public async Task<BackupStatus> WaitForStatusAsync(CancellationToken cancellationToken)
+    {
+        long started = services.Time.GetTimestamp();
+        while (true)
+        {
+            BackupStatus status = await GetStatusAsync(cancellationToken);
+            if (
+                !status.Problems.Concat(status.Warnings).Contains(Unknown, StringComparer.Ordinal)
+                || services.Time.GetElapsedTime(started) >= ControllerWait
+            )
+            {
+                return status;
+            }
+
+            await Task.Delay(Poll, services.Time, cancellationToken);
+        }
+    }
+
     /// <summary>Combines the reports of the nodes that respond within a second.</summary>
     public async Task<BackupStatus> GetStatusAsync(CancellationToken cancellationToken)
     {
@@ -72,6 +95,17 @@ public sealed class BackupMonitor
         await TaskWaiting.AllAsync(others.Select(async (node, i) => reports[i] = await QueryAsync(node, cancellationToken)));
         BackupStatus[] all = [Describe(), .. reports.OfType<BackupStatus>()];
         UnixMillis completeAt = all.Max(static one => one.CompleteAt);
+        if (completeAt.Value == 0 && Array.TrueForAll(all, static one => one.Problems.Count == 0))
+        {
+            // The controller of a standby always reports a copy or a problem.
+            NodeId? controller = services.Environment.Quorum?.Status.Leader;
+            bool hasReported = services.IsController || others.Where((node, i) => node == controller && reports[i] is not null).Any();
+            all =
+                services.Role.IsStandby ? [.. all, new BackupStatus { Problems = [Unknown] }]
+                : !hasReported && services is { HasLevelThree: true, Metadata.Image.Backup: not null, Environment.ObjectStore: not null }
+                    ? [.. all, new BackupStatus { Warnings = [Unknown] }]
+                : all;
+        }
 
         // A controller that takes backups reports their delay itself.
         bool hasStopped =

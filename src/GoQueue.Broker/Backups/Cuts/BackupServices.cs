@@ -61,7 +61,14 @@ internal sealed record BackupServices(
 
     public bool CoversAllTopics => Environment.Backup?.IncludesAllTopics ?? Metadata.Image.Backup?.CoversAllTopics ?? HasLevelThree;
 
-    public bool IsController => Environment.Quorum is not { Status.IsLeader: false } && Environment.IsClockVerified;
+    /// <summary>
+    /// Stays true while the lease lapses, which a short pause can cause. It decides what the node keeps and reports. Work that changes a
+    /// store or a node needs <see cref="ConfirmControllerAsync"/>.
+    /// </summary>
+    public bool IsController =>
+        (Environment.Quorum?.Status is not { IsLeader: false } status || status.Leader == Options.Node) && Environment.IsClockVerified;
+
+    public long Term => Environment.Quorum?.Status.Term ?? 0;
 
     /// <summary>A deliberate bug.</summary>
     public bool IgnoresCut => Options.Replication.Replica.Has(DeliberateBugs.IgnoreCut);
@@ -104,7 +111,7 @@ internal sealed record BackupServices(
                 batch.Add(waiting.Dequeue());
             }
 
-            CheckController();
+            await CheckControllerAsync(cancellationToken);
             (await Metadata.DecideAsync(new ImportCommand(batch), cancellationToken)).OrThrow();
         }
     }
@@ -124,9 +131,17 @@ internal sealed record BackupServices(
                 role.Reason ?? "the cluster is not a standby, and is not being restored"
             );
 
-    public void CheckController()
+    /// <summary>Returns whether this node may act as the controller. Without a lease, it asks a majority.</summary>
+    public async Task<bool> ConfirmControllerAsync(CancellationToken cancellationToken) =>
+        IsController
+        && (
+            Environment.Quorum is not { Status.IsLeader: false }
+            || (await Environment.CatchUpAsync(cancellationToken) is null && IsController)
+        );
+
+    public async Task CheckControllerAsync(CancellationToken cancellationToken)
     {
-        if (!IsController)
+        if (!await ConfirmControllerAsync(cancellationToken))
         {
             throw new BackupException(ErrorCode.MetadataUnavailable, "the controller has changed; run the command again");
         }

@@ -55,9 +55,11 @@ internal sealed class ContinuousBackup(BackupServices services)
                 Update(health => Started(health) with { Failure = CutWriter.Restoring.Detail });
             }
             else if (
-                attempted is null
-                || mode != services.Role.Mode
-                || services.Time.GetElapsedTime(attempted.Value) + (Tick / 2) >= services.Interval
+                (
+                    attempted is null
+                    || mode != services.Role.Mode
+                    || services.Time.GetElapsedTime(attempted.Value) + (Tick / 2) >= services.Interval
+                ) && await services.ConfirmControllerAsync(cancellationToken)
             )
             {
                 (attempted, mode) = (services.Time.GetTimestamp(), services.Role.Mode);

@@ -28,7 +28,7 @@ internal sealed class ReplicaBuilder(BackupServices services, StoredCut stored, 
             {
                 foreach (PartitionCopy copy in stripe)
                 {
-                    services.CheckController();
+                    await services.CheckControllerAsync(cancellationToken);
                     await BuildAsync(topics[copy.Partition.Topic], copy);
                     progress.Advance();
                 }

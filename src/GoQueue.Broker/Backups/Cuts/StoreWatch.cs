@@ -76,7 +76,7 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
     private async Task<bool> WatchAsync(BackupStore store, CancellationToken cancellationToken)
     {
         BackupState? state = services.Metadata.Image.Backup;
-        if (services.IsController && state is { IsRestoring: false } && state.Predecessor != Guid.Empty)
+        if (state is { IsRestoring: false } && state.Predecessor != Guid.Empty && await services.ConfirmControllerAsync(cancellationToken))
         {
             await InheritAsync(store, state.Predecessor, cancellationToken);
         }
@@ -91,7 +91,7 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
             return false;
         }
 
-        if (!services.IsController)
+        if (!await services.ConfirmControllerAsync(cancellationToken))
         {
             await CheckControllerAsync(store, own, cancellationToken);
             return false;

@@ -86,9 +86,13 @@ internal sealed class TopicRestore(
             {
                 await BackupSteps.RetryAsync(() => RestoreAsync(cut, saved, plan, groups), services.Time, cancellationToken);
             }
-            catch (BackupException) when (services.IsController)
+            catch (BackupException)
             {
-                await services.Restores.CancelAsync(plan.Id, cancellationToken); // frees the disks of a cluster that is in use
+                if (await services.ConfirmControllerAsync(cancellationToken))
+                {
+                    await services.Restores.CancelAsync(plan.Id, cancellationToken); // frees the disks of a cluster that is in use
+                }
+
                 throw;
             }
         }
@@ -267,7 +271,7 @@ internal sealed class TopicRestore(
             {
                 foreach (IntactCopy one in stripe)
                 {
-                    services.CheckController();
+                    await services.CheckControllerAsync(cancellationToken);
                     PartitionCopy copy = one.Copy;
                     TierManifest ranges = await RangesOfAsync(cut, one);
 

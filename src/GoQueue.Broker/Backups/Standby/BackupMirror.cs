@@ -28,6 +28,9 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
     /// <summary>The newest complete backup in the standby's store; null until one is known.</summary>
     public StoredCut? Newest { get; private set; }
 
+    /// <summary>Whether the mirror has looked for the copies of earlier controllers.</summary>
+    public bool IsLoaded { get; private set; }
+
     /// <summary>Returns the copied backups, oldest first. A former primary's store also has that cluster's own backups.</summary>
     public static async Task<CutName[]> ListCopiesAsync(BackupStore store, CancellationToken cancellationToken)
     {
@@ -74,6 +77,7 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
         try
         {
             await LoadAsync(cancellationToken);
+            IsLoaded = true;
             if (!isRoutine || seenKey is null || await Source.ListPageAsync(CutName.Root, seenKey, 1, cancellationToken) is [_, ..])
             {
                 await CopyNewestAsync(cancellationToken);
@@ -170,7 +174,7 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
             services.Concurrency,
             copy => CopyRangesAsync(copy, footers, damaged, cancellationToken)
         );
-        services.CheckController();
+        await services.CheckControllerAsync(cancellationToken);
         services.RequireMode(ClusterMode.Standby);
         StoredCut stored = cut with { Store = own, Name = name with { IsPinned = false } };
         await own.PutAsync(stored.Name.Key, manifest, cancellationToken);
@@ -191,7 +195,7 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
             services.Concurrency,
             async some =>
             {
-                services.CheckController();
+                await services.CheckControllerAsync(cancellationToken);
                 byte[] bytes = await cut.Store.GetAsync(
                     some.Key,
                     BackupFrames.MaxPayloadBytes,
@@ -223,7 +227,7 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
 
         while (next < copy.LastRange!.End)
         {
-            services.CheckController();
+            await services.CheckControllerAsync(cancellationToken);
             TieredRange range = await FindAsync(next);
             next = await new RangeCopier(Source, own).CopyAsync(copy.Partition, range, cancellationToken);
             lastRanges[copy.Partition] = range;

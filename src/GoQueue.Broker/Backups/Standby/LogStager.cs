@@ -93,7 +93,7 @@ internal sealed class LogStager(BackupServices services)
 
         async Task<Offset> SendAsync(OffsetRange offsets, ReadOnlyMemory<byte> batches)
         {
-            services.CheckController();
+            await services.CheckControllerAsync(cancellationToken);
             services.RequireMode(mode);
             ArrayBufferWriter<byte> data = new();
             StagedLog.Of(copy)!.Write(data);

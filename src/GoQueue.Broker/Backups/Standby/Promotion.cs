@@ -146,7 +146,7 @@ internal sealed class Promotion(
             copied is not { IsOk: true, Value: { Name: var name, Manifest: { Details.IsFinal: true, Image.Role.Revision: long revision } } }
         )
         {
-            services.CheckController();
+            await services.CheckControllerAsync(cancellationToken);
             throw NotSafe(
                 copied.IsOk ? "the primary's newest backup is not final" : $"it cannot copy the newest backup: {copied.Error.Detail}"
             );

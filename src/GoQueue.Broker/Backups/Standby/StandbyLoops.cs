@@ -19,8 +19,8 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
 
     private readonly Lock gate = new();
     private Following? following;
-    private volatile string? copyFailure;
-    private volatile string? stagingFailure;
+    private volatile Failure? copyFailure;
+    private volatile Failure? stagingFailure;
     private bool hasDiscarded;
 
     /// <summary>Null unless this node is the controller of a standby.</summary>
@@ -42,12 +42,13 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
         {
             lock (gate)
             {
-                ClusterRole role = services.Role;
+                (ClusterRole role, long term) = (services.Role, services.Term);
                 return following =
                     role.Mode != ClusterMode.Standby || services is not { IsController: true, Environment.ObjectStore: not null } ? null
-                    : following?.Role == role ? following
+                    : following?.Role == role && following.Term == term ? following
                     : new Following(
                         role,
+                        term,
                         new BackupMirror(services, continuous, Own, role.Source),
                         new LogStager(services),
                         UnixMillis.From(services.Time)
@@ -67,7 +68,7 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
     public void Describe(List<string> problems, List<string> warnings)
     {
         ClusterRole role = services.Role;
-        if (role.MustFence && copyFailure is { } failure)
+        if (role.MustFence && ReasonOf(copyFailure) is { } failure)
         {
             warnings.Add($"the old primary can still accept writes, because the promotion is not recorded in {role.Source}: {failure}");
         }
@@ -85,14 +86,20 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
 
     private string? DescribeStandby(List<string> problems, List<string> warnings)
     {
-        string cause = copyFailure is { } failure ? $": {failure}" : string.Empty;
-        if (Current is not { Mirror.Newest: { } newest, Stager: var stager })
+        string cause = ReasonOf(copyFailure) is { } failure ? $": {failure}" : string.Empty;
+        Following? current = Current;
+        if (current is not { Mirror.IsLoaded: true } && cause.Length == 0 && services.Environment.ObjectStore is not null)
+        {
+            return BackupMonitor.Unknown;
+        }
+
+        if (current is not { Mirror.Newest: { } newest, Stager: var stager })
         {
             return $"the standby has not copied a complete backup yet{cause}";
         }
 
         warnings.AddRange(BackupReport.Of(newest).Warnings);
-        if (stagingFailure is { } reason)
+        if (ReasonOf(stagingFailure) is { } reason)
         {
             problems.Add($"the standby cannot update its replicas: {reason}");
         }
@@ -103,20 +110,26 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
 
         if (Lag > (ToleratedIntervals * (newest.Manifest.Details?.Interval ?? services.Interval)) + Slack)
         {
-            return $"the standby's lag is {(long)Lag.TotalSeconds} s: {copyFailure ?? "check the primary's backups and both stores"}";
+            string advice = ReasonOf(copyFailure) ?? "check the primary's backups and both stores";
+            return $"the standby's lag is {(long)Lag.TotalSeconds} s: {advice}";
         }
 
         warnings.AddRange(cause.Length > 0 ? [$"the standby's last copy failed{cause}"] : []);
         return null;
     }
 
-    private async Task RepeatAsync(Func<CancellationToken, Task> step, Action<string?> report, CancellationToken cancellationToken)
+    /// <summary>A later term does not report the failure, because the change of the controller may have caused it.</summary>
+    private string? ReasonOf(Failure? failure) => failure?.Term == services.Term ? failure?.Reason : null;
+
+    private async Task RepeatAsync(Func<CancellationToken, Task> step, Action<Failure?> report, CancellationToken cancellationToken)
     {
-        for (string? failure = null; ; report(failure))
+        for (Failure? failure = null; ; report(failure))
         {
             await Task.Delay(failure is null && Current is not null ? Tick : Backoff, services.Time, cancellationToken);
+            long term = services.Term;
             try
             {
+                await (services.IsController ? services.CheckControllerAsync(cancellationToken) : Task.CompletedTask);
                 await step(cancellationToken);
                 failure = null;
             }
@@ -127,7 +140,7 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
                     BackupLog.BackupFailed(services.Environment.Logger, cause.Message);
                 }
 
-                failure = services.IsController ? cause.Message : null; // a later term must not report it
+                failure = new Failure(term, cause.Message);
             }
         }
     }
@@ -195,5 +208,7 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
         await services.ChangeRoleAsync(role.Next(role.Mode) with { MustFence = false }, cancellationToken);
     }
 
-    private sealed record Following(ClusterRole Role, BackupMirror Mirror, LogStager Stager, UnixMillis Since);
+    private sealed record Failure(long Term, string Reason);
+
+    private sealed record Following(ClusterRole Role, long Term, BackupMirror Mirror, LogStager Stager, UnixMillis Since);
 }

@@ -178,7 +178,7 @@ internal sealed class BackupJobService(BrokerPorts broker)
     public async ValueTask<Result<V1.BackupsGetStatusResponse>> GetStatusAsync(CancellationToken cancellationToken)
     {
         BackupMonitor monitor = broker.Api.BackupJobs.Monitor;
-        BackupStatus status = await monitor.GetStatusAsync(cancellationToken);
+        BackupStatus status = await monitor.WaitForStatusAsync(cancellationToken);
         MetadataImage image = broker.Image;
         V1.BackupsGetStatusResponse response = new()
         {

@@ -33,7 +33,8 @@ internal sealed class BackupSite : IObjectStore
         VirtualDisk? disk = null,
         BackupOptions? options = null,
         DateTimeOffset? now = null,
-        long uploadRate = 0
+        long uploadRate = 0,
+        bool hasQuorum = false
     ) =>
         TestBroker.Open(
             disk,
@@ -44,6 +45,7 @@ internal sealed class BackupSite : IObjectStore
                     Tiering = new() { DeleteDelay = TimeSpan.FromSeconds(10), UploadBytesPerSecond = uploadRate },
                 },
             now: now,
+            hasQuorum: hasQuorum,
             store: tier is null ? null : new PrefixedStore(this, tier),
             backup: (options ?? new BackupOptions { Interval = TimeSpan.Zero }) with
             {

@@ -20,7 +20,10 @@ internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuo
 
     public MetadataImage Image => frozen ?? log.Image;
 
-    public QuorumStatus Status => Quorum.Status;
+    /// <summary>Changes the status that this node sees.</summary>
+    public Func<QuorumStatus, QuorumStatus> View { get; set; } = static status => status;
+
+    public QuorumStatus Status => View(Quorum.Status);
 
     private IMetadataQuorum Quorum => (IMetadataQuorum)log;
 

@@ -55,7 +55,8 @@ internal sealed class TestBroker : IAsyncDisposable
         DateTimeOffset? now,
         IObjectStore? store,
         BackupOptions? backup,
-        ILogger logger
+        ILogger logger,
+        bool hasQuorum
     )
     {
         Time.SetUtcNow(now ?? Time.Start);
@@ -78,6 +79,12 @@ internal sealed class TestBroker : IAsyncDisposable
         };
         metadata = RaftMetadataLog.Open(root.Subdirectory("metadata"), new Genesis("test", [self], []), new RaftOptions(), environment);
         root.Sync();
+        Quorum = new CutMetadata(metadata);
+        if (hasQuorum)
+        {
+            Agreed.UseLocalClock();
+        }
+
         // on a clock that stands still
         BrokerOptions options = new()
         {
@@ -94,6 +101,7 @@ internal sealed class TestBroker : IAsyncDisposable
                     ObjectStore = store,
                     Backup = backup,
                     Logger = logger,
+                    Quorum = hasQuorum ? Quorum : null,
                 },
                 root,
                 metadata
@@ -103,6 +111,9 @@ internal sealed class TestBroker : IAsyncDisposable
     }
 
     public VirtualDisk Disk { get; }
+
+    /// <summary>Only a broker that was opened with a quorum uses it.</summary>
+    public CutMetadata Quorum { get; }
 
     public TestClock Time { get; } = new();
 
@@ -208,8 +219,19 @@ internal sealed class TestBroker : IAsyncDisposable
         DateTimeOffset? now = null,
         IObjectStore? store = null,
         BackupOptions? backup = null,
-        ILogger? logger = null
-    ) => new(disk ?? new VirtualDisk(), configure, memory ?? MemoryBudget.Unlimited, now, store, backup, logger ?? NullLogger.Instance);
+        ILogger? logger = null,
+        bool hasQuorum = false
+    ) =>
+        new(
+            disk ?? new VirtualDisk(),
+            configure,
+            memory ?? MemoryBudget.Unlimited,
+            now,
+            store,
+            backup,
+            logger ?? NullLogger.Instance,
+            hasQuorum
+        );
 
     /// <summary>The first partition of a fresh topic.</summary>
     public async Task<TopicPartition> CreateAsync(string name, TopicSettingsPatch? settings = null, int partitions = 1)
