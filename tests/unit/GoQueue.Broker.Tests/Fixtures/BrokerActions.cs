@@ -1,6 +1,7 @@
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Redriving;
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Testing;
 
@@ -73,6 +74,49 @@ internal static class BrokerActions
                 await broker.WhileTimePassesAsync(() => loop.Maintenance.CompactAsync(loop.Topic, long.MaxValue, default));
             }
         }
+    }
+
+    public static Task AdvanceUntilAsync(this TestBroker broker, Func<bool> isReached, string what) =>
+        Eventually.TrueAsync(
+            () =>
+            {
+                broker.Time.Advance(TimeSpan.FromMilliseconds(250));
+                return isReached();
+            },
+            what
+        );
+
+    /// <summary>Waits until the maintenance loop has deleted two successive messages, and has thus completed a round.</summary>
+    public static async Task AwaitRetentionAsync(this TestBroker broker)
+    {
+        TopicPartition probe = await broker.CreateAsync("probe", new TopicSettingsPatch { RetentionMillis = 1000 });
+        for (int i = 0; i < 2; i++)
+        {
+            await broker.PublishAsync(probe, Batches.Of("a"));
+            await broker.AdvanceUntilAsync(() => broker.LoopOf(probe).LogStart.Value > i, "retention has run");
+        }
+    }
+
+    public static async Task<TopicPartition> AddPartitionAsync(this TestBroker broker, string topic)
+    {
+        (await broker.Topics.AddPartitionsAsync(topic, broker.PartitionsOf(topic).Length + 1, null, default)).Require();
+        TopicPartition added = broker.PartitionsOf(topic)[^1];
+        await broker.AdvanceUntilAsync(() => !broker.LoopOf(added).Options.AwaitsParent, "the split has ended");
+        return added;
+    }
+
+    /// <summary>Makes a topic an SQS queue, and returns a consumer of the queue.</summary>
+    public static async Task<Worker> DeclareQueueAsync(this TestBroker broker, string topic, int delayMillis = 0)
+    {
+        GroupSettings settings = new()
+        {
+            Topics = [topic],
+            DurableLeases = true,
+            Queue = new QueueSettings(delayMillis, "{}"),
+        };
+        GroupOrder order = QueueSettings.IsFifo(topic) ? GroupOrder.Key : GroupOrder.None;
+        GroupImage group = await broker.GroupAdmin.DeclareAsync(settings, order: order, name: QueueSettings.GroupOf(topic));
+        return new Worker(broker.Groups, group.Name, topic);
     }
 
     public static async Task<string[]> ValuesAsync(this Worker worker) =>

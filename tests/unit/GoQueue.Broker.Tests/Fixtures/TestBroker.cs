@@ -212,6 +212,9 @@ internal sealed class TestBroker : IAsyncDisposable
     /// <summary>For tests that aim a disk fault at a segment.</summary>
     public static BrokerOptions WithoutJournal(BrokerOptions options) => options with { JournalMode = JournalMode.Off };
 
+    public static TestBroker OpenWithFrequentMaintenance() =>
+        Open(configure: static options => options with { MaintenanceInterval = TimeSpan.FromSeconds(1) });
+
     public static TestBroker Open(
         VirtualDisk? disk = null,
         Func<BrokerOptions, BrokerOptions>? configure = null,
