@@ -20,22 +20,8 @@ internal sealed record GroupPosition(Offset Start, long Lag)
             ? new GroupPosition(cursor.Start, new GroupBacklog(state, cursor).Count(logStart, end))
             : new GroupPosition(Offset.None, 0);
 
-    /// <summary>
-    /// Returns where a group starts in a partition in which it has no offset. A topic or partition that is newer than the group is read
-    /// from the beginning. That always holds for a declared topic (see <see cref="GroupDeclarations"/>).
-    /// </summary>
-    public static GroupStart StartOf(GroupImage group, TopicImage topic, PartitionIndex partition) =>
-        group.Start == GroupStart.Earliest
-        || group.Declares(topic.Name)
-        || (group.Name == topic.Name && DeadLetterTopic.IsDeadLetterTopic(topic.Name)) // a redrive must find every dead letter
-        || topic.Created > group.Created
-        || (
-            (uint)partition.Value < topic.Partitions.Count
-            && topic.Partitions[partition.Value].Origin is { } origin
-            && origin.AddedAt >= group.Created
-        )
-            ? GroupStart.Earliest
-            : GroupStart.Latest;
+    /// <inheritdoc cref="GroupImage.StartIn"/>
+    public static GroupStart StartOf(GroupImage group, TopicImage topic, PartitionIndex partition) => group.StartIn(topic, partition);
 
     /// <inheritdoc cref="StartOf(GroupImage, TopicImage, PartitionIndex)"/>
     public static GroupStart StartOf(GroupImage group, MetadataImage image, TopicPartition partition) =>

@@ -94,6 +94,23 @@ public sealed record GroupImage
     /// <summary>Returns whether the group is declared with this topic, by name or by pattern.</summary>
     public bool Declares(string topic) => Settings is not null && TopicPattern.Selects(Settings.Topics, topic);
 
+    /// <summary>
+    /// Returns where the group starts in a partition in which it has no offset. A topic or partition that is newer than the group is read
+    /// from the beginning. That always holds for a declared topic.
+    /// </summary>
+    public GroupStart StartIn(TopicImage topic, PartitionIndex partition) =>
+        Start == GroupStart.Earliest
+        || Declares(topic.Name)
+        || (Name == topic.Name && DeadLetterTopic.IsDeadLetterTopic(topic.Name)) // a redrive must find every dead letter
+        || topic.Created > Created
+        || (
+            (uint)partition.Value < topic.Partitions.Count
+            && topic.Partitions[partition.Value].Origin is { } origin
+            && origin.AddedAt >= Created
+        )
+            ? GroupStart.Earliest
+            : GroupStart.Latest;
+
     public bool TryGetMember(int number, [MaybeNullWhen(false)] out MemberImage member)
     {
         int at = BinarySearch(Members, number, static member => member.Id.Number);
