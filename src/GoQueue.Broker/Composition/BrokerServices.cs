@@ -131,7 +131,8 @@ internal sealed class BrokerServices
         }
 
         background.Start("following the metadata log", partitions.FollowAsync);
-        background.Start("maintenance", new MaintenanceLoop(options, environment, partitions).RunAsync);
+        ReaderSurvey readers = new(partitions, metadata, Leader.Routes);
+        background.Start("maintenance", new MaintenanceLoop(options, environment, partitions, readers.RunAsync).RunAsync);
         background.Start("scrubbing", new ScrubLoop(options, environment, partitions).RunAsync);
         OrphanedTransactions orphans = new(environment, metadata, partitions, Leader.Transactions);
         background.Start(

@@ -8,7 +8,12 @@ namespace GoQueue.Broker.Maintenance;
 /// Periodically applies retention, producer expiry and compaction to each partition in turn. Also retries partitions that failed to open
 /// and removes stray replicas.
 /// </summary>
-internal sealed class MaintenanceLoop(BrokerOptions options, BrokerEnvironment environment, PartitionTable partitions)
+internal sealed class MaintenanceLoop(
+    BrokerOptions options,
+    BrokerEnvironment environment,
+    PartitionTable partitions,
+    Func<CancellationToken, Task> surveyReaders
+)
 {
     /// <summary>Partitions processed per work item.</summary>
     private const int ChunkSize = 100;
@@ -21,6 +26,7 @@ internal sealed class MaintenanceLoop(BrokerOptions options, BrokerEnvironment e
             while (await timer.WaitForNextTickAsync(cancellationToken))
             {
                 partitions.RequestDirectoryCheck();
+                await surveyReaders(cancellationToken);
                 foreach (PartitionLoop[] some in partitions.InOrder().Chunk(ChunkSize))
                 {
                     cancellationToken.ThrowIfCancellationRequested();

@@ -47,6 +47,8 @@ internal sealed class LeaderRetention(
     /// <summary>Thread-safe.</summary>
     public RetentionHolds Holds { get; } = new();
 
+    public TopicReaders Readers => readers;
+
     /// <summary>Retention waits until the failed messages below this offset are dead-lettered. Thread-safe.</summary>
     public Offset RetriesBelow => new(Volatile.Read(ref retriesBelow));
 
@@ -99,7 +101,7 @@ internal sealed class LeaderRetention(
         {
             bool isDeclared = Measure(options, status);
             settled = settled is not null && settled.Epoch == status.Epoch ? settled : new SettledOffsets(status.Epoch);
-            settled.Observe(firstUnsettled, log.EndOffset, status.HighWatermark);
+            settled.Observe(readers.LimitToKnown(firstUnsettled, fold.State), log.EndOffset, status.HighWatermark);
             if (topic.KeepUnsettled)
             {
                 limit = Offset.Min(limit, settled.Committed);
@@ -143,7 +145,7 @@ internal sealed class LeaderRetention(
 
     /// <summary>Returns the offset below which every group has settled all messages. The settlements may not be committed yet.</summary>
     public Offset FindSettledEnd(PartitionLoopOptions options, ReplicaStatus status) =>
-        Measure(options, status) ? firstUnsettled : Offset.Zero;
+        Measure(options, status) ? readers.LimitToKnown(firstUnsettled, fold.State) : Offset.Zero;
 
     /// <inheritdoc cref="TopicReaders.Find"/>
     public List<TopicReader> FindReaders() => readers.Find(fold.State, log.EndOffset);
@@ -191,8 +193,14 @@ internal sealed class LeaderRetention(
             }
 
             CountLoss(group.Name, lost);
-            if (metadata.Image.Level >= FormatLevel.Two && fold.State.Cursors.TryGet(group.Id, out GroupCursor? _))
+            bool hasCursor = fold.State.Cursors.TryGet(group.Id, out GroupCursor? _);
+            if (metadata.Image.Level >= FormatLevel.Two && (hasCursor || !IsKafkaConsumer(group)))
             {
+                if (!hasCursor)
+                {
+                    records.Add(CursorRecords.Opened(group.Id, from, 0, UnixMillis.From(environment.Time)));
+                }
+
                 records.Add(CursorRecords.Lost(group.Id, lost, UnixMillis.From(environment.Time)));
             }
         }
@@ -427,6 +435,7 @@ internal sealed class LeaderRetention(
             GroupBacklog backlog = new(fold.State, cursor);
             if (
                 group is null
+                || MayNeverCommit(group)
                 || backlog.First(range.First, range.End) >= range.End
                 || backlog.Count(range.First, range.End) is not (> 0 and long unsettled)
             )
@@ -460,6 +469,13 @@ internal sealed class LeaderRetention(
         metadata.Image.TryGetGroup(NameOfTopic, out GroupImage? group) && fold.State.Cursors.TryGet(group.Id, out GroupCursor? cursor)
             ? new GroupBacklog(fold.State, cursor).First(from, end)
             : GroupBacklog.OfAll(fold.State).First(from, end);
+
+    /// <summary>A Kafka consumer can read a partition without committing, so a missing offset proves no loss.</summary>
+    private bool MayNeverCommit(GroupImage group) =>
+        IsKafkaConsumer(group)
+        && !group.Declares(NameOfTopic)
+        && metadata.Image.Offsets.Find(group.Id, partition) is null
+        && !fold.State.Cursors.TryGet(group.Id, out _);
 
     private bool IsKafkaConsumer(GroupImage group) => group.Protocol is not null || metadata.Image.Offsets.Contains(group.Id);
 

@@ -16,27 +16,52 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     /// <summary>How long a cursor of an unknown group counts. A declaration opens cursors before this node learns of the group.</summary>
     private static readonly TimeSpan UnknownGroupGrace = TimeSpan.FromMinutes(5);
 
-    /// <summary>The declared groups of each list of groups, shared by all partitions.</summary>
-    private static readonly ConditionalWeakTable<IReadOnlyList<GroupImage>, GroupImage[]> Declared = [];
+    private static readonly ConditionalWeakTable<IReadOnlyList<GroupImage>, GroupIndex> Indexes = [];
+    private static readonly GroupCursor Unread = GroupCursor.At(Offset.Zero);
 
     private readonly HashSet<GroupId> recognized = []; // if such a group becomes unknown, it was deleted
     private Dictionary<GroupId, long>? unknownSince;
+    private volatile Survey survey = new([], Offset.Zero);
+
+    /// <summary>Returns whether the metadata omits the topics of some group, so that only its offsets show them.</summary>
+    public static bool NeedSurvey(MetadataImage image) => IndexOf(image).WithoutTopics.Length > 0;
+
+    /// <summary>Records the groups that have an offset anywhere in the topic. Thread-safe.</summary>
+    /// <param name="end">The high watermark before the partitions were asked.</param>
+    public void RecordSurvey(IReadOnlyCollection<GroupId> groups, Offset end) => survey = new Survey(groups, end);
+
+    /// <summary>Lowers an offset to the first message that may have a reader which <see cref="Find"/> does not know yet.</summary>
+    public Offset LimitToKnown(Offset end, PartitionState state)
+    {
+        MetadataImage image = metadata.Image;
+        bool mayMissGroups =
+            image.TryGetTopic(partition.Topic, out TopicImage? topic)
+            && topic.Partitions.Count > 1
+            && Array.Exists(IndexOf(image).WithoutTopics, id =>
+                !state.Cursors.TryGet(id, out _) && image.Offsets.Find(id, partition) is null
+            );
+        return mayMissGroups ? Offset.Min(end, survey.End) : end;
+    }
 
     /// <summary>
-    /// Returns the groups that have an offset in the partition or are declared with its topic, in the order of their ids.
+    /// Returns the groups that are declared with the topic, subscribe to it or have an offset in it, in the order of their ids.
     /// </summary>
     public List<TopicReader> Find(PartitionState state, Offset end)
     {
         MetadataImage image = metadata.Image;
         string topic = image.TryGetTopic(partition.Topic, out TopicImage? known) ? known.Name : string.Empty;
         SortedDictionary<GroupId, GroupCursor> positions = [];
-        foreach (
-            GroupImage group in Declared
-                .GetValue(image.Groups, static all => [.. all.Where(static one => one.Settings is not null)])
-                .Where(group => group.Declares(topic))
-        )
+        foreach (GroupId id in IndexOf(image).SubscribersOf(topic).Concat(survey.Groups))
         {
-            positions[group.Id] = GroupCursor.At(Offset.Zero);
+            // A Kafka client chooses its own start.
+            if (
+                known is not null
+                && image.TryGetGroup(id, out GroupImage? group)
+                && (group.Protocol is not null || group.StartIn(known, partition.Partition) == GroupStart.Earliest)
+            )
+            {
+                positions[id] = Unread;
+            }
         }
 
         foreach ((GroupId id, GroupCursor cursor) in image.Offsets.CursorsIn(partition, state, end))
@@ -70,6 +95,32 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
 
         unknownSince = unknown;
         return readers;
+    }
+
+    private static GroupIndex IndexOf(MetadataImage image) => Indexes.GetValue(image.Groups, static all => new GroupIndex(all));
+
+    private sealed record Survey(IReadOnlyCollection<GroupId> Groups, Offset End);
+
+    /// <summary>What one list of groups says about their topics. All partitions share it.</summary>
+    private sealed class GroupIndex(IReadOnlyList<GroupImage> all)
+    {
+        private readonly (GroupImage Group, MemberImage[] Members)[] subscribers =
+        [
+            .. from one in all
+            where one.Settings is not null || one.Members.Count > 0
+            select (one, one.Members.DistinctBy(static member => (member.Topics, member.ExcludedTopics)).ToArray()),
+        ];
+
+        public GroupId[] WithoutTopics { get; } =
+        [.. all.Where(static one => one.Settings is not { Topics.Count: > 0 }).Select(static one => one.Id)];
+
+        public IEnumerable<GroupId> SubscribersOf(string topic)
+        {
+            Predicate<MemberImage> reads = member => member.Reads(topic);
+            return subscribers
+                .Where(one => one.Group.Declares(topic) || Array.Exists(one.Members, reads))
+                .Select(static one => one.Group.Id);
+        }
     }
 }
 

@@ -1,0 +1,76 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Positions;
+using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Tests.Delivery;
+
+/// <summary>The groups and the messages that retention waits for.</summary>
+public sealed class TopicReaderTests
+{
+    private static readonly TopicSettingsPatch Kept = new() { RetentionMillis = 1000, KeepUnsettled = true };
+
+    [Theory]
+    [InlineData("cursor")]
+    [InlineData("stored offset")]
+    [InlineData("member")]
+    public async Task A_group_is_protected_in_a_partition_in_which_it_has_no_offset(string evidence)
+    {
+        await using TestBroker broker = TestBroker.OpenWithFrequentMaintenance();
+        TopicPartition first = await broker.CreateAsync("orders", Kept);
+        JoinRequest join = new("audit", ["orders"], GroupType.Exclusive, MemberImage.MaxSessionTimeout, null, "host") { Profile = new() };
+        await (
+            evidence switch
+            {
+                "cursor" => new Worker(broker.Groups, "audit", "orders").PollAsync(),
+                "stored offset" => CommitAsync(broker, first, 0),
+                _ => broker.WhileTimePassesAsync(async () => (await broker.Groups.JoinAsync(join, default)).Require()),
+            }
+        );
+        TopicPartition added = await broker.AddPartitionAsync("orders");
+        await broker.PublishAsync(added, Batches.Of("a"));
+        Worker billing = new(broker.Groups, "billing", "orders");
+        await billing.AckAsync(Assert.Single(await billing.PollAsync()));
+
+        await broker.CleanAsync("orders"); // before the leader has asked the other partition
+        await broker.AwaitRetentionAsync();
+
+        Assert.Equal(Offset.Zero, broker.LoopOf(added).LogStart);
+    }
+
+    [Fact]
+    public async Task A_group_of_another_topic_holds_nothing()
+    {
+        await using TestBroker broker = TestBroker.OpenWithFrequentMaintenance();
+        TopicPartition first = await broker.CreateAsync("orders", Kept, partitions: 2);
+        await CommitAsync(broker, await broker.CreateAsync("other"), 0);
+        await broker.PublishAsync(first, Batches.Of("a"));
+        Worker billing = new(broker.Groups, "billing", "orders");
+        await billing.AckAsync(await billing.PollAsync());
+
+        await broker.AdvanceUntilAsync(() => broker.LoopOf(first).LogStart > Offset.Zero, "the message is deleted");
+    }
+
+    [Fact]
+    public async Task A_loss_in_an_added_partition_is_counted_for_a_stopped_group()
+    {
+        await using TestBroker broker = TestBroker.OpenWithFrequentMaintenance();
+        await broker.CreateAsync("orders", Kept with { KeepUnsettled = false });
+        await new Worker(broker.Groups, "audit", "orders").PollAsync();
+        TopicPartition added = await broker.AddPartitionAsync("orders");
+        await broker.PublishAsync(added, Batches.Of("a", "b"));
+
+        await broker.AdvanceUntilAsync(() => broker.LoopOf(added).LogStart > Offset.Zero, "the messages are deleted");
+
+        Assert.Equal(2, (await broker.Groups.DescribeAsync("audit", default)).Require().Partitions.Sum(static one => one.Lost));
+    }
+
+    private static async Task CommitAsync(TestBroker broker, TopicPartition partition, long offset)
+    {
+        OffsetCommit commit = new("audit", string.Empty, -1, [new StoredOffset(partition, new Offset(offset))]);
+        Assert.Equal(ErrorCode.None, (await broker.Api.Offsets.CommitAsync(commit, default)).Code);
+    }
+}
