@@ -97,7 +97,7 @@ internal sealed class LogStartKeeper(
     }
 
     /// <inheritdoc cref="DeletedGap.Covers"/>
-    public bool HasNoMessages(OffsetRange range) => gap.Covers(range, fold.State.Cursors);
+    public bool HasNoMessages(OffsetRange range) => gap.Covers(range, fold.State.Cursors) || retention.Readers.IsGap(range);
 
     public void PersistStartOnClose()
     {

@@ -21,6 +21,7 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
 
     private readonly HashSet<GroupId> recognized = []; // if such a group becomes unknown, it was deleted
     private Dictionary<GroupId, long>? unknownSince;
+    private Dictionary<GroupId, Gap>? gaps;
     private volatile Survey survey = new([], Offset.Zero);
 
     /// <summary>Returns whether the metadata omits the topics of some group, so that only its offsets show them.</summary>
@@ -29,6 +30,24 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     /// <summary>Records the groups that have an offset anywhere in the topic. Thread-safe.</summary>
     /// <param name="end">The high watermark before the partitions were asked.</param>
     public void RecordSurvey(IReadOnlyCollection<GroupId> groups, Offset end) => survey = new Survey(groups, end);
+
+    /// <summary>Records a range without a message for a Kafka group, which commits only after the messages that it receives.</summary>
+    /// <param name="position">The group's position according to <see cref="Find"/>. No retained message precedes the range.</param>
+    public void RecordGap(GroupId group, LeaderEpoch epoch, Offset position, OffsetRange range)
+    {
+        gaps ??= [];
+        gaps[group] =
+            gaps.TryGetValue(group, out Gap? known) && known.Epoch == epoch && known.Range.End == range.First
+                ? known with
+                {
+                    Range = known.Range with { End = range.End },
+                }
+                : new Gap(epoch, position, range);
+    }
+
+    /// <summary>Returns whether a range is known to have no message for Kafka consumers.</summary>
+    public bool IsGap(OffsetRange range) =>
+        gaps?.Values.Any(gap => IsCurrent(gap) && gap.Range.First <= range.First && range.End <= gap.Range.End) is true;
 
     /// <summary>Lowers an offset to the first message that may have a reader which <see cref="Find"/> does not know yet.</summary>
     public Offset LimitToKnown(Offset end, PartitionState state)
@@ -69,6 +88,7 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
             positions[id] = cursor;
         }
 
+        SkipGaps(positions);
         List<TopicReader> readers = [];
         Dictionary<GroupId, long>? unknown = null;
         recognized.IntersectWith(positions.Keys);
@@ -98,6 +118,37 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     }
 
     private static GroupIndex IndexOf(MetadataImage image) => Indexes.GetValue(image.Groups, static all => new GroupIndex(all));
+
+    private void SkipGaps(SortedDictionary<GroupId, GroupCursor> positions)
+    {
+        if (gaps is null)
+        {
+            return;
+        }
+
+        foreach ((GroupId id, Gap gap) in gaps)
+        {
+            if (
+                IsCurrent(gap)
+                && positions.TryGetValue(id, out GroupCursor? cursor)
+                && gap.Position <= cursor.Start
+                && cursor.Start < gap.Range.End
+            )
+            {
+                positions[id] = GroupCursor.At(gap.Range.End);
+            }
+            else
+            {
+                gaps.Remove(id);
+            }
+        }
+    }
+
+    /// <summary>Another leader may have truncated the log.</summary>
+    private bool IsCurrent(Gap gap) =>
+        metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.LeaderEpoch == gap.Epoch;
+
+    private sealed record Gap(LeaderEpoch Epoch, Offset Position, OffsetRange Range);
 
     private sealed record Survey(IReadOnlyCollection<GroupId> Groups, Offset End);
 

@@ -100,7 +100,13 @@ internal sealed class BacklogSweeper(
 
     private async Task SweepGroupsAsync(PartitionLoop loop, Dictionary<GroupId, Offset> awaited)
     {
-        Result<List<LeaseRequest>> found = await loop.InspectAsync(state => FindRequests(loop, state, awaited));
+        List<KafkaGapScan> scans = [];
+        Result<List<LeaseRequest>> found = await loop.InspectAsync(state => FindRequests(loop, state, awaited, scans));
+        foreach (KafkaGapScan scan in scans)
+        {
+            await scan.RunAsync();
+        }
+
         foreach (LeaseRequest request in found.IsOk ? found.Value : [])
         {
             for (int requests = 0; requests < MaxRequestsPerPass; requests++)
@@ -114,7 +120,12 @@ internal sealed class BacklogSweeper(
         }
     }
 
-    private List<LeaseRequest> FindRequests(PartitionLoop loop, PartitionState state, Dictionary<GroupId, Offset> awaited)
+    private List<LeaseRequest> FindRequests(
+        PartitionLoop loop,
+        PartitionState state,
+        Dictionary<GroupId, Offset> awaited,
+        List<KafkaGapScan> scans
+    )
     {
         List<LeaseRequest> requests = [];
         MetadataImage image = metadata.Image;
@@ -127,13 +138,18 @@ internal sealed class BacklogSweeper(
         Offset retriesBelow = loop.Retention.RetriesBelow;
         foreach ((GroupImage? group, GroupCursor cursor, _) in loop.Retention.FindReaders())
         {
-            // A Kafka consumer receives every message.
+            // A Kafka consumer owns its offset, so the broker settles nothing for it.
+            GroupBacklog backlog = new(state, cursor);
             if (group is not { Protocol: null } || image.Offsets.Contains(group.Id))
             {
+                if (group is not null && IsFilling(loop) && backlog.First(loop.LogStart, end) is var first && first < end)
+                {
+                    scans.Add(new KafkaGapScan(loop, group, cursor.Start, first));
+                }
+
                 continue;
             }
 
-            GroupBacklog backlog = new(state, cursor);
             PriorityLane[] lanes = loop.Retention.AwaitedLanesOf(group.Id);
             bool retires =
                 lanes.Length > 0

@@ -68,6 +68,27 @@ public sealed class TopicReaderTests
         Assert.Equal(2, (await broker.Groups.DescribeAsync("audit", default)).Require().Partitions.Sum(static one => one.Lost));
     }
 
+    [Fact]
+    public async Task A_Kafka_group_holds_its_own_backlog_but_no_redrive_for_another_group()
+    {
+        await using TestBroker broker = TestBroker.OpenWithFrequentMaintenance();
+        TopicPartition orders = await broker.CreateAsync("orders", new TopicSettingsPatch { DeleteSettledAfterMillis = 0 });
+        await broker.PublishAsync(orders, Batches.Of("a"));
+        await CommitAsync(broker, orders, 1);
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        Worker billing = new(broker.Groups, "billing", "orders");
+        await billing.SettleAsync(Settlement.Reject, await billing.PollAsync());
+        await broker.RunRedriveAsync("orders.dlq");
+        await billing.AckAsync(await broker.PollSoonAsync(billing));
+        Offset unread = (await broker.PublishAsync(orders, Batches.Of("b"))).Find(0).Offset;
+        await billing.AckAsync(await billing.PollAsync());
+        (await broker.Topics.AlterAsync("orders", Kept, null, default)).Require();
+
+        await broker.AdvanceUntilAsync(() => broker.Metadata.Image.Offsets.In(orders).Single().Offset >= unread, "the offset moves");
+
+        Assert.Equal(unread, broker.LoopOf(orders).LogStart);
+    }
+
     private static async Task CommitAsync(TestBroker broker, TopicPartition partition, long offset)
     {
         OffsetCommit commit = new("audit", string.Empty, -1, [new StoredOffset(partition, new Offset(offset))]);
