@@ -132,7 +132,8 @@ internal sealed class BrokerServices
 
         background.Start("following the metadata log", partitions.FollowAsync);
         ReaderSurvey readers = new(partitions, metadata, Leader.Routes);
-        background.Start("maintenance", new MaintenanceLoop(options, environment, partitions, readers.RunAsync).RunAsync);
+        TombstoneChecks tombstones = new(options, metadata, Leader.Routes, environment.Time);
+        background.Start("maintenance", new MaintenanceLoop(options, environment, partitions, readers.RunAsync, tombstones).RunAsync);
         background.Start("scrubbing", new ScrubLoop(options, environment, partitions).RunAsync);
         OrphanedTransactions orphans = new(environment, metadata, partitions, Leader.Transactions);
         background.Start(

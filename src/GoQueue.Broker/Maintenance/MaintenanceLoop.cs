@@ -12,7 +12,8 @@ internal sealed class MaintenanceLoop(
     BrokerOptions options,
     BrokerEnvironment environment,
     PartitionTable partitions,
-    Func<CancellationToken, Task> surveyReaders
+    Func<CancellationToken, Task> surveyReaders,
+    TombstoneChecks tombstones
 )
 {
     /// <summary>Partitions processed per work item.</summary>
@@ -37,9 +38,12 @@ internal sealed class MaintenanceLoop(
                     );
                     foreach (PartitionLoop loop in some.Where(static loop => loop.Topic.CleanupPolicy.Compacts()))
                     {
+                        tombstones.Guard(loop);
                         await CompactAsync(loop, cancellationToken);
                     }
                 }
+
+                await tombstones.RunAsync(partitions.InOrder(), cancellationToken);
             }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)

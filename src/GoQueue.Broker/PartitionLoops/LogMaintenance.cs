@@ -1,3 +1,4 @@
+using GoQueue.Broker.Maintenance;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
@@ -34,6 +35,9 @@ internal sealed partial class LogMaintenance(
 
     public int Compactions { get; private set; }
 
+    /// <summary>Null unless the topic has added partitions. Used by the caller of <see cref="CompactAsync"/>.</summary>
+    public HeldTombstones? Tombstones { get; set; }
+
     public LeasedBatches Leased { get; } =
         new(log, environment.Memory.Deliveries, environment.Readers, message =>
             new TieredFetches(partition, fold.Tier, environment).ReadBatchAsync(message, replica.Status.LogStart)
@@ -57,7 +61,15 @@ internal sealed partial class LogMaintenance(
         {
             await compacting.EnterAsync(stop.Token);
             isEntered = true;
-            cleaner.Options = PartitionLoopOptions.ToCleanerOptions(topic);
+            cleaner.Options = PartitionLoopOptions.ToCleanerOptions(topic) with
+            {
+                HoldsTombstone = Tombstones is { } held ? held.Holds : null,
+            };
+            if (Tombstones?.TakePassRequest() is true)
+            {
+                cleaner.RequestPass();
+            }
+
             await RunPassAsync(bytesPerSecond, stop.Token);
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

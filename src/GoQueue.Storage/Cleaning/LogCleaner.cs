@@ -163,6 +163,9 @@ public sealed class LogCleaner(PartitionLog log, LogCleanerOptions options) : ID
         }
     }
 
+    /// <summary>Makes the next <see cref="TryBegin"/> start a pass at any dirty ratio.</summary>
+    public void RequestPass() => hasMore = true;
+
     public void Dispose() => DiscardPass();
 
     private bool HasMinLag(Segment segment, UnixMillis now)

@@ -1,3 +1,5 @@
+using GoQueue.Core;
+
 namespace GoQueue.Storage;
 
 /// <summary>How a log is compacted.</summary>
@@ -20,6 +22,11 @@ public sealed record LogCleanerOptions
 
     /// <summary>How long a tombstone is kept after the first pass that covered it, in ms. Default 24 hours, as in Kafka.</summary>
     public long TombstoneMillis { get; init; } = 24L * 60 * 60 * 1000;
+
+    /// <summary>
+    /// Decides, by key and offset, whether a tombstone stays after its retention. Such a tombstone causes no further pass. Default: none.
+    /// </summary>
+    public Func<ReadOnlySpan<byte>, Offset, bool>? HoldsTombstone { get; init; }
 
     /// <summary>
     /// How long a producer's last batch is kept once compaction has emptied it, in ms from the segment's last append. Default 7 days, well

@@ -135,7 +135,10 @@ internal sealed class Pass : IDisposable
                 new UnixMillis(Math.Max(0, now.Value - options.TombstoneMillis)),
                 stateRecordHorizon,
                 isAborted
-            );
+            )
+            {
+                HoldsTombstone = options.HoldsTombstone,
+            };
             index = 0;
             return true;
         }

@@ -29,6 +29,9 @@ internal sealed class RecordRetention(
     private readonly HashSet<Offset> epochStarts = [.. epochs.Select(epoch => epoch.StartOffset)];
     private readonly RecordBatchRewriter rewriter = new();
 
+    /// <inheritdoc cref="LogCleanerOptions.HoldsTombstone"/>
+    public Func<ReadOnlySpan<byte>, Offset, bool>? HoldsTombstone { get; init; }
+
     /// <summary>True when a tombstone was kept, which a later pass will drop.</summary>
     public bool HasKeptTombstone { get; private set; }
 
@@ -116,7 +119,7 @@ internal sealed class RecordRetention(
         {
             bool isKept = record.Offset >= tombstonesGoBelow;
             HasKeptTombstone |= isKept;
-            return isKept;
+            return isKept || HoldsTombstone?.Invoke(record.Key, record.Offset) is true;
         }
 
         return true;
