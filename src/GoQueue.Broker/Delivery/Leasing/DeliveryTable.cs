@@ -13,6 +13,7 @@ using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Leasing;
@@ -278,11 +279,14 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
         // Concurrent first requests load identical state; only one result is kept.
         found.Leases.StartCounting((consumer, change) => services.Consumers.Add(group, consumer, change));
         found.Leases.Counts.SuspectsCounted = (consumer, change) => services.Poison.Held.Add(group, consumer, change);
-        // no parent check once the group has started
+        // In an added partition, progress does not prove that the parents are done: a cancellation also moves the cursor.
         GroupDelivery fresh = new(group, found.Leases, found.Cursor, partition, leadership, services)
         {
             Before = found.Before,
-            MayBegin = found.Leases.Next > partition.LogStart,
+            MayBegin =
+                found.Leases.Next > partition.LogStart
+                && services.Image.TryGetPartition(partition.Partition, out PartitionImage? image)
+                && image.Origin is null,
         };
         partition.Leased.AddHolder(fresh.Unsettled);
         partition.Retention.Holds.Add(group, fresh);
