@@ -2,6 +2,7 @@ using System.Globalization;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 
@@ -49,7 +50,7 @@ internal sealed record DeadLetterToSend(
         return new DeadLetterToSend(
             receipt,
             to,
-            deadLetter.KeyIsNull ? partition : to.PartitionOf(deadLetter.Key),
+            deadLetter.KeyIsNull ? partition : QueueTopics.PartitionOf(to, deadLetter),
             lane,
             deadLetter.KeyIsNull ? null : deadLetter.Key.ToArray(),
             deadLetter.ValueIsNull ? null : deadLetter.Value.ToArray(),

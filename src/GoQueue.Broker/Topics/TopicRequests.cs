@@ -4,6 +4,7 @@ using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Policy;
 using GoQueue.Metadata.Quorum;
 using GoQueue.Metadata.Topics;
@@ -41,7 +42,11 @@ internal sealed partial class TopicRequests(
 
         TopicSettings settings = Replicated(request.Settings.ApplyTo(DefaultSettings()), request.Settings, image);
         if (
-            (request.Settings.Validate(settings) ?? (request.IsForDeadLettering ? null : ValidateTiering(settings, wasTiered: false))) is
+            (
+                request.Settings.Validate(settings)
+                ?? (image.TryGetTopic(request.Name, out _) ? null : QueueTopics.Check(image, request.Name, settings, count))
+                ?? (request.IsForDeadLettering ? null : ValidateTiering(settings, wasTiered: false))
+            ) is
             { } wrong
         )
         {
@@ -301,7 +306,14 @@ internal sealed partial class TopicRequests(
     {
         MetadataImage image = metadata.Image;
         TopicSettings settings = ReplicationPolicy.Apply(patch, topic.Settings, image.Level);
-        if ((patch.Validate(settings, topic.Settings) ?? ValidateTiering(settings, topic.Settings.Tiered)) is { } error)
+        if (
+            (
+                patch.Validate(settings, topic.Settings)
+                ?? ValidateTiering(settings, topic.Settings.Tiered)
+                ?? QueueTopics.Check(image, topic.Name, settings, topic.Partitions.Count)
+            ) is
+            { } error
+        )
         {
             return error;
         }
@@ -348,6 +360,11 @@ internal sealed partial class TopicRequests(
                 ErrorCode.InvalidPartitionCount,
                 $"topic {topic.Name} has {topic.Partitions.Count} partitions; the count can only be increased, so {total} is invalid"
             );
+        }
+
+        if (QueueTopics.Check(metadata.Image, topic.Name, topic.Settings, total) is { } conflict)
+        {
+            return conflict;
         }
 
         (IReadOnlyList<HashRange> ranges, IReadOnlyList<NarrowedRange> narrowed) = PartitionSplits.Split(topic.Partitions, added);

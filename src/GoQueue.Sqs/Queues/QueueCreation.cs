@@ -23,8 +23,6 @@ namespace GoQueue.Sqs.Queues;
 /// <param name="attributes">Normalized.</param>
 internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string, string> attributes, QueueDocument tagged)
 {
-    private const long DeduplicationMillis = 5 * 60 * 1000;
-
     private readonly string topic = call.Caller.ToInternal(name);
 
     private string Group => QueueSettings.GroupOf(topic);
@@ -89,11 +87,8 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
         string? difference =
             AttributeApi.RetentionOf(attributes) is { } retention && retention != existing.Settings.RetentionMillis
                 ? "a different retention period"
-            : QueueNames.IsFifo(name) && existing.Settings.DeduplicationWindowMillis < DeduplicationMillis
-                ? "a deduplication window below five minutes"
             : MessageSize.RequiredLimit(existing, attributes) is { } limit ? $"a maxMessageBytes below {limit}"
-            : existing.Settings.CleanupPolicy.Compacts() ? "compaction, which would remove messages"
-            : null;
+            : QueueTopics.ConflictsOf(topic, existing.Settings, existing.Partitions.Count).FirstOrDefault();
         if (difference is not null)
         {
             throw new SqsException(SqsErrorCode.QueueNameExists, $"A topic already exists with the same name and {difference}");
@@ -131,7 +126,7 @@ internal sealed class QueueCreation(SqsCall call, string name, Dictionary<string
             CleanupPolicy = CleanupPolicy.Delete,
             MaxMessageBytes = MessageSize.TopicLimit,
             TimestampType = TimestampType.Append,
-            DeduplicationWindowMillis = DeduplicationMillis,
+            DeduplicationWindowMillis = QueueTopics.DeduplicationMillis,
         };
         CreateTopic request = new(topic, 1, settings) { Creator = call.Caller.Creator };
         Error error = (await call.Broker.Topics.CreateAsync(request, CancellationToken.None)).Error;
