@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
@@ -74,7 +75,7 @@ internal sealed class DeliveryPolicy
     /// <summary>Whether each lease records the time and the attempt id of its receive.</summary>
     public bool StampsReceives => IsSqs;
 
-    /// <summary>How long an ordered group holds each message back after its timestamp.</summary>
+    /// <summary>The delay of an SQS queue; see <see cref="DelayLeft"/>.</summary>
     public int DelayMillis => settings.Queue?.DelayMillis ?? 0;
 
     private bool IsSqs => settings.Queue is not null;
@@ -117,6 +118,29 @@ internal sealed class DeliveryPolicy
             : DeadLetterTopic.Of(topic);
 
     public bool IsCurrent(MetadataImage image, TopicSettings applied) => image.Version == version && ReferenceEquals(applied, topic);
+
+    /// <summary>
+    /// Returns the milliseconds for which a queue still holds a message back. A FIFO queue delays every message at its first scan. A
+    /// standard queue delays only the plain publishes of other interfaces, because its SQS sends are stored as delayed messages.
+    /// </summary>
+    /// <param name="known">Null for a message that is scanned for the first time.</param>
+    public long DelayLeft(in RecordBatchHeader batch, in Record record, DeliveryAttempts? known, UnixMillis now)
+    {
+        long left = record.Timestamp.Value + DelayMillis - now.Value;
+        if (BatchesByKey)
+        {
+            return known is null ? Math.Clamp(left, 0, DelayMillis) : 0;
+        }
+
+        // The message is examined again after the wait, so a timestamp far in the future would hold it back until then.
+        bool isHeld =
+            left > 0
+            && left <= 2L * DelayMillis
+            && known is null or { Deliveries: 0 }
+            && !DeliveredMessages.TryRead(batch, out _)
+            && !QueueTopics.IsSent(record);
+        return isHeld ? left : 0;
+    }
 
     /// <summary>Returns whether a waiting message gets no further attempt. In an SQS queue, a lowered limit applies immediately.</summary>
     public bool IsExhausted(in DeliveryAttempts history) => IsSqs && history.Failures >= history.MaxFailures(MaxFailures);

@@ -7,7 +7,7 @@ namespace GoQueue.Metadata.Groups;
 /// Makes a declared group deliver by the rules of an SQS queue (ADR 0088). Attempts are unlimited unless the group has a dead-letter
 /// topic, which can be any existing topic. Every expired lease counts as exactly one attempt. Needs format level 3.
 /// </summary>
-/// <param name="DelayMillis">How long an ordered group holds each message back after its timestamp.</param>
+/// <param name="DelayMillis">The delay of a message that has none of its own.</param>
 /// <param name="Document">The attributes and tags of the queue. The broker reads only <see cref="OwnsTopic"/>.</param>
 public sealed record QueueSettings(int DelayMillis, string Document)
 {

@@ -96,7 +96,11 @@ internal sealed class LeaseGranter(DeliveryState state)
         List<OffsetRange> found = [];
         List<OffsetRange> empty = [];
         MessageOffsets.AddTo(found, slices, from, upTo, empty);
-        if ((leases.IsOrdered && known is null) || leases.Keys is not null || state.Marks?.Affects(from, upTo) is true)
+        if (
+            (leases.IsOrdered ? known is null : state.Policy.DelayMillis > 0)
+            || leases.Keys is not null
+            || state.Marks?.Affects(from, upTo) is true
+        )
         {
             upTo = LeaseByKey(poll, slices, from, upTo, known);
             found.Clear();
@@ -135,7 +139,7 @@ internal sealed class LeaseGranter(DeliveryState state)
         TimeSpan now = state.Now;
         MessageRun leased = default;
         int room = CapacityFor(poll);
-        long delay = leases.IsOrdered && known is null ? state.Partition.Policy.DelayMillis : 0;
+        bool hasDelay = state.Policy.DelayMillis > 0;
         foreach (BufferSlice slice in slices)
         {
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
@@ -174,9 +178,9 @@ internal sealed class LeaseGranter(DeliveryState state)
                     }
 
                     long? key = leases.KeyOf(record);
-                    if (delay > 0 && Math.Min(delay, record.Timestamp.Value + delay - state.Wall.Value) is > 0 and long left)
+                    if (hasDelay && state.Policy.DelayLeft(header, record, known, state.Wall) is > 0 and long left)
                     {
-                        leases.Postpone(key, record.Offset, null, now, now + TimeSpan.FromMilliseconds(left));
+                        leases.Postpone(key, record.Offset, known, now, now + TimeSpan.FromMilliseconds(left));
                         continue;
                     }
 

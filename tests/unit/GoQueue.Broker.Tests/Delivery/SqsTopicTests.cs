@@ -41,6 +41,23 @@ public sealed class SqsTopicTests
         Assert.Equal(first, Assert.Single(await broker.PollSoonAsync(worker)).Partition);
     }
 
+    [Theory]
+    [InlineData("a", PriorityLane.Normal)]
+    [InlineData("a", PriorityLane.High)]
+    [InlineData("a.fifo", PriorityLane.Normal)]
+    public async Task The_delay_of_a_queue_applies_to_a_native_publish(string name, PriorityLane lane)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync(name, new TopicSettingsPatch { TimestampType = TimestampType.Append });
+        Worker worker = await broker.DeclareQueueAsync(name, delayMillis: 5000);
+        await broker.PublishAsync(partition, Batches.Of(lane, "native"));
+        await broker.PublishAsync(partition, Sent());
+
+        Assert.Equal(name == "a" ? "sent" : string.Empty, await worker.PollValuesAsync());
+        broker.Time.Advance(TimeSpan.FromSeconds(5));
+        Assert.Contains("native", await worker.ValuesAsync());
+    }
+
     private static SharedBuffer Sent()
     {
         using RecordBatchBuilder batch = new();
