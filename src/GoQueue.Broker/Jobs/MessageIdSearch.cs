@@ -75,7 +75,9 @@ internal sealed class MessageIdSearch(PartitionLoop partition, TimeProvider time
         lock (gate)
         {
             return entries
-                .Where(entry => ids.Contains(entry.Id) && (entry.Group ?? group) == group)
+                .Where(entry =>
+                    ids.Contains(entry.Id) && (entry.Group is null || partition.Retention.Readers.RecipientOf(entry.Group) == group)
+                )
                 .ToLookup(static entry => entry.Id, static entry => entry.Offset);
         }
     }

@@ -25,7 +25,8 @@ public static class TargetedBatches
 
     /// <summary>Empties the batches of other groups. Takes ownership of the result.</summary>
     /// <param name="group">The reading group, without a tenant prefix. Null hides every targeted batch.</param>
-    public static FetchResult Hide(FetchResult read, string? group)
+    /// <param name="recipientOf">Maps the group that a batch names to its current name.</param>
+    public static FetchResult Hide(FetchResult read, string? group, Func<string, string>? recipientOf = null)
     {
         if (!AreIn(read))
         {
@@ -40,7 +41,7 @@ public static class TargetedBatches
             int position = slice.Start;
             foreach (ReadOnlySpan<byte> batch in new RecordBatchSequence(slice.Span))
             {
-                if (TargetedBatch.GroupOf(batch) is { } target && target != group)
+                if (TargetedBatch.GroupOf(batch) is { } target && target != group && (recipientOf is null || recipientOf(target) != group))
                 {
                     rewriter.Begin(batch);
                     visible.Add(new BufferSlice(rewriter.Build(), 0, RecordBatchLayout.HeaderSize));

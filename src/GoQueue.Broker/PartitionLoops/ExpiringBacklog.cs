@@ -12,7 +12,7 @@ namespace GoQueue.Broker.PartitionLoops;
 /// Reads the unsettled messages that retention is about to delete, to find those that a group would not receive. It reads only the local
 /// log, and stops when its budget is used, because it blocks the partition loop.
 /// </summary>
-internal sealed class ExpiringBacklog(PartitionLog log, UnixMillis now)
+internal sealed class ExpiringBacklog(PartitionLog log, TopicReaders readers, UnixMillis now)
 {
     private const int ReadBytes = 256 << 10;
 
@@ -111,7 +111,7 @@ internal sealed class ExpiringBacklog(PartitionLog log, UnixMillis now)
             return;
         }
 
-        bool isForOthers = TargetedBatch.GroupOf(batch) is { } target && target != group;
+        bool isForOthers = TargetedBatch.GroupOf(batch) is { } target && readers.RecipientOf(target) != group;
         GroupFilter? applied = GroupFilter.ForBatch(batch, filter);
         if (!isForOthers && applied is null && !RecordTtl.MayBeIn(batch))
         {

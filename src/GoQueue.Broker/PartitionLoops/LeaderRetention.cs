@@ -324,7 +324,7 @@ internal sealed class LeaderRetention(
                 demands[group.Id] = new RetentionDemand(evicted.End, Offset.Zero);
             }
 
-            ExpiringBacklog scan = new(log, UnixMillis.From(environment.Time));
+            ExpiringBacklog scan = new(log, readers, UnixMillis.From(environment.Time));
             if (isEvicted || scan.TryFindExpired(group, backlog, range, held, out reached))
             {
                 PriorityLane[] lanes = Array.FindAll(Enum.GetValues<PriorityLane>(), lane =>
@@ -450,7 +450,7 @@ internal sealed class LeaderRetention(
             Offset reached = range.End;
             long unwanted =
                 losses.Count < MaxExaminedGroups
-                    ? new ExpiringBacklog(log, UnixMillis.From(environment.Time)).CountUnwanted(
+                    ? new ExpiringBacklog(log, readers, UnixMillis.From(environment.Time)).CountUnwanted(
                         group,
                         backlog,
                         range,

@@ -49,6 +49,9 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     public bool IsGap(OffsetRange range) =>
         gaps?.Values.Any(gap => IsCurrent(gap) && gap.Range.First <= range.First && range.End <= gap.Range.End) is true;
 
+    /// <summary>Returns the group that receives a message which was redriven for the named group. Thread-safe.</summary>
+    public string RecipientOf(string stored) => RenamedTopics.RecipientOf(metadata.Image, partition.Topic, stored);
+
     /// <summary>Lowers an offset to the first message that may have a reader which <see cref="Find"/> does not know yet.</summary>
     public Offset LimitToKnown(Offset end, PartitionState state)
     {

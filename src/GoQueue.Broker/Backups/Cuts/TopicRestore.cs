@@ -69,7 +69,7 @@ internal sealed class TopicRestore(
             Array.ConvertAll(intact, static one => one.Copy),
             cancellationToken
         );
-        groups = Array.ConvertAll(groups, group => FollowQueue(group, topic));
+        groups = Array.ConvertAll(groups, group => group with { Name = RenamedTopics.GroupOf(group, topic.Name, Name).OrThrow() });
         WarnAbout(groups, cut, topic);
         if (hasSchedules && Name != topic.Name)
         {
@@ -146,25 +146,6 @@ internal sealed class TopicRestore(
                 ?? RestoreRequests.CheckTenant(Image, Name)
                 ?? PatternReaders.Check(Image, topic.Name, Name)
         );
-    }
-
-    /// <summary>The group of an SQS queue is named after its topic, so a copy under another name is a queue of its own.</summary>
-    private GroupImage FollowQueue(GroupImage group, TopicImage topic)
-    {
-        if (group.Settings?.Queue is null || group.Name != QueueSettings.GroupOf(topic.Name))
-        {
-            return group;
-        }
-
-        return QueueSettings.IsFifo(Name) == QueueSettings.IsFifo(topic.Name)
-            ? group with
-            {
-                Name = QueueSettings.GroupOf(Name),
-            }
-            : throw new BackupException(
-                ErrorCode.InvalidArgument,
-                $"{topic.Name} is an SQS queue; its new name must end with .fifo only if the old one does"
-            );
     }
 
     private void WarnAbout(GroupImage[] groups, StoredCut cut, TopicImage topic)

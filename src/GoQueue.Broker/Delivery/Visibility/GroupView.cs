@@ -85,7 +85,7 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
 
         if (services.Image.TryGetGroup(group, out GroupImage? image))
         {
-            return TargetedBatches.Hide(read, TenantName.Unqualified(image.Name));
+            return TargetedBatches.Hide(read, TenantName.Unqualified(image.Name), Retention.Readers.RecipientOf);
         }
 
         using (read)

@@ -148,7 +148,12 @@ internal sealed class MessageStates(RestContext rest, BrokerPorts broker)
             )
         )
         {
-            state = state with { Recipient = RecipientOf(read, offset) };
+            state = state with
+            {
+                Recipient = RecipientOf(read, offset) is { } stored
+                    ? RenamedTopics.RecipientOf(broker.Image, partition.Topic, stored)
+                    : null,
+            };
             return expired > 0 ? state with { State = "expired", ExpiredAt = expired } : state with { State = "readable" };
         }
 
