@@ -16,6 +16,9 @@ internal sealed record ImportOptions(int SegmentBytes, bool KeepsSchedules, IRea
     /// <summary>Set for a restore from an object store.</summary>
     public CutImport? Cut { get; init; }
 
+    /// <summary>Whether an archive is restored under a prefix, which also renames its groups.</summary>
+    public bool HasPrefix => Cut is null && !KeepsSchedules;
+
     /// <summary>Equal options give equal bytes.</summary>
     public ReadOnlyMemory<byte> Encode()
     {

@@ -45,6 +45,9 @@ internal sealed class PartitionImport(
     /// <summary>Set while older nodes may have to read the log.</summary>
     public bool IsBelowLevelFour { get; init; }
 
+    /// <summary>The new names of renamed groups, without tenant prefixes. Redriven messages follow their groups.</summary>
+    public Dictionary<string, string> RenamedGroups { get; } = new(StringComparer.Ordinal);
+
     /// <summary>The number of bytes received.</summary>
     public long Position { get; private set; }
 
@@ -211,7 +214,7 @@ internal sealed class PartitionImport(
             }
             else
             {
-                detachment.Copy(rest[..(int)header.TotalSize], copied);
+                detachment.Copy(Retarget(rest[..(int)header.TotalSize]), copied);
             }
 
             next = header.NextOffset;
@@ -221,6 +224,11 @@ internal sealed class PartitionImport(
         using SharedBuffer copy = SharedBuffer.CopyOf(copied.WrittenSpan);
         target.AppendReplicated(new BufferSlice(copy, 0, copy.Length), UnixMillis.From(time));
     }
+
+    private ReadOnlySpan<byte> Retarget(ReadOnlySpan<byte> batch) =>
+        TargetedBatch.GroupOf(batch) is { } group && RenamedGroups.TryGetValue(group, out string? name)
+            ? TargetedBatch.Retarget(batch, name)
+            : batch;
 
     private void AdvanceEpoch(LeaderEpoch epoch)
     {

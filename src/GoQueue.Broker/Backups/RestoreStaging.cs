@@ -6,6 +6,8 @@ using GoQueue.Core.Fields;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Backups;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Tenants;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
 
@@ -154,6 +156,14 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
         {
             IsBelowLevelFour = metadata.Image.Level < FormatLevel.Four,
         };
+        foreach ((string saved, GroupId id) in options.Groups)
+        {
+            if (options.HasPrefix && metadata.Image.TryGetGroup(id, out GroupImage? group))
+            {
+                import.RenamedGroups[TenantName.Unqualified(saved)] = TenantName.Unqualified(group.Name);
+            }
+        }
+
         uploads.Add(new Upload(partition, checksum, import));
         return 0L;
     }

@@ -85,8 +85,12 @@ internal sealed class StagingNodes
         return new PeerReply(reply);
     }
 
+    /// <summary>All replicas must know the same group names, so that they build the same log.</summary>
+    private static bool NeedsCurrentMetadata(StagingCall call) =>
+        call.Step == StagingStep.Discard || (call.Step == StagingStep.Open && ImportOptions.Read(call.Data.Span) is { HasPrefix: true });
+
     private async Task<Result<long>> HandleAsync(StagingCall call, CancellationToken cancellationToken) =>
-        call.Step == StagingStep.Discard && await environment.CatchUpAsync(cancellationToken) is { } stale
+        NeedsCurrentMetadata(call) && await environment.CatchUpAsync(cancellationToken) is { } stale
             ? stale
             : await (environment.Openers ?? environment.Readers).RunAsync(() => staging.Handle(call));
 }

@@ -69,6 +69,7 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
                     .Select(IdEntry.Read)
                     .Where(one => one.Check == id.High)
                     .TakeWhile(one => !hasEnded(one) || ++ended <= MaxEnded)
+                    .Select(WithCurrentTarget)
                     .ToList();
             });
     }
@@ -160,6 +161,17 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
 
         bool Matches(PendingEntry one) => one.Key.First == key.First && isMatch(EndEntry.Read(one));
     }
+
+    /// <summary>A restore can rename the group of a redriven message, but copies the history unchanged.</summary>
+    private IdEntry WithCurrentTarget(IdEntry entry) =>
+        entry.Target != 0
+        && state.Cursors.All.Any(static cursor => cursor.Value.Generations.Any(static one => one.IsRestored))
+        && loop.Reader.ReadTarget(entry.Offset) is { } stored
+            ? entry with
+            {
+                Target = IdEntry.HashOfGroup(loop.Retention.Readers.RecipientOf(stored)),
+            }
+            : entry;
 
     private bool IsPastDue(IdEntry delayed) => delayed.DueAt.Value < state.Schedule.Delivered.First;
 

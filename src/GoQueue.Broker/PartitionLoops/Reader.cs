@@ -3,6 +3,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
 using GoQueue.Partitions.Transactions;
 using GoQueue.Replication;
@@ -42,6 +43,24 @@ internal sealed class Reader(
     public long QueuedBytes => inbox.QueuedBytes;
 
     public LeaderEpoch EpochAt(Offset offset) => offset < log.EndOffset ? log.Epochs.EpochAt(offset) : replica.Status.Epoch;
+
+    /// <summary>Returns the group that a redriven message names; null if it names none or is not local. Blocks on the disk.</summary>
+    public string? ReadTarget(Offset message)
+    {
+        string? target = null;
+        foreach (BufferSlice slice in message >= log.StartOffset ? log.Read(message, log.EndOffset, 1).Slices : [])
+        {
+            RecordBatchHeader header = new(slice.Span);
+            if (header.BaseOffset <= message)
+            {
+                target = TargetedBatch.GroupOf(slice.Span[..(int)header.TotalSize]);
+            }
+
+            slice.Buffer.Release();
+        }
+
+        return target;
+    }
 
     public async ValueTask<FetchResult> FetchAsync(FetchRequest request, CancellationToken cancellationToken)
     {

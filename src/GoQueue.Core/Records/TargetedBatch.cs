@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 
@@ -35,6 +36,42 @@ public static class TargetedBatch
         }
 
         return null;
+    }
+
+    /// <summary>Returns a copy of a targeted batch for another group. Offsets, timestamps and producer fields stay.</summary>
+    public static byte[] Retarget(ReadOnlySpan<byte> batch, string group)
+    {
+        byte[] name = Encoding.UTF8.GetBytes(group);
+        ArrayBufferWriter<byte> to = new(batch.Length);
+        to.Write(batch[..RecordBatchLayout.HeaderSize]);
+        using RecordBatchReader reader = RecordBatchReader.OpenStored(batch);
+        foreach (Record record in reader)
+        {
+            if (
+                !record.Headers.TryGetLast("goqueue-redrive-group"u8, out RecordHeaderView old)
+                || !record.Raw.Overlaps(old.Value, out int at)
+                || !Varint.TryRead(record.Raw, out int _, out int lengthBytes)
+            )
+            {
+                to.Write(record.Raw);
+                continue;
+            }
+
+            ReadOnlySpan<byte> before = record.Raw[lengthBytes..(at - Varint.SizeOf(old.Value.Length))];
+            ReadOnlySpan<byte> after = record.Raw[(at + old.Value.Length)..];
+            to.Advance(
+                Varint.Write(to.GetSpan(Varint.MaxIntBytes), before.Length + Varint.SizeOf(name.Length) + name.Length + after.Length)
+            );
+            to.Write(before);
+            to.Advance(Varint.Write(to.GetSpan(Varint.MaxIntBytes), name.Length));
+            to.Write(name);
+            to.Write(after);
+        }
+
+        byte[] copy = to.WrittenSpan.ToArray();
+        BinaryPrimitives.WriteInt32BigEndian(copy.AsSpan(RecordBatchLayout.BatchLength), copy.Length - RecordBatchLayout.LengthOverhead);
+        Mark(copy);
+        return copy;
     }
 
     /// <summary>Marks a valid, uncompressed batch whose records all have the same <see cref="GroupHeader"/>, and updates its CRC.</summary>
