@@ -66,10 +66,12 @@ internal sealed class BrokerServices
         LocalReporter reporter = new(environment, partitions, metadata, Leader.Routes, Leader.Deliveries);
         Monitor = new ClusterMonitor(options.Node, environment, metadata, reporter, Leader.Deliveries.Activity);
         RestoreRequests restores = new(options, environment, metadata, partitions, staging);
+        GroupDeclarations declarations = new(environment, metadata, Leader.Routes, SessionTime);
+        QueueRestores queues = new(topics, metadata, declarations, Leader.Routes);
         Api = new BrokerApi
         {
             Topics = topics,
-            DeletedTopics = new DeadLetterRestores(topics, topics, metadata, Membership, Leader.Routes),
+            DeletedTopics = new DeadLetterRestores(queues, topics, metadata, Membership, Leader.Routes),
             Partitions = Leader.Partitions,
             LocalReplicas = new LocalReplicas(partitions, metadata, options, environment.Time),
             Routes = Leader.Routes,
@@ -77,7 +79,7 @@ internal sealed class BrokerServices
             Producers = new ProducerRequests(metadata),
             Groups = groups,
             Purges = new PurgeRequests(environment, metadata, Leader.Routes, Leader.Positions),
-            GroupAdmin = new GroupDeclarations(environment, metadata, Leader.Routes, SessionTime),
+            GroupAdmin = declarations,
             Jobs = new JobRequests(
                 metadata,
                 Membership,

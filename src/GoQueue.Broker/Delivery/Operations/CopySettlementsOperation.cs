@@ -45,6 +45,19 @@ internal sealed record CopySettlementsOperation(GroupId From, GroupId To)
             stored = await partition.AppendStateAsync(CursorRecords.Settled(To, ranges, now), leadership);
         }
 
+        if (stored.IsOk && cursor.Purge is { } purge)
+        {
+            stored = await partition.AppendStateAsync(CursorRecords.DelayedPurged(To, purge, now), leadership);
+        }
+
+        foreach (long[] ids in (cursor.Purge?.Skipped ?? []).Chunk(MaxRangesPerRecord).TakeWhile(_ => stored.IsOk))
+        {
+            stored = await partition.AppendStateAsync(
+                CursorRecords.DelayedSkipped(To, ids.Select(static id => new Offset(id)), now),
+                leadership
+            );
+        }
+
         return stored.Error;
     }
 }
