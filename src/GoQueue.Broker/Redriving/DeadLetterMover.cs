@@ -1,3 +1,4 @@
+using GoQueue.Broker.Controller;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
@@ -7,6 +8,7 @@ using GoQueue.Core.Records;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
 using GoQueue.Metadata.Transactions;
 
 namespace GoQueue.Broker.Redriving;
@@ -197,13 +199,26 @@ internal sealed class DeadLetterMover(
 
     private async ValueTask<Error> PublishAsync(RecordBatchBuilder builder, DeadLetterToSend first, ProducerIdentity producer)
     {
-        PublishRequest request = new(first.Target, builder.Build(producer.Id, producer.Epoch, -1), Acks.All);
+        PublishRequest request = new(first.Target, builder.Build(producer.Id, producer.Epoch, -1), Acks.All)
+        {
+            KnownPartitions = first.Topic.Partitions.Count,
+        };
         if (first.Group is not null)
         {
             TargetedBatch.Mark(request.Batch.Span);
         }
 
-        return (await partitions.PublishAsync(request)).Error;
+        Error error = (await partitions.PublishAsync(request)).Error;
+        if (error.Code != ErrorCode.PreconditionFailed)
+        {
+            return error;
+        }
+
+        // After partitions were added, the next attempt routes the messages again.
+        Error? stale = await environment.CatchUpAsync(CancellationToken.None);
+        bool hasGrown =
+            metadata.Image.TryGetTopic(first.Topic.Id, out TopicImage? topic) && topic.Partitions.Count > request.KnownPartitions;
+        return stale ?? (hasGrown ? new Error(ErrorCode.Overloaded, error.Detail) : error);
     }
 
     private static Receipt ReceiptOf(DeadLetterToSend message) => message.Letter;

@@ -1,7 +1,10 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Tests.Delivery;
 
@@ -30,5 +33,23 @@ public sealed class SplitOrderTests
         Assert.Empty(await worker.PollAsync());
         await worker.AckAsync(first);
         Assert.Equal("2", Assert.Single(await broker.PollSoonAsync(worker)).Value);
+    }
+
+    [Fact]
+    public async Task A_redrive_that_was_routed_before_a_split_is_retried()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition parent = await broker.CreateAsync("orders");
+        TopicImage before = broker.Topics.Describe("orders").Require();
+        await broker.CreateAsync("orders.dlq");
+        Redrive job = (await broker.Redrives.PlanAsync("orders.dlq", new RedriveChoice(), "test", static _ => true, default)).Require();
+        await broker.AddPartitionAsync("orders");
+        DeadLetterMover mover = new(broker.BrokerSide(), broker.Metadata, broker.Routes, broker.Groups, broker.Transactions, job);
+
+        Result<List<SkippedDeadLetter>> moved = await mover.MoveAsync([
+            new(default, before, parent.Partition, PriorityLane.Normal, [1], [1], []),
+        ]);
+
+        Assert.Equal(ErrorCode.Overloaded, moved.Error.Code);
     }
 }
