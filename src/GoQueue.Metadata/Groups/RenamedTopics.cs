@@ -7,7 +7,7 @@ namespace GoQueue.Metadata.Groups;
 /// <summary>Maps the groups that are named after their topic, so that a copy under a new name has the same pending messages.</summary>
 public static class RenamedTopics
 {
-    /// <summary>Returns the name of a group in the copy of a topic. Errors: InvalidArgument if the name changes the type of a queue.</summary>
+    /// <summary>Returns the name of a group in the copy of a topic. Errors: InvalidArgument if a queue would change its type.</summary>
     public static Result<string> GroupOf(GroupImage group, string topic, string copy)
     {
         if (group.Settings?.Queue is null || group.Name != QueueSettings.GroupOf(topic))
