@@ -60,9 +60,10 @@ internal sealed class LatestValues(IPartitionRequests partitions, TimeProvider t
                 .GroupBy(static message => message.Target)
         )
         {
+            // Once retention has removed a key, one transaction can redrive several of its values.
             ILookup<IdHash, IdHash> copies = partition.ToLookup(static message => IdHash.Of(message.Key), HashOf);
             Result<Offset> scanned = await ScanAsync(partition.Key, readsUncommitted: true, (key, value) =>
-                hasChanged |= copies[key].Any(copy => copy != value.Hash)
+                hasChanged |= copies.Contains(key) && !copies[key].Contains(value.Hash)
             );
             if (!scanned.IsOk)
             {

@@ -37,7 +37,7 @@ internal sealed class RedriveRun(
     private static readonly TimeSpan Visibility = TimeSpan.FromSeconds(30);
 
     /// <summary>The lease time of skipped messages. In a longer run they are redelivered and evaluated again.</summary>
-    private static readonly TimeSpan HeldFor = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LongHold = TimeSpan.FromMinutes(10);
 
     /// <summary>The time after which the job reports that it waits for its targets.</summary>
     private static readonly TimeSpan SlowMove = TimeSpan.FromSeconds(5);
@@ -54,6 +54,7 @@ internal sealed class RedriveRun(
     private readonly SentCount sent = new(redrive.Sent);
     private readonly long started = time.GetTimestamp();
     private long progressSavedAt;
+    private long renewedAt;
     private long sentHere;
     private bool isCounted; // whether the remaining messages have been counted
     private bool isClaimed; // whether the job records that its saved count may be outdated
@@ -64,6 +65,9 @@ internal sealed class RedriveRun(
 
     private string Group => redrive.Choice.GroupIn(deadLetters.Name);
 
+    /// <summary>The leases of an SQS queue are durable and outlast a failed node, so they are short, and the run renews them.</summary>
+    private TimeSpan HeldFor => redrive.Choice.QueueGroupId is null ? LongHold : Visibility;
+
     private long Sent => Math.Min(sent.Value, redrive.Letters);
 
     public async Task RunAsync(CancellationToken stopping)
@@ -72,6 +76,12 @@ internal sealed class RedriveRun(
         {
             while (!stopping.IsCancellationRequested && await ShouldContinueAsync(stopping))
             {
+                if (HeldFor == Visibility && time.GetElapsedTime(renewedAt) >= Visibility / 3)
+                {
+                    renewedAt = time.GetTimestamp();
+                    await ExtendLeasesAsync([.. held.Values], HeldFor);
+                }
+
                 if (!isClaimed)
                 {
                     await ClaimAsync(stopping);

@@ -57,6 +57,60 @@ public sealed class TargetedRedriveTests
     }
 
     [Fact]
+    public async Task Several_values_of_a_key_that_retention_has_removed_are_redriven()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition jobs = await broker.CreateAsync(
+            "jobs",
+            Compacted with
+            {
+                CleanupPolicy = CleanupPolicy.CompactDelete,
+                RetentionMillis = 1000,
+            }
+        );
+        await broker.CreateAsync("jobs.dlq");
+        await broker.PublishAsync(jobs, Batches.Keyed("k=a"));
+        await RejectAsync(broker, "mail");
+        await broker.PublishAsync(jobs, Batches.Keyed("k=b"));
+        Worker worker = await RejectAsync(broker, "mail");
+        await broker.CleanAsync("jobs");
+        await broker.Topics.AlterAsync("jobs", new TopicSettingsPatch { RetentionMillis = -1 }, null, default);
+
+        Assert.Equal(2, (await broker.RunRedriveAsync("jobs.dlq")).Sent);
+        Assert.Equal(["a", "b"], await worker.ValuesAsync());
+    }
+
+    [Fact]
+    public async Task A_move_task_holds_skipped_messages_with_short_durable_leases()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.CreateAsync("jobs");
+        TopicPartition dead = await broker.CreateAsync("dead");
+        await broker.DeclareQueueAsync("dead");
+        await broker.PublishAsync(dead, Batches.Keyed("skipped=a", "k=b", "k=c"));
+        GroupId queue = broker.Metadata.Image.FindGroup("dead.sqs").Require().Id;
+        RedriveChoice choice = new()
+        {
+            QueueGroupId = queue.Value,
+            To = "jobs",
+            Key = "k",
+            Rate = 0.01,
+        };
+        Redrive job = (await broker.Redrives.PlanAsync("dead", choice, "test", static _ => true, default)).Require();
+        await broker.Redrives.StartAsync(job.Id, default);
+        InFlightMessages[] held = [];
+
+        await broker.RedriveUntilAsync(
+            job,
+            seen =>
+                seen.Sent > 0 && (held = broker.Leader.Deliveries.Find(dead, queue)!.InFlightWithin(Offset.Zero, new Offset(1))).Length > 0,
+            TimeSpan.FromMilliseconds(20)
+        );
+
+        Assert.InRange(held[0].MillisLeft, 1, 30_000);
+    }
+
+    [Fact]
     public async Task Compaction_of_a_dead_letter_topic_removes_no_pending_message()
     {
         await using TestBroker broker = TestBroker.Open();
