@@ -164,6 +164,14 @@ internal sealed class LeaderRetention(
     /// </summary>
     public Offset LimitCompaction(Offset end) => ReceivesDeadLetters ? FirstPending(log.FirstRetained, end) : end;
 
+    /// <summary>Returns the first offset whose message a group would still dead-letter after its TTL, or null.</summary>
+    public Offset? FindFirstToDeadLetter(Offset end) =>
+        metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic) && topic.Settings.DeadLetterExpired
+            ? FindReaders()
+                .Where(one => one.Group is { } group && !IsKafkaConsumer(group) && DeliveryPolicy.ProtectsRetries(group, topic))
+                .Min(one => (Offset?)new GroupBacklog(fold.State, one.Cursor).First(log.FirstRetained, end))
+            : null;
+
     /// <summary>Logs and counts messages that a group loses to retention. Thread-safe.</summary>
     public void CountLoss(string group, long lost)
     {

@@ -110,7 +110,11 @@ internal sealed partial class LogMaintenance(
         Offset stable = replica.Status.StableEnd; // must be read before the aborted transactions
         AbortedTransaction[] aborted = AbortedBatches.Between(fold.Transactions.Aborted, Offset.Zero, stable);
         Offset end = Offset.Zero;
-        await inbox.PostAsync(() => end = retention.LimitCompaction(stable));
+        await inbox.PostAsync(() =>
+        {
+            end = retention.LimitCompaction(stable);
+            cleaner.Options = cleaner.Options with { KeepsExpiredFrom = retention.FindFirstToDeadLetter(stable) };
+        });
         CleanerStatus status = await environment.Readers.RunAsync(() =>
             cleaner.TryBegin(WithoutIds(end), now, (in batch) => AbortedBatches.Contains(aborted, batch))
         );

@@ -28,6 +28,9 @@ public sealed record LogCleanerOptions
     /// </summary>
     public Func<ReadOnlySpan<byte>, Offset, bool>? HoldsTombstone { get; init; }
 
+    /// <summary>From this offset on, the end of its TTL does not remove a record. Default: none.</summary>
+    public Offset? KeepsExpiredFrom { get; init; }
+
     /// <summary>
     /// How long a producer's last batch is kept once compaction has emptied it, in ms from the segment's last append. Default 7 days, well
     /// beyond the expiry of idle producers.

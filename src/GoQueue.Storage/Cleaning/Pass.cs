@@ -138,6 +138,7 @@ internal sealed class Pass : IDisposable
             )
             {
                 HoldsTombstone = options.HoldsTombstone,
+                KeepsExpiredFrom = options.KeepsExpiredFrom,
             };
             index = 0;
             return true;

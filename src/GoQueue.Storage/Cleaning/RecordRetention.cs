@@ -32,6 +32,9 @@ internal sealed class RecordRetention(
     /// <inheritdoc cref="LogCleanerOptions.HoldsTombstone"/>
     public Func<ReadOnlySpan<byte>, Offset, bool>? HoldsTombstone { get; init; }
 
+    /// <inheritdoc cref="LogCleanerOptions.KeepsExpiredFrom"/>
+    public Offset? KeepsExpiredFrom { get; init; }
+
     /// <summary>True when a tombstone was kept, which a later pass will drop.</summary>
     public bool HasKeptTombstone { get; private set; }
 
@@ -107,7 +110,7 @@ internal sealed class RecordRetention(
 
         if (record.KeyIsNull)
         {
-            return !RecordTtl.IsExpired(record, expiredBefore); // An expired record is invisible to readers.
+            return record.Offset >= KeepsExpiredFrom || !RecordTtl.IsExpired(record, expiredBefore); // An expired record is invisible to readers.
         }
 
         if (keys.Get(record.Key) > record.Offset)
@@ -119,7 +122,9 @@ internal sealed class RecordRetention(
         {
             bool isKept = record.Offset >= tombstonesGoBelow;
             HasKeptTombstone |= isKept;
-            return isKept || HoldsTombstone?.Invoke(record.Key, record.Offset) is true;
+            return isKept
+                || (record.Offset >= KeepsExpiredFrom && !record.ValueIsNull)
+                || HoldsTombstone?.Invoke(record.Key, record.Offset) is true;
         }
 
         return true;

@@ -2,6 +2,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Positions;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Topics;
@@ -87,6 +88,41 @@ public sealed class TopicReaderTests
         await broker.AdvanceUntilAsync(() => broker.Metadata.Image.Offsets.In(orders).Single().Offset >= unread, "the offset moves");
 
         Assert.Equal(unread, broker.LoopOf(orders).LogStart);
+    }
+
+    [Fact]
+    public async Task Compaction_keeps_an_expired_message_that_a_stopped_group_must_dead_letter()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicSettingsPatch compacted = new()
+        {
+            CleanupPolicy = CleanupPolicy.Compact,
+            SegmentMillis = 1000,
+            DeleteRetentionMillis = 0,
+            DeadLetterExpired = true,
+        };
+        TopicPartition orders = await broker.CreateAsync("orders", compacted);
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        using RecordBatchBuilder batch = new();
+        batch.Reset();
+        batch.TryAppend(
+            UnixMillis.From(broker.Time),
+            "k"u8,
+            false,
+            "a"u8,
+            false,
+            [RecordHeader.OfText(RecordTtl.HeaderName, "1")],
+            int.MaxValue
+        );
+        await broker.PublishAsync(orders, batch.Build());
+        for (int pass = 0; pass < 4; pass++)
+        {
+            await broker.CleanAsync("orders");
+        }
+
+        await broker.WhileTimePassesAsync(() => new Worker(broker.Groups, "billing", "orders").PollAsync());
+
+        Assert.Equal("a", await broker.Api.JobValuesAsync(JobState.Dead));
     }
 
     private static async Task CommitAsync(TestBroker broker, TopicPartition partition, long offset)
