@@ -41,8 +41,10 @@ internal sealed class LeaderRetention(
     private Offset firstUnsettled = Offset.Zero;
     private string? slowestGroup;
     private long retriesBelow;
+    private long countedBelow;
     private long pausedAt = Offset.None.Value;
     private volatile bool waitsForGroups;
+    private volatile bool waitsForKafka;
 
     /// <summary>Thread-safe.</summary>
     public RetentionHolds Holds { get; } = new();
@@ -58,8 +60,11 @@ internal sealed class LeaderRetention(
     /// <summary>Whether retention would delete messages if the groups had settled them. Thread-safe.</summary>
     public bool WaitsForGroups => waitsForGroups;
 
-    /// <summary>The end of the last range of <see cref="ReportLoss"/>.</summary>
-    public Offset CountedBelow { get; private set; } = Offset.Zero;
+    /// <summary>Whether the first unsettled message is that of a Kafka group. Thread-safe.</summary>
+    public bool WaitsForKafka => waitsForKafka;
+
+    /// <summary>The end of the last range of <see cref="ReportLoss"/>. Thread-safe.</summary>
+    public Offset CountedBelow => new(Volatile.Read(ref countedBelow));
 
     private string NameOfTopic =>
         metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic) ? topic.Name : partition.Topic.ToString();
@@ -182,7 +187,7 @@ internal sealed class LeaderRetention(
     /// <summary>Logs and counts the unsettled messages in a deleted range. Returns the records that store the counts.</summary>
     public List<SharedBuffer> ReportLoss(Offset from, Offset to)
     {
-        CountedBelow = to;
+        Volatile.Write(ref countedBelow, to.Value);
         if (
             ReceivesDeadLetters
             && AwaitsFirstRedrive(FindReaders())
@@ -521,6 +526,7 @@ internal sealed class LeaderRetention(
         bool keepsAll = groups.Count == 0 || (AwaitsFirstRedrive(groups) && (options.Topic.KeepUnsettled || ReceivesDeadLetters));
         firstUnsettled = keepsAll ? GroupBacklog.OfAll(fold.State).First(status.PromisedStart, end) : end;
         slowestGroup = null;
+        bool isKafka = false;
         foreach ((GroupImage? group, GroupCursor cursor, _) in groups)
         {
             Offset from =
@@ -528,8 +534,11 @@ internal sealed class LeaderRetention(
             if (new GroupBacklog(fold.State, cursor).First(from, end) is var first && first < firstUnsettled)
             {
                 (firstUnsettled, slowestGroup) = (first, group?.Name);
+                isKafka = group is not null && IsKafkaConsumer(group);
             }
         }
+
+        waitsForKafka = isKafka;
 
         return groups.Exists(static reader => reader.IsDeclared);
     }

@@ -69,9 +69,13 @@ internal sealed class BacklogSweeper(
             || loop.Retention.Holds.HasDemands
             || loop.Retention.RetriesBelow > Offset.Zero
             || !loop.Retention.PausedAt.IsNone
-            || IsFilling(loop)
+            || NeedsKafkaGaps(loop)
         )
         && loop.LeadingEpoch != LeaderEpoch.None;
+
+    /// <summary>No corrected filter can make a Kafka group receive more, so the deletion of settled messages need not wait.</summary>
+    private static bool NeedsKafkaGaps(PartitionLoop loop) =>
+        IsFilling(loop) || (loop.Topic.DeleteSettledAfterMillis >= 0 && loop.Retention.WaitsForKafka);
 
     /// <summary>Starts at half the size limit, so that no publish is rejected first.</summary>
     private static bool IsFilling(PartitionLoop loop) =>
@@ -142,7 +146,7 @@ internal sealed class BacklogSweeper(
             GroupBacklog backlog = new(state, cursor);
             if (group is not { Protocol: null } || image.Offsets.Contains(group.Id))
             {
-                if (group is not null && IsFilling(loop) && backlog.First(loop.LogStart, end) is var first && first < end)
+                if (group is not null && NeedsKafkaGaps(loop) && backlog.First(loop.LogStart, end) is var first && first < end)
                 {
                     scans.Add(new KafkaGapScan(loop, group, cursor.Start, first));
                 }

@@ -69,8 +69,10 @@ public sealed class TopicReaderTests
         Assert.Equal(2, (await broker.Groups.DescribeAsync("audit", default)).Require().Partitions.Sum(static one => one.Lost));
     }
 
-    [Fact]
-    public async Task A_Kafka_group_holds_its_own_backlog_but_no_redrive_for_another_group()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_Kafka_group_holds_its_own_backlog_but_no_redrive_for_another_group(bool expires)
     {
         await using TestBroker broker = TestBroker.OpenWithFrequentMaintenance();
         TopicPartition orders = await broker.CreateAsync("orders", new TopicSettingsPatch { DeleteSettledAfterMillis = 0 });
@@ -83,7 +85,7 @@ public sealed class TopicReaderTests
         await billing.AckAsync(await broker.PollSoonAsync(billing));
         Offset unread = (await broker.PublishAsync(orders, Batches.Of("b"))).Find(0).Offset;
         await billing.AckAsync(await billing.PollAsync());
-        (await broker.Topics.AlterAsync("orders", Kept, null, default)).Require();
+        (await broker.Topics.AlterAsync("orders", expires ? Kept : new() { KeepUnsettled = true }, null, default)).Require();
 
         await broker.AdvanceUntilAsync(() => broker.Metadata.Image.Offsets.In(orders).Single().Offset >= unread, "the offset moves");
 
