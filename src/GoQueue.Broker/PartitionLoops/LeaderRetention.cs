@@ -386,11 +386,16 @@ internal sealed class LeaderRetention(
                 continue;
             }
 
-            // A new leader has durable leases before it has a delivery.
+            // A new leader has durable leases and open transactions before it has a delivery.
             bool isShared = group.Type == GroupType.Shared;
             IEnumerable<OffsetRange> held = Holds
                 .HeldBy(group.Id, includesLeased: isShared)
-                .Concat(reader.Cursor.Leases.Select(static lease => new OffsetRange(lease.Message, lease.Message.Next)));
+                .Concat(reader.Cursor.Leases.Select(static lease => new OffsetRange(lease.Message, lease.Message.Next)))
+                .Concat(
+                    fold.State.Transactions.Of(group.Id)
+                        .SelectMany(static open => open.Records)
+                        .SelectMany(record => CursorRecords.RangesOf(record, group.Id))
+                );
             foreach (OffsetRange range in held.Where(range => range.End > start))
             {
                 first = Offset.Min(first, Offset.Max(start, range.First));

@@ -69,6 +69,8 @@ internal sealed class DeliveryState : ITransitionHost
 
     public Offset LogStart => Partition.LogStart;
 
+    public Offset RetainedFrom => Offset.Max(LogStart, Partition.Retention.CountedBelow);
+
     public DeliveryActivity Activity { get; }
 
     /// <summary>Guarded by <see cref="Gate"/>.</summary>

@@ -11,6 +11,9 @@ internal interface ITransitionHost
 
     Offset LogStart { get; }
 
+    /// <summary>Retention has decided to delete the messages below this offset. The log start follows after the replicas agree.</summary>
+    Offset RetainedFrom => LogStart;
+
     /// <summary>Wakes waiting polls.</summary>
     void Wake();
 

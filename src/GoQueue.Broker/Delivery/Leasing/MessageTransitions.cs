@@ -329,7 +329,7 @@ internal sealed class MessageTransitions
         }
 
         List<PendingChange> moves = [];
-        foreach (MessageRun run in Pending.TakeMessages(change, ChangeKinds.InTransaction))
+        foreach (MessageRun run in Pending.TakeMessages(change, ChangeKinds.InTransaction).SelectMany(SplitAtRetention))
         {
             if (cursor is null || cursor.IsSettled(run.First))
             {
@@ -606,7 +606,8 @@ internal sealed class MessageTransitions
     private void Fail(IEnumerable<MessageRun> runs, FailureCause cause, SettleOperation? request, List<PendingChange> changes)
     {
         List<PendingChange> moves = [];
-        ILookup<int, MessageRun> retries = runs.OrderBy(static run => run.First)
+        ILookup<int, MessageRun> retries = runs.SelectMany(SplitAtRetention)
+            .OrderBy(static run => run.First)
             .Where(run => !TryDeadLetter(run, cause, request, moves))
             .Select(run => cause == FailureCause.Snooze ? run with { History = run.History.Withdrawn() with { WasSnoozed = true } } : run)
             .ToLookup(run => cause == FailureCause.Nack ? run.History.Failures : 0);
@@ -627,9 +628,15 @@ internal sealed class MessageTransitions
         changes.AddRange(moves);
     }
 
+    /// <summary>The deleted part of a failed run has no further attempt.</summary>
+    private MessageRun[] SplitAtRetention(MessageRun run) =>
+        host.RetainedFrom - run.First is > 0 and long deleted && deleted < run.Count
+            ? [run with { Count = (int)deleted }, run.Skip((int)deleted)]
+            : [run];
+
     private bool TryDeadLetter(in MessageRun run, FailureCause cause, SettleOperation? request, List<PendingChange> moves)
     {
-        if (host.Policy.AfterFailure(run.History, cause, isDeleted: run.End <= host.LogStart) is not { } reason)
+        if (host.Policy.AfterFailure(run.History, cause, isDeleted: run.End <= host.RetainedFrom) is not { } reason)
         {
             return false;
         }
