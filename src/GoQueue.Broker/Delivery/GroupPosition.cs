@@ -35,6 +35,7 @@ internal sealed record GroupPosition(Offset Start, long Lag)
     /// <param name="now">The monotonic time that corresponds to <paramref name="wall"/>.</param>
     /// <param name="isOrdered">Whether the group keeps the order of each key.</param>
     /// <param name="isolatedFrom">See <see cref="PoisonIsolation.IsolatedFrom"/>.</param>
+    /// <param name="isExclusive">Whether a retry must follow all earlier messages, because the member commits by offset.</param>
     public static GroupLeases Load(
         GroupCursor cursor,
         IReadOnlyList<OffsetRange> settled,
@@ -43,7 +44,8 @@ internal sealed record GroupPosition(Offset Start, long Lag)
         UnixMillis wall,
         bool isOrdered,
         int isolatedFrom = int.MaxValue,
-        IReadOnlyDictionary<Offset, int>? limits = null
+        IReadOnlyDictionary<Offset, int>? limits = null,
+        bool isExclusive = false
     )
     {
         FailedMessages[] failures = [.. DurableLeases.Unleased(cursor.Failures, leased)];
@@ -72,11 +74,18 @@ internal sealed record GroupPosition(Offset Start, long Lag)
 
             // An expiry is stored without a backoff. Whether other leases expired with it is not stored, so it is assumed.
             bool isSuspect =
-                run is { BackoffMillis: 0, Kind: FailureKind.Failed } && run.Failures >= isolatedFrom && !HistoryOf(run).IsRejected;
+                !isExclusive
+                && run is { BackoffMillis: 0, Kind: FailureKind.Failed }
+                && run.Failures >= isolatedFrom
+                && !HistoryOf(run).IsRejected;
             MessageRun again = new(run.First, (int)(run.End - run.First), HistoryOf(run) with { IsSuspect = isSuspect });
             if (isOrdered && !again.History.IsRejected)
             {
                 leases.RestoreFailures(again, now + rest);
+            }
+            else if (isExclusive && !again.History.IsRejected)
+            {
+                leases.WaitForScan(again, now + rest);
             }
             else
             {

@@ -51,8 +51,8 @@ internal sealed class GroupRequests : IGroupRequests
         PartitionWalker walker = new(routes, positions, dispatch, settlements, services);
         poller = new Poller(membership, routes, subscriptions, dispatch, walker, services);
         descriptions = new GroupDescriptions(membership, routes, positions, metadata, services.Time);
-        commits = new OffsetCommits(membership, routes, positions, metadata);
-        resets = new OffsetResets(membership, routes, positions, descriptions, metadata, services.Traces);
+        commits = new OffsetCommits(membership, routes, positions, settlements, metadata);
+        resets = new OffsetResets(membership, routes, positions, descriptions, metadata, services.Traces, services.Time);
         lanes = new LaneQueries(routes, metadata);
         formats = services.Formats;
     }

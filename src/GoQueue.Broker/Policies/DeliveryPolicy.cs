@@ -170,7 +170,7 @@ internal sealed class DeliveryPolicy
     {
         if (keepsLogOrder)
         {
-            return history;
+            return history with { Returns = 1 };
         }
 
         bool isUnwanted = isUnstarted && (settings.HasGroupLimits() || settings.HasKeyLimits());

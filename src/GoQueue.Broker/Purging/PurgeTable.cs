@@ -112,7 +112,7 @@ internal sealed class PurgeTable(DeliveryTable deliveries, DelayedPurges delayed
 
             using OperationReply reply = await deliveries.CommitAsync(
                 partition,
-                new PositionOperation(group, epoch.Value, before, IsReset: false),
+                new PositionOperation(group, epoch.Value, before, IsReset: false) { IsPurge = true },
                 null
             );
             if (reply.Error.Code != ErrorCode.FencedMember || reassignments == MaxReassignments)

@@ -36,6 +36,17 @@ public static class CursorRecords
         return StateRecord.Write(StateRecordTypes.CursorCommitted, now, value.WrittenSpan);
     }
 
+    /// <summary>Builds a reset. The same batch restores a purge of delayed messages, which the reset alone would undo.</summary>
+    public static SharedBuffer Reset(GroupId group, Offset next, int epoch, DelayedPurge? kept, UnixMillis now)
+    {
+        List<SharedBuffer> records = [Committed(group, next, epoch, isReset: true, now)];
+        records.AddRange(kept is null ? [] : [DelayedPurged(group, kept, now)]);
+        records.AddRange(
+            kept is { Skipped.Count: > 0 } ? [DelayedSkipped(group, kept.Skipped.Select(static id => new Offset(id)), now)] : []
+        );
+        return StateRecord.Join(records);
+    }
+
     /// <summary>Builds the record that settles ranges, which are then never redelivered to the group.</summary>
     /// <param name="outcomes">Sorted ranges among the settled ones that the group has not processed. They require format level 3.</param>
     /// <param name="ends">For the job history, how the jobs have ended. The other offsets were skipped. Requires format level 4.</param>
@@ -89,9 +100,19 @@ public static class CursorRecords
         );
 
     /// <summary>Returns the messages of a group that a record of an open transaction settles or fails.</summary>
-    public static IReadOnlyList<OffsetRange> RangesOf(in EnlistedRecord record, GroupId group)
+    public static IReadOnlyList<OffsetRange> RangesOf(in EnlistedRecord record, GroupId group) =>
+        RangesOf(record, group, includesCommits: false);
+
+    /// <inheritdoc cref="RangesOf(in EnlistedRecord, GroupId)"/>
+    /// <param name="includesCommits">Whether an offset commit counts, with all offsets below it.</param>
+    public static IReadOnlyList<OffsetRange> RangesOf(in EnlistedRecord record, GroupId group, bool includesCommits)
     {
         FieldReader from = new(record.Value.Span);
+        if (includesCommits && record.Type == StateRecordTypes.CursorCommitted)
+        {
+            return new GroupId(from.ReadGuid()) == group ? [new OffsetRange(Offset.Zero, new Offset(from.ReadNumber()))] : [];
+        }
+
         bool isFailure = record.Type is StateRecordTypes.MessagesFailed or StateRecordTypes.MessagesDeferred;
         if ((!isFailure && record.Type != StateRecordTypes.MessagesSettled) || new GroupId(from.ReadGuid()) != group)
         {

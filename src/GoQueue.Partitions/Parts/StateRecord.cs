@@ -39,4 +39,22 @@ internal readonly ref struct StateRecord(
         Invariant.Check(fits, "a state record fits a batch of its own", int.MaxValue, value.Length);
         return builder.Build();
     }
+
+    /// <summary>Replaces control batches by one batch, so that no replica has only some of their records.</summary>
+    public static SharedBuffer Join(List<SharedBuffer> batches)
+    {
+        using RecordBatchBuilder builder = new();
+        builder.Reset(isControl: true);
+        foreach (SharedBuffer batch in batches)
+        {
+            using RecordBatchReader reader = RecordBatchReader.OpenStored(batch.Span);
+            foreach (Record record in reader)
+            {
+                builder.TryAppend(record.Timestamp, record.Key, record.Value, int.MaxValue);
+            }
+        }
+
+        batches.ForEach(static batch => batch.Release());
+        return builder.Build();
+    }
 }

@@ -7,7 +7,15 @@ namespace GoQueue.Broker.Delivery.Leasing;
 /// <param name="secret">A random value that is never disclosed.</param>
 internal sealed class DeliveryIds(Guid secret)
 {
+    private const long MemberMask = 0xFF_FFFF;
+
     private long count;
+
+    /// <summary>Returns whether an id of <see cref="NextFor"/> belongs to a member.</summary>
+    public static bool IsOf(long delivery, int member) => ((delivery ^ member) & MemberMask) == 0;
+
+    /// <summary>Returns an id that ends with the number of a shared group's member, so that its offset commit can find its leases.</summary>
+    public long NextFor(int member) => (Next() & ~MemberMask) | (member & MemberMask);
 
     public long Next()
     {

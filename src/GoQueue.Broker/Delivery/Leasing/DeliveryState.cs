@@ -84,6 +84,9 @@ internal sealed class DeliveryState : ITransitionHost
 
     public DeliveryUsage Usage { get; } = new();
 
+    /// <summary>Serializes the polls of an exclusive group. While it is held, no message is being read for a poll.</summary>
+    public SemaphoreSlim Owner { get; } = new(1, 1);
+
     public DeliveryTracer Tracer { get; }
 
     public SettlementWriter Settlements { get; }

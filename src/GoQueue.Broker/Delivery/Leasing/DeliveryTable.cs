@@ -228,8 +228,14 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             return OperationReply.Refused(error);
         }
 
+        if (operation.IsReset && delivery.Before.Count > 0 && !await delivery.MustAwaitOthersAsync())
+        {
+            Drop((partition.Partition, operation.Group), delivery);
+            return await CommitAsync(partition, operation, transaction);
+        }
+
         Error committed = await delivery.CommitAsync(operation, transaction);
-        if (operation.IsReset)
+        if (operation.IsReset && delivery.State.Transitions.IsClosed)
         {
             DropUpTo((partition.Partition, operation.Group), delivery.Leadership);
         }
@@ -338,9 +344,12 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
             // Open transactions may settle leased messages, so the leases are restored by the reload that follows them.
             DurableLease[] leased = known.Value.Before.Length == 0 ? services.LeasesOf(place) : [];
             Dictionary<Offset, int>? limits = leased.Length > 0 ? await DurableLeases.ReadLimitsAsync(partition, leased) : null;
+            bool isExclusive = services.Image.TryGetGroup(group, out GroupImage? image)
+                ? image.Type == GroupType.Exclusive
+                : place.Epoch > 0;
             int isolatedFrom = services.Poison.IsolatedFrom(new GroupView(partition, group, services).Policy.IsolationLimit);
             return (
-                GroupPosition.Load(place, services.SettledOf(place), leased, now, wall, isOrdered, isolatedFrom, limits),
+                GroupPosition.Load(place, services.SettledOf(place), leased, now, wall, isOrdered, isolatedFrom, limits, isExclusive),
                 place,
                 known.Value.Before
             );

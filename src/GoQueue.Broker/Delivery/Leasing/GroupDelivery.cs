@@ -45,9 +45,9 @@ internal sealed class GroupDelivery : IHeldMessages
     private readonly DurableState durable;
     private readonly ReceiveAttempts attempts;
     private readonly OffsetCommitter committer;
+    private readonly MemberCommitter members;
     private readonly ReadinessWatch watch;
     private readonly DeliveryMemory memory;
-    private readonly SemaphoreSlim owner = new(1, 1); // serializes an exclusive group's polls
     private readonly HashSet<long> running = []; // the deliveries of the requests in progress; guarded by gate
     private StateRecordSettler? stateRecords; // used only by ticks
     private WaitingMessageReview? review; // used only by ticks
@@ -78,8 +78,9 @@ internal sealed class GroupDelivery : IHeldMessages
         durable = new DurableState(state, loaded);
         attempts = new ReceiveAttempts(state, durable, loaded);
         Ender = new MessageEnder(state, durable);
-        committer = new OffsetCommitter(state, Ender);
         Settler = new LeaseSettler(state, durable, Ender);
+        committer = new OffsetCommitter(state, Ender);
+        members = new MemberCommitter(state, committer, Settler);
         Late = new LateReceipts(state, Settler);
         Jobs = new JobControl(state, Ender);
         watch = new ReadinessWatch(state, Advance);
@@ -194,14 +195,14 @@ internal sealed class GroupDelivery : IHeldMessages
             return await BeginAsync(request);
         }
 
-        await owner.WaitAsync();
+        await state.Owner.WaitAsync();
         try
         {
             return await BeginAsync(request);
         }
         finally
         {
-            owner.Release();
+            state.Owner.Release();
         }
     }
 
@@ -232,9 +233,11 @@ internal sealed class GroupDelivery : IHeldMessages
             : error;
     }
 
-    /// <inheritdoc cref="OffsetCommitter.CommitAsync"/>
+    /// <summary>Commits or resets the offset; returns None on success.</summary>
     public ValueTask<Error> CommitAsync(PositionOperation operation, ProducerIdentity? transaction) =>
-        committer.CommitAsync(operation, transaction);
+        operation.IsReset
+            ? committer.ResetAsync(operation, awaitsTransactions: Before.Count > 0)
+            : members.CommitAsync(operation, transaction, awaitsTransactions: Before.Count > 0);
 
     /// <summary>Returns the limit that holds back some of the partition's messages.</summary>
     public ValueTask<DeliveryLimit> CurrentLimitAsync()
@@ -552,6 +555,9 @@ internal sealed class GroupDelivery : IHeldMessages
             attempts.Add(poll);
             if (poll.Visibility == LeaseRequest.Forever)
             {
+                leases.Reschedule(poll.Delivery, TimeSpan.MaxValue, state.Now);
+                leases.AreRevoked = false;
+                leases.AbortedCommit = Offset.None;
                 return true;
             }
 

@@ -80,6 +80,10 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
             if (!isByLane && !poll.IsByKey && error.Code == ErrorCode.None && !MustWait(poll.Request.Visibility))
             {
                 error = await LeaseFreshAsync(poll);
+                if (error.Code == ErrorCode.None && poll.Messages == 0 && MustWait(poll.Request.Visibility))
+                {
+                    error = await LeaseWaitingAsync(poll); // the scan has reached a restored retry
+                }
             }
 
             // Dropping a message can release the next message of its key.
@@ -98,9 +102,14 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
     /// <summary>Returns whether redeliveries must go first. Required for exclusive members, which commit by offset.</summary>
     private bool MustWait(TimeSpan? visibility)
     {
+        if (visibility != LeaseRequest.Forever)
+        {
+            return false;
+        }
+
         lock (gate)
         {
-            return visibility == LeaseRequest.Forever && leases.HasWaiting(state.Now);
+            return leases.HasWaiting(state.Now);
         }
     }
 
@@ -241,6 +250,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
                 if (
                     granter.CapacityFor(poll) <= 0
                     || leases.Next == partition.StableEnd
+                    || MustWait(poll.Request.Visibility)
                     || !leases.MayLookFurther
                     || (poll.IsByKey && !leases.WantsMoreKeys(state.Now))
                     || !byLane.IsLogOrderGood(poll.Request)
@@ -288,7 +298,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
         {
             int before = poll.Leases.Count;
             Offset end = byLane.IgnoresPriorities(poll.Request) ? read.NextOffset : byLane.EndOfPlain(read.NextOffset);
-            while (leases.Next < end && granter.CapacityFor(poll) > 0 && leases.MayLookFurther)
+            while (leases.Next < end && granter.CapacityFor(poll) > 0 && leases.MayLookFurther && !MustWait(poll.Request.Visibility))
             {
                 OffsetRange? settled = leases.SettledFrom(leases.Next);
                 Offset upTo = settled is { } range && range.First < end ? range.First : end;

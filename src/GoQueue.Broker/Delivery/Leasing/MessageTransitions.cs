@@ -35,13 +35,21 @@ internal sealed class MessageTransitions
     private readonly GroupLeases leases;
     private readonly ITransitionHost host;
     private readonly Dictionary<Offset, string> reasons = []; // of the postponed dead letters, by first offset
+    private PendingChange[] inherited = []; // the transactions of earlier owners
+    private int resets; // that are waiting or done
 
     /// <param name="loaded">The cursor from which the leases were built.</param>
     public MessageTransitions(GroupLeases leases, GroupCursor loaded, ITransitionHost host)
     {
         (this.leases, this.host, Pending) = (leases, host, new(Gate));
-        foreach (FailedMessages run in loaded.FailureCounts.Cancelled > 0 ? loaded.Failures : [])
+        HasReturns = loaded.Failures.Count > 0;
+        foreach (FailedMessages run in loaded.Failures)
         {
+            if (run is { Failures: >= DeliveryAttempts.Rejection, Error: { } reason })
+            {
+                reasons[run.First] = reason;
+            }
+
             for (Offset message = run.First; run.Kind == FailureKind.Cancelled && message < run.End; message = message.Next)
             {
                 (Marks ??= new(Pending)).Cancel(message);
@@ -60,8 +68,17 @@ internal sealed class MessageTransitions
     /// <summary>The forwarded deliveries that are not known to have reached a client, with their expiry.</summary>
     public Dictionary<long, TimeSpan> Unconfirmed { get; } = [];
 
-    /// <summary>Whether a previous owner's transactional commit is pending. The new owner must resume from its outcome (T8).</summary>
-    public bool MustAwaitDecision => Pending.HasCommitOfOtherEpoch(leases.Epoch);
+    /// <summary>Whether polls must wait for a reset, or for a previous owner's transaction, from whose outcome they resume (T8).</summary>
+    public bool MustAwaitDecision =>
+        resets > 0
+        || Pending.HasCommitOfOtherEpoch(leases.Epoch)
+        || Array.Exists(inherited, static one => one.Kind == ChangeKinds.InTransaction);
+
+    /// <summary>Whether any message has been returned without its settlement.</summary>
+    public bool HasReturns { get; private set; }
+
+    /// <summary>Whether a reset has ended this delivery.</summary>
+    public bool IsClosed { get; private set; }
 
     /// <summary>Returns the current changes of some kinds.</summary>
     public PendingChange[] Find(ChangeKinds kinds, Func<PendingChange, bool> selects)
@@ -144,7 +161,7 @@ internal sealed class MessageTransitions
     public List<PendingChange>? Expire(TimeSpan now)
     {
         using Lock.Scope held = Gate.EnterScope();
-        if (!leases.TryExpire(now, out Lease? lease))
+        if (IsClosed || !leases.TryExpire(now, out Lease? lease))
         {
             return null;
         }
@@ -239,7 +256,7 @@ internal sealed class MessageTransitions
     public PendingChange? TakeRejected(TimeSpan now)
     {
         using Lock.Scope held = Gate.EnterScope();
-        return leases.TryTakeRejected(now, out MessageRun run)
+        return !IsClosed && leases.TryTakeRejected(now, out MessageRun run)
             ? DeadLetter(run, FailureCause.Rejection, reasons.Remove(run.First, out string? reason) ? reason : "rejected")
             : null;
     }
@@ -323,9 +340,10 @@ internal sealed class MessageTransitions
         {
             Committed(cursor!.Start);
         }
-        else if (cursor is not null && change.Position is not null)
+        else if (cursor is not null && change.Position is { } aborted)
         {
-            Wait(leases.Reassign(leases.Epoch), TimeSpan.Zero); // aborted: redeliver what it consumed
+            leases.AbortedCommit = aborted.Next;
+            Wait(leases.Reassign(leases.Epoch).Select(run => run.First < aborted.Next ? Returned(run) : run), TimeSpan.Zero);
         }
 
         List<PendingChange> moves = [];
@@ -348,6 +366,7 @@ internal sealed class MessageTransitions
             }
             else
             {
+                leases.AreRevoked = true;
                 leases.GiveBack(Returned(run));
             }
         }
@@ -357,11 +376,11 @@ internal sealed class MessageTransitions
         return moves;
     }
 
-    /// <summary>Returns null if a newer assignment has fenced the commit (G6).</summary>
+    /// <summary>Returns null if a newer assignment or a reset has fenced the commit (G6).</summary>
     public PendingChange? BeginCommit(PositionOperation commit)
     {
         using Lock.Scope held = Gate.EnterScope();
-        return commit.Epoch < leases.Epoch && !commit.IsReset ? null : Pending.Begin(new(ChangeKinds.Committing, []) { Position = commit });
+        return commit.Epoch < leases.Epoch || IsClosed ? null : Pending.Begin(new(ChangeKinds.Committing, []) { Position = commit });
     }
 
     /// <summary>Settles everything below a stored offset commit.</summary>
@@ -376,7 +395,35 @@ internal sealed class MessageTransitions
     public void Reassign(int epoch)
     {
         using Lock.Scope held = Gate.EnterScope();
+        inherited = [.. Pending.Of(ChangeKinds.InTransaction).Where(static one => one.DeadLettered is null)];
         Wait(epoch > leases.Epoch ? leases.Reassign(epoch) : [], TimeSpan.Zero);
+    }
+
+    /// <summary>Stops the polls for a reset, so that the changes in progress come to an end.</summary>
+    public void BeginReset()
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        resets++;
+    }
+
+    /// <summary>Ends all leases, so that no settlement follows the reset. Returns null, or else the end of a change to wait for.</summary>
+    public TaskCompletionSource? TryClose()
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        if (Pending.Of(ChangeKinds.All).FirstOrDefault() is { } change)
+        {
+            return PendingChanges.EndOf(change);
+        }
+
+        IsClosed = true;
+        return null;
+    }
+
+    public void CancelReset()
+    {
+        using Lock.Scope held = Gate.EnterScope();
+        resets--;
+        host.Wake();
     }
 
     /// <summary>Keeps polls from leasing some messages. Returns null, or else the end of a change that the claim must wait for.</summary>
@@ -537,6 +584,12 @@ internal sealed class MessageTransitions
     /// <summary>Takes the messages of a receipt out of their lease. An extension leases or queues them again immediately.</summary>
     private Result<MessageRun> Take(SettleOperation request, Receipt receipt, TimeSpan now)
     {
+        // The commit would erase the failure.
+        if (IsClosed || (request.Settlement != Settlement.Acknowledge && !request.IsRenewal && Pending.IsCommitting(receipt.First)))
+        {
+            return new Error(ErrorCode.UnknownReceipt, $"an offset commit or a reset has ended the lease of message {receipt.First}");
+        }
+
         if (request.Settlement != Settlement.Withdraw && Unconfirmed.Count > 0)
         {
             Confirm(receipt.Delivery); // the receipt proves the delivery, so the lease has its real expiry again
@@ -573,11 +626,11 @@ internal sealed class MessageTransitions
         return run;
     }
 
-    private MessageRun Returned(in MessageRun run, bool isUnstarted = false) =>
-        run with
-        {
-            History = host.Policy.Returned(run.History, isUnstarted),
-        };
+    private MessageRun Returned(in MessageRun run, bool isUnstarted = false)
+    {
+        HasReturns = true;
+        return run with { History = host.Policy.Returned(run.History, isUnstarted) };
+    }
 
     private void Begin(List<MessageRun> runs, SettleOperation request, ProducerIdentity? transaction, List<PendingChange> changes)
     {

@@ -67,6 +67,9 @@ internal sealed class PendingChanges(Lock gate)
     public bool HasCommitOfOtherEpoch(int epoch) =>
         commits > 0 && Of(ChangeKinds.InTransaction).Select(static one => one.Position?.Epoch).Except([null, epoch]).Any();
 
+    /// <summary>Returns whether an offset commit in progress covers a message.</summary>
+    public bool IsCommitting(Offset message) => commits > 0 && changes.Max(static one => one.Position?.Next) > message;
+
     public IEnumerable<PendingChange> Of(ChangeKinds kinds) => changes.Count == 0 ? [] : changes.Where(one => (one.Kind & kinds) != 0);
 
     public IEnumerable<OffsetRange> RangesOf(ChangeKinds kinds) =>

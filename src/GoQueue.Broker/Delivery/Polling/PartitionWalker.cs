@@ -134,12 +134,15 @@ internal sealed class PartitionWalker(
         TopicPartition partition = visit.Entry.Partition;
         NodeId? leader = dispatch.Leaders.LeaderOf(partition);
         bool isNew = leader == services.Notices.Self || services.Image.Level >= FormatLevel.Three;
+        long delivery = poll.Sources is { Member: not 0, IsExclusive: false }
+            ? services.Ids.NextFor(poll.Sources.Member)
+            : services.Ids.Next();
         LeaseRequest request = poll.Sources.LeaseOf(partition, poll.Request) with
         {
             MaxMessages = Math.Min(visit.MaxMessages, poll.Request.MaxMessages - walk.Messages),
             HasMessages = walk.Messages > 0 && services.Image.Level >= FormatLevel.Two,
             MaxBytes = (int)(poll.Request.MaxBytes - walk.Bytes),
-            Origin = isNew ? new LeaseOrigin(services.Notices.Self, services.Ids.Next(), visit.Lane, visit.MayFill) : null,
+            Origin = isNew ? new LeaseOrigin(services.Notices.Self, delivery, visit.Lane, visit.MayFill) : null,
             AttemptId = leader == services.Notices.Self || services.Image.Level >= FormatLevel.Four ? poll.Request.AttemptId : 0,
             CallAge = services.Image.Level >= FormatLevel.Four ? (Now - poll.ArrivedAt) * MinClockRatio : TimeSpan.Zero,
         };

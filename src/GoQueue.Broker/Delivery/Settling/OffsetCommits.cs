@@ -1,3 +1,5 @@
+using GoQueue.Broker.Delivery.Backlogs;
+using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
@@ -5,13 +7,20 @@ using GoQueue.Broker.Positions;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Broker.Transactions.Operations;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Groups;
 
 namespace GoQueue.Broker.Delivery.Settling;
 
 /// <summary>Checks who may commit an offset, and sends the commits to the partition leaders.</summary>
-internal sealed class OffsetCommits(GroupMembership membership, IPartitionRoutes routes, GroupPositions cursors, IMetadataLog metadata)
+internal sealed class OffsetCommits(
+    GroupMembership membership,
+    IPartitionRoutes routes,
+    GroupPositions cursors,
+    SettleRouter settlements,
+    IMetadataLog metadata
+)
 {
     /// <summary>
     /// Returns the epoch for changing an empty group, which is newer than any past assignment. Shared groups use 0 so that their next poll
@@ -47,22 +56,95 @@ internal sealed class OffsetCommits(GroupMembership membership, IPartitionRoutes
                 );
             }
 
-            int epoch = request.Member is null ? EpochOf(group) : owner.Epoch;
-            using OperationReply reply = await cursors.ChangeCursorAsync(
-                group.Id,
-                position.Partition,
-                new PositionOperation(group.Id, epoch, position.Next, IsReset: false).ToOperation().In(request.Transaction),
-                cancellationToken
-            );
-            if (reply.Error.Code != ErrorCode.None)
+            // Below format level 3, the leader chooses the delivery ids.
+            error =
+                group.Type == GroupType.Shared && member != 0 && metadata.Image.Level >= FormatLevel.Three
+                    ? await AcknowledgeAsync(committer, position, request.Transaction, cancellationToken)
+                    : await SendAsync(
+                        new PositionOperation(
+                            group.Id,
+                            request.Member is null ? EpochOf(group) : owner.Epoch,
+                            position.Next,
+                            IsReset: false
+                        ),
+                        position.Partition,
+                        request.Transaction,
+                        cancellationToken
+                    );
+            if (error.Code != ErrorCode.None)
             {
-                return reply.Error;
+                return error;
             }
         }
 
         return request.ConfirmsOwner
             ? await membership.ConfirmOwnersAsync(group, request.Positions.Select(static position => position.Partition), cancellationToken)
             : default;
+    }
+
+    private async ValueTask<Error> SendAsync(
+        PositionOperation commit,
+        TopicPartition partition,
+        ProducerIdentity? transaction,
+        CancellationToken cancellationToken
+    )
+    {
+        using OperationReply reply = await cursors.ChangeCursorAsync(
+            commit.Group,
+            partition,
+            commit.ToOperation().In(transaction),
+            cancellationToken
+        );
+        return reply.Error;
+    }
+
+    /// <summary>The members of a shared group read one partition together, so a commit covers only the member's own leases (G10).</summary>
+    private async ValueTask<Error> AcknowledgeAsync(
+        Committer committer,
+        CommittedPosition position,
+        ProducerIdentity? transaction,
+        CancellationToken cancellationToken
+    )
+    {
+        List<Receipt?> receipts = [];
+        Offset last = new(position.Next.Value - 1);
+        bool isLastHandled = true;
+        for (Offset from = Offset.Zero; from < position.Next; )
+        {
+            GroupMessagesQuery query = new(committer.Group.Id, from, position.Next);
+            if (
+                !(await cursors.DescribeMessagesAsync(position.Partition, query, cancellationToken)).TryGet(
+                    out GroupMessages? page,
+                    out Error error
+                )
+            )
+            {
+                return error;
+            }
+
+            foreach (InFlightMessages lease in page.InWork.Where(one => DeliveryIds.IsOf(one.Delivery, committer.Member)))
+            {
+                int count = (int)(Offset.Min(lease.Range.End, position.Next) - lease.Range.First);
+                receipts.Add(new Receipt(position.Partition, lease.Range.First, count, lease.Delivery));
+            }
+
+            isLastHandled = page.IsDone(last) || page.ToRetry.Any(one => one.Range.End > last);
+            from = page.InWork.Count == GroupInspection.MaxRanges ? page.InWork[^1].Range.End : page.Known;
+        }
+
+        if (receipts.Count == 0)
+        {
+            return isLastHandled && transaction is null ? default
+                : await FindBeyondEndAsync([position], cancellationToken) is { Code: not ErrorCode.None } beyond ? beyond
+                : new Error(
+                    ErrorCode.UnknownReceipt,
+                    $"the member holds no message below offset {position.Next} of partition {position.Partition.Partition}; to skip messages, reset the offsets"
+                );
+        }
+
+        SettleRequest request = new(committer.Group.Name, Settlement.Acknowledge, [.. receipts.Distinct()]) { Transaction = transaction };
+        Result<IReadOnlyList<SettleOutcome>> settled = await settlements.SettleAsync(request, cancellationToken);
+        return settled.IsOk ? settled.Value.FirstOrDefault(static one => one.Error.Code != ErrorCode.None).Error : settled.Error;
     }
 
     /// <summary>

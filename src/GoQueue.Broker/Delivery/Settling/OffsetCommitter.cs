@@ -1,8 +1,12 @@
 using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Visibility;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
+using GoQueue.Metadata.Groups;
+using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Settling;
@@ -10,6 +14,11 @@ namespace GoQueue.Broker.Delivery.Settling;
 /// <summary>Commits and resets a group's offset, and fences the previous owner of an exclusive group's partition.</summary>
 internal sealed class OffsetCommitter(DeliveryState state, MessageEnder ender)
 {
+    private static readonly Error Undecided = new(
+        ErrorCode.OffsetNotAvailable,
+        "a transaction or another request is settling messages of the group; retry the reset"
+    );
+
     private readonly MessageTransitions transitions = state.Transitions;
     private readonly GroupLeases leases = state.Leases;
     private readonly GroupView partition = state.Partition;
@@ -17,41 +26,6 @@ internal sealed class OffsetCommitter(DeliveryState state, MessageEnder ender)
 
     public static Error BeyondEnd(PartitionIndex partition, Offset end, Offset position) =>
         new(ErrorCode.OffsetOutOfRange, $"offset {position} is beyond the end of partition {partition}, which is {end}");
-
-    /// <summary>
-    /// Commits or resets the offset; returns None on success. Discard the delivery after a reset and reload it from the partition state.
-    /// </summary>
-    /// <param name="transaction">Null applies the commit immediately.</param>
-    public async ValueTask<Error> CommitAsync(PositionOperation operation, ProducerIdentity? transaction)
-    {
-        if (operation.IsReset)
-        {
-            await state.Settlements.CloseAsync();
-
-            // Fence the previous owner so that none of its commits follows the reset.
-            if (await TakeEpochAsync(operation.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved)
-            {
-                return unproved;
-            }
-        }
-
-        if (transitions.BeginCommit(operation) is not { } commit)
-        {
-            return Fenced(operation.Epoch);
-        }
-
-        try
-        {
-            return await StoreAsync(commit, operation, transaction);
-        }
-        finally
-        {
-            if (commit.Transactions.Length == 0)
-            {
-                transitions.End(commit);
-            }
-        }
-    }
 
     /// <summary>A newer assignment takes the partition over; an older one is fenced (G6).</summary>
     public async ValueTask<Error> TakeEpochAsync(int epoch)
@@ -72,26 +46,89 @@ internal sealed class OffsetCommitter(DeliveryState state, MessageEnder ender)
         }
 
         transitions.Reassign(epoch);
-        await transitions.WhenStored(static one => one.Position is { IsReset: false }); // they determine the new owner's start offset
+        await transitions.WhenStored(static one => one.Position is not null); // they determine the new owner's start offset
         return default;
+    }
+
+    /// <summary>Resets the offset once no settlement is in progress (T11). Discard the delivery if this has closed it.</summary>
+    /// <param name="awaitsTransactions">Whether transactions of an earlier leader are open.</param>
+    public async ValueTask<Error> ResetAsync(PositionOperation reset, bool awaitsTransactions)
+    {
+        if (awaitsTransactions)
+        {
+            return Undecided;
+        }
+
+        if (await CheckEndAsync(reset.Next) is { Code: not ErrorCode.None } invalid)
+        {
+            return invalid;
+        }
+
+        transitions.BeginReset();
+        if (!await state.AwaitAsync(transitions.TryClose))
+        {
+            transitions.CancelReset();
+            return Undecided;
+        }
+
+        await state.Settlements.CloseAsync();
+
+        // Fence the previous owner so that none of its commits follows the reset.
+        if (await TakeEpochAsync(reset.Epoch) is { Code: not (ErrorCode.None or ErrorCode.FencedMember) } unproved)
+        {
+            return unproved;
+        }
+
+        // Only a replay brings back the delayed messages that the group has cancelled or purged.
+        GroupCursor? purging = partition.PurgingCursors.GetValueOrDefault(state.Group);
+        bool isForward = reset.Next >= purging?.Start && (reset.Next > partition.LogStart || reset.Next >= partition.StableEnd);
+        return await state.AppendAsync(
+            CursorRecords.Reset(state.Group, reset.Next, reset.Epoch, isForward ? purging!.Purge : null, state.Wall)
+        );
+    }
+
+    /// <summary>Settles all messages below the offset.</summary>
+    /// <param name="transaction">Null applies the commit immediately.</param>
+    public async ValueTask<Error> CommitAsync(PositionOperation operation, ProducerIdentity? transaction)
+    {
+        if (transitions.BeginCommit(operation) is not { } commit)
+        {
+            return Fenced(operation.Epoch);
+        }
+
+        try
+        {
+            return await StoreAsync(commit, operation, transaction);
+        }
+        finally
+        {
+            if (commit.Transactions.Length == 0)
+            {
+                transitions.End(commit);
+            }
+        }
+    }
+
+    public async ValueTask<Error> CheckEndAsync(Offset next)
+    {
+        if (next <= partition.HighWatermark)
+        {
+            return default;
+        }
+
+        // A new leader's high watermark may be below what the consumer has read (R8), as may a stale leader's. Reject permanently only
+        // against a confirmed end offset.
+        Result<PartitionOffsets> range = await partition.OffsetsAsync(CancellationToken.None);
+        return range.IsOk && next > range.Value.HighWatermark
+            ? BeyondEnd(partition.Partition.Partition, range.Value.HighWatermark, next)
+            : range.Error;
     }
 
     private async ValueTask<Error> StoreAsync(PendingChange commit, PositionOperation operation, ProducerIdentity? transaction)
     {
-        if (operation.Next > partition.HighWatermark)
+        if (await CheckEndAsync(operation.Next) is { Code: not ErrorCode.None } invalid)
         {
-            // A new leader's high watermark may be below what the consumer has read (R8), as may a stale leader's. Reject permanently only
-            // against a confirmed end offset.
-            Result<PartitionOffsets> range = await partition.OffsetsAsync(CancellationToken.None);
-            if (!range.TryGet(out PartitionOffsets offsets, out Error unsure))
-            {
-                return unsure;
-            }
-
-            if (operation.Next > offsets.HighWatermark)
-            {
-                return BeyondEnd(partition.Partition.Partition, offsets.HighWatermark, operation.Next);
-            }
+            return invalid;
         }
 
         if (transaction is { } known)
@@ -106,10 +143,10 @@ internal sealed class OffsetCommitter(DeliveryState state, MessageEnder ender)
         PublishReceipt committed = await unchanged.IsStoredAsync(partition, state.Leadership, operation)
             ? default
             : await partition.AppendStateAsync(
-                CursorRecords.Committed(state.Group, operation.Next, operation.Epoch, operation.IsReset, state.Wall),
+                CursorRecords.Committed(state.Group, operation.Next, operation.Epoch, isReset: false, state.Wall),
                 state.Leadership
             );
-        if (committed.IsOk && !operation.IsReset)
+        if (committed.IsOk)
         {
             transitions.Committed(operation.Next);
         }
@@ -117,7 +154,7 @@ internal sealed class OffsetCommitter(DeliveryState state, MessageEnder ender)
         return committed.Error;
     }
 
-    private Error Fenced(int epoch) =>
+    public Error Fenced(int epoch) =>
         new(
             ErrorCode.FencedMember,
             $"partition {partition.Partition} was reassigned in epoch {leases.Epoch}; the caller's assignment is from epoch {epoch}"

@@ -20,9 +20,13 @@ internal sealed class OffsetResets(
     GroupPositions positions,
     GroupDescriptions descriptions,
     IMetadataLog metadata,
-    TraceBuffer? traces
+    TraceBuffer? traces,
+    TimeProvider time
 )
 {
+    private static readonly TimeSpan TransactionWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(50);
+
     public async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(
         ResetOffsetsRequest request,
         CancellationToken cancellationToken
@@ -56,7 +60,8 @@ internal sealed class OffsetResets(
             );
         }
 
-        List<(TopicPartition Partition, PositionChange Change)> changes = [];
+        List<PositionChange> changes = [];
+        bool isUndecided = false;
         foreach (
             TopicPartition partition in topic.PartitionIds().Where(one => request.Partition is null || one.Partition == request.Partition)
         )
@@ -68,18 +73,17 @@ internal sealed class OffsetResets(
                 return error;
             }
 
-            changes.Add((partition, new PositionChange(partition.Partition, now.Value.Committed, target)));
+            changes.Add(new PositionChange(partition.Partition, now.Value.Committed, target));
+            isUndecided |= now.Value.IsUndecided;
         }
 
-        foreach ((TopicPartition partition, PositionChange change) in request.IsDryRun ? [] : changes)
-        {
-            if (await ResetAsync(group, partition, change.To, request.By, cancellationToken) is { Code: not ErrorCode.None } failed)
-            {
-                return failed;
-            }
-        }
+        // Without a pause, the workers would keep opening transactions.
+        return request.IsDryRun ? changes.ToArray()
+            : isUndecided ? await WhilePausedAsync(group, ApplyAsync, cancellationToken)
+            : await ResetAllAsync(group, topic, changes, request.By, cancellationToken);
 
-        return changes.ConvertAll(one => one.Change).ToArray();
+        ValueTask<Result<IReadOnlyList<PositionChange>>> ApplyAsync() =>
+            ResetWhenDecidedAsync(group, topic, changes, request.By, cancellationToken);
     }
 
     /// <summary>
@@ -181,10 +185,57 @@ internal sealed class OffsetResets(
             return inUse;
         }
 
-        foreach (PositionChange change in planned)
+        return await ResetWhenDecidedAsync(free, topic, planned, by, cancellationToken);
+    }
+
+    /// <summary>Waits for the group's open transactions first, because their commits would undo the reset (T11).</summary>
+    private async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetWhenDecidedAsync(
+        GroupImage group,
+        TopicImage topic,
+        IReadOnlyList<PositionChange> changes,
+        string? by,
+        CancellationToken cancellationToken
+    )
+    {
+        long started = time.GetTimestamp();
+        foreach (TopicPartition partition in changes.Select(change => new TopicPartition(topic.Id, change.Partition)))
+        {
+            Result<PositionReply> now;
+            while (
+                (now = await positions.DescribeAsync(group.Id, partition, cancellationToken))
+                    is not { IsOk: true, Value.IsUndecided: false }
+            )
+            {
+                if (!now.IsOk || time.GetElapsedTime(started) >= TransactionWait)
+                {
+                    return !now.IsOk
+                        ? now.Error
+                        : new Error(
+                            ErrorCode.PreconditionFailed,
+                            $"group {group.Name} has an open transaction in partition {partition.Partition}: no offsets were changed; "
+                                + "retry after the transaction ends, or abort it"
+                        );
+                }
+
+                await Task.Delay(RecheckInterval, time, cancellationToken);
+            }
+        }
+
+        return await ResetAllAsync(group, topic, changes, by, cancellationToken);
+    }
+
+    private async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetAllAsync(
+        GroupImage group,
+        TopicImage topic,
+        IReadOnlyList<PositionChange> changes,
+        string? by,
+        CancellationToken cancellationToken
+    )
+    {
+        foreach (PositionChange change in changes)
         {
             if (
-                await ResetAsync(free, new TopicPartition(topic.Id, change.Partition), change.To, by, cancellationToken) is
+                await ResetAsync(group, new TopicPartition(topic.Id, change.Partition), change.To, by, cancellationToken) is
                 { Code: not ErrorCode.None } failed
             )
             {
@@ -192,7 +243,7 @@ internal sealed class OffsetResets(
             }
         }
 
-        return planned.ToArray();
+        return changes.ToArray();
     }
 
     /// <param name="to">None removes the group's offset.</param>

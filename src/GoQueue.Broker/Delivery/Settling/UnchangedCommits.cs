@@ -14,7 +14,7 @@ internal sealed class UnchangedCommits
     /// <summary>Returns true if the replicated state of the current leader already includes the commit.</summary>
     public async ValueTask<bool> IsStoredAsync(ILeaderPartition partition, LeaderEpoch leadership, PositionOperation commit)
     {
-        if (commit.IsReset || commit.Next.Value > Interlocked.Exchange(ref previous, commit.Next.Value))
+        if (commit.Next.Value > Interlocked.Exchange(ref previous, commit.Next.Value))
         {
             return false;
         }

@@ -10,6 +10,9 @@ namespace GoQueue.Broker.Positions.Operations;
 /// <param name="IsReset">A reset may move backward and revokes leases. A commit only moves forward.</param>
 internal readonly record struct PositionOperation(GroupId Group, int Epoch, Offset Next, bool IsReset)
 {
+    /// <summary>Whether the leader commits for a purge, which also settles the retries. It is not encoded.</summary>
+    public bool IsPurge { get; init; }
+
     public PartitionOperation ToOperation()
     {
         ArrayBufferWriter<byte> to = new(32);

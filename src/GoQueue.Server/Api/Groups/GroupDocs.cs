@@ -119,7 +119,7 @@ internal static class GroupDocs
 
     public static readonly EndpointDoc Commit = new(
         "Commit offsets",
-        "Marks all messages before the offsets as processed. Fails if the member no longer owns the partition.",
+        "Marks the messages before the offsets as processed, except the retries of a member. Fails if the member no longer owns the partition.",
         Groups,
         [new(200, typeof(V1.GroupsCommitResponse), "{}"), Fails(400), Fails(404), Fails(409), Fails(416), Fails(503)]
     )
