@@ -31,15 +31,13 @@ internal sealed class RestoreRun
 
     public static readonly Scenario Standby = Create("standby", "a standby is promoted, and equals a cold restore of the same backup");
 
-    private const int Nodes = 3;
-
     private static readonly TimeSpan StoreLatency = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
 
     private readonly SimulationLoop loop;
     private readonly RunOptions options;
-    private readonly Cluster original;
-    private readonly Cluster restored;
+    private readonly SimulatedCluster original;
+    private readonly SimulatedCluster restored;
     private readonly StoreFaults storeFaults;
 
     private RestoreRun(SimulationLoop loop, RunOptions options)
@@ -118,7 +116,7 @@ internal sealed class RestoreRun
         };
         string summary = Check(promotion, isPlanned);
 
-        Cluster cold = CreateCluster("c");
+        SimulatedCluster cold = CreateCluster("c");
         cold.Adapt = shape =>
             shape with
             {
@@ -177,7 +175,7 @@ internal sealed class RestoreRun
         ];
         List<SimulatedClient> clients =
         [
-            new AdminClient(world, 0, 3, Nodes),
+            new AdminClient(world, 0, 3, SimulatedCluster.Nodes),
             new ProducerClient(world, 1, true, Acks.All, false),
             .. transactions,
         ];
@@ -199,71 +197,31 @@ internal sealed class RestoreRun
     private void Destroy(List<SimulatedClient> clients)
     {
         clients.ForEach(static client => client.Process.Kill());
-        foreach (SimulatedHost host in original.Hosts)
-        {
-            host.Retire();
-            host.Crash(CrashMode.DropUnflushed);
-        }
+        original.Destroy();
     }
 
     private string? NewestCut() =>
         Array.FindLast(storeFaults.Store.Keys(), static key => key.StartsWith(CutName.Root, StringComparison.Ordinal));
 
-    private void Boot(Cluster cluster)
+    private void Boot(SimulatedCluster cluster)
     {
         loop.Died = process => (process.Name.StartsWith('n') ? original : restored).Nemesis.Died(process);
         cluster.Hosts.ForEach(static host => host.Boot());
         cluster.Nemesis.Begin();
     }
 
-    private Cluster CreateCluster(string prefix)
+    private SimulatedCluster CreateCluster(string prefix)
     {
-        SimulatedNetwork network = new(loop, new NetworkOptions(), Nodes);
-        List<SimulatedHost> hosts = [];
-        Cluster? cluster = null;
-        for (int i = 0; i < Nodes; i++)
-        {
-            hosts.Add(
-                new SimulatedHost(loop, network, i, new NodeId($"{prefix}{i}"), launch => new ClusterBroker(
-                    launch with
-                    {
-                        Random = new SeededStream(loop.Seed, launch.Process.Name),
-                    },
-                    cluster!.Adapt(ShapeOf(hosts))
-                ))
-                {
-                    Neighbours = hosts,
-                }
-            );
-        }
-
         // The checker compares the backup's wall-clock time with the history, so clocks do not jump.
         SeededStream random = new(loop.Seed, $"cluster {prefix}");
         FaultMix mix = FaultMix.Draw(random) with { ClockJump = false, OrderlyStop = random.Coin() };
-        ClientWorld world = new(loop, hosts)
-        {
-            CommittedEnd = static _ => new Offset(long.MaxValue),
-            CommittedOf = new Invariants.ReplicaChecker(loop, hosts).CommittedOf,
-            StartOf = static _ => Offset.Zero,
-            NewestImage = () =>
-                hosts
-                    .Select(static host => (host.Program as ClusterBroker)?.Image ?? MetadataImage.Empty)
-                    .MaxBy(static image => image.Version)!,
-            HasTiering = random.Below(4) > 0,
-            GroupLoad = GroupLoad.None,
-            IsJudging = false,
-        };
-        return cluster = new Cluster(hosts, world, new Nemesis(loop, network, hosts, mix) { HasRests = true });
+        return new SimulatedCluster(loop, prefix, mix, hasTiering: random.Below(4) > 0, ShapeOf);
     }
 
-    private ClusterShape ShapeOf(List<SimulatedHost> hosts) =>
+    private ClusterShape ShapeOf(Genesis genesis) =>
         new()
         {
-            Genesis = new Genesis(
-                "simulated",
-                [.. hosts.Select(static host => new QuorumMember(host.Node, host.Incarnation, "sim", host.Index + 1))],
-                []
-            ),
+            Genesis = genesis,
             Replication = new ReplicationOptions
             {
                 Replica = new ReplicaOptions
@@ -288,9 +246,4 @@ internal sealed class RestoreRun
                 MaxConcurrency = 1 + (int)(loop.Seed % 2),
             },
         };
-
-    private sealed record Cluster(List<SimulatedHost> Hosts, ClientWorld World, Nemesis Nemesis)
-    {
-        public Func<ClusterShape, ClusterShape> Adapt { get; set; } = static shape => shape;
-    }
 }
