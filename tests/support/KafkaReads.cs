@@ -44,7 +44,8 @@ internal sealed class KafkaReads(string group, short version)
         BrokerApi node,
         TopicPartition partition,
         Offset position,
-        TimeProvider time
+        TimeProvider time,
+        Action<IReadOnlyList<BufferSlice>>? observe = null
     )
     {
         KafkaFetch.Partition asked = new()
@@ -61,6 +62,7 @@ internal sealed class KafkaReads(string group, short version)
         await read.ReadAsync(new ReadAhead(node.Partitions.FetchAsync, time) { Skipped = skipped }, 1000, true, CancellationToken.None);
         FetchResponse.Partition response = read.ToResponse();
         (List<Offset>, Offset) parsed = Parse(response.Records, position);
+        observe?.Invoke(response.Records);
         foreach (BufferSlice slice in response.Records)
         {
             slice.Buffer.Release();

@@ -25,6 +25,7 @@ internal sealed class ProcessLogger(SimulatedProcess process) : ILogger
     )
     {
         SimulationLoop loop = process.Loop;
+        loop.Logged?.Invoke(eventId, state);
         if (logLevel >= loop.LogLevel)
         {
             loop.Trace.Note(

@@ -9,15 +9,13 @@ using GoQueue.Simulation.World;
 namespace GoQueue.Simulation.Invariants;
 
 /// <summary>Checks that a leader keeps each scanned, unsettled message exactly once: leased, waiting, parked, in a lane or in transition.</summary>
-internal sealed class DeliveryAudit(IReadOnlyList<SimulatedHost> hosts)
+internal sealed class DeliveryAudit(IReadOnlyList<SimulatedHost> hosts, int stepsPerAudit = 16)
 {
-    private const int StepsPerAudit = 16;
-
     private long steps;
 
     public void AfterStep()
     {
-        foreach (SimulatedHost host in ++steps % StepsPerAudit == 0 ? hosts : [])
+        foreach (SimulatedHost host in ++steps % stepsPerAudit == 0 ? hosts : [])
         {
             if (host is { IsUp: true, Program: ClusterBroker { Broker: { } broker } })
             {

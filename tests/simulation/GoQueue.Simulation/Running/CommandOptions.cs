@@ -1,4 +1,6 @@
 using GoQueue.Simulation.Scenarios;
+using GoQueue.Simulation.Swarm;
+using GoQueue.Simulation.Swarm.Ledgers;
 
 namespace GoQueue.Simulation.Running;
 
@@ -47,6 +49,15 @@ internal sealed record CommandOptions
                 "--steps" => options with { Run = options.Run with { Steps = long.Parse(value) } },
                 "--bug" => options with { Run = options.Run with { Bug = value } },
                 "--history" => options with { Run = options.Run with { HistoryFile = value } },
+                "--features" => options with
+                {
+                    Run = options.Run with
+                    {
+                        Features = FeatureSets.Complete(
+                            value.Split(',').Select(static name => Enum.Parse<Feature>(name, ignoreCase: true))
+                        ),
+                    },
+                },
                 "--lines" => options with { Lines = int.Parse(value) },
                 "--watch" => options with { Run = options.Run with { IsWatched = true } },
                 "--outside" => options with { Run = options.Run with { IsJudgedByHistoryAlone = true } },

@@ -1,3 +1,6 @@
+using GoQueue.Simulation.Swarm;
+using GoQueue.Simulation.Swarm.Ledgers;
+
 namespace GoQueue.Simulation.Running;
 
 /// <summary>What one run did, when it broke no rule.</summary>
@@ -10,6 +13,9 @@ internal sealed record RunReport(string Scenario, ulong Seed, ulong Digest, long
 
     /// <summary>How often a transactional batch or a metadata command lingered; null in scenarios without busy CPUs.</summary>
     public int? Lingered { get; init; }
+
+    /// <summary>Null outside the swarm.</summary>
+    public SwarmCoverage? Coverage { get; init; }
 }
 
 /// <summary>How much one run does.</summary>
@@ -29,6 +35,9 @@ internal sealed record RunOptions
 
     /// <summary>Whether topics are tiered, without local retention and with a faulty object store.</summary>
     public bool UsesTiering { get; init; }
+
+    /// <summary>The features of a swarm run. Null takes those of the seed.</summary>
+    public SortedSet<Feature>? Features { get; init; }
 
     /// <summary>Where to keep what the clients saw; null: nowhere.</summary>
     public string? HistoryFile { get; init; }

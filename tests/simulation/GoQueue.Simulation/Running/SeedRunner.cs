@@ -1,3 +1,5 @@
+using GoQueue.Simulation.Swarm;
+using GoQueue.Simulation.Swarm.Ledgers;
 using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Running;
@@ -24,7 +26,8 @@ internal sealed record SeedOutcome(
             string bug = Options.Bug.Length == 0 ? "" : $" --bug {Options.Bug}";
             string journal = Options.UsesJournal ? " --journal" : "";
             string outside = Options.IsJudgedByHistoryAlone ? " --outside" : "";
-            return $"{Scenario}-{Seed}{steps}{bug}{journal}{outside}";
+            string features = Options.Features is null ? "" : $" --features {string.Join(',', Options.Features)}";
+            return $"{Scenario}-{Seed}{steps}{bug}{journal}{outside}{features}";
         }
     }
 }
@@ -59,6 +62,19 @@ internal static class SeedRunner
                 Last(loop, lines)
             );
         }
+    }
+
+    /// <summary>Returns the run of a failed swarm seed with the fewest features that breaks the same rule.</summary>
+    public static SeedOutcome Reduce(SeedOutcome failed)
+    {
+        return RunWith(
+            FeatureSets.Reduce(failed.Options.Features ?? FeatureSets.Draw(failed.Seed), fewer =>
+                RunWith(fewer).Failure?.Rule == failed.Failure!.Rule
+            )
+        );
+
+        SeedOutcome RunWith(SortedSet<Feature> features) =>
+            Run(SwarmRun.Scenario, failed.Seed, failed.Options with { Features = features }, lines: 0);
     }
 
     private static string Last(SimulationLoop? loop, int lines) => loop is null ? "" : loop.Trace.Newest(lines) + loop.Describe?.Invoke();

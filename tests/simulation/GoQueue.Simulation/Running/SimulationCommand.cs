@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using GoQueue.Simulation.Scenarios;
+using GoQueue.Simulation.Swarm;
 
 namespace GoQueue.Simulation.Running;
 
@@ -42,6 +43,7 @@ internal static class SimulationCommand
                 );
             }
 
+            PrintReduced(outcome);
             failures += outcome.Failure is null && isSame ? 0 : 1;
         }
 
@@ -74,8 +76,12 @@ internal static class SimulationCommand
     {
         SeedBatch batch = new(options.Scenarios, from, count, time ?? TimeSpan.MaxValue, options.Run, options.Jobs);
         Stopwatch watch = Stopwatch.StartNew();
+        SwarmCoverage coverage = new();
+        SeedOutcome? firstOfSwarm = null;
         batch.Run(outcome =>
         {
+            coverage.Add(outcome.Report?.Coverage ?? new());
+            firstOfSwarm ??= outcome is { Scenario: "swarm", Failure: not null } ? outcome : null;
             if (outcome.Failure is not null || options.IsVerbose)
             {
                 Print(outcome, TimeSpan.Zero);
@@ -91,8 +97,24 @@ internal static class SimulationCommand
             );
         }
 
+        if (coverage.Messages > 0)
+        {
+            Console.WriteLine(coverage);
+            Console.Write(coverage.IsSufficient ? "" : "FAIL  the swarm hits a pair too rarely, or excuses too many messages\n");
+        }
+
+        PrintReduced(firstOfSwarm);
         Console.WriteLine($"      {batch.Tallies.Sum(tally => tally.Runs)} runs in {watch.Elapsed.TotalSeconds:0} s");
-        return batch.Tallies.Sum(tally => tally.Failures + (tally.ProvesNothing ? 1 : 0));
+        return batch.Tallies.Sum(tally => tally.Failures + (tally.ProvesNothing ? 1 : 0)) + (coverage.IsSufficient ? 0 : 1);
+    }
+
+    private static void PrintReduced(SeedOutcome? outcome)
+    {
+        if (outcome is { Scenario: "swarm", Failure: not null, Options.Features: null })
+        {
+            SeedOutcome reduced = SeedRunner.Reduce(outcome);
+            Console.WriteLine($"with the fewest features: {reduced.Failure?.Message}\nreplay: {reduced.Command}");
+        }
     }
 
     private static void Print(SeedOutcome outcome, TimeSpan time)

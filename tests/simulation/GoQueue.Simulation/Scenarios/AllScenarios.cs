@@ -1,4 +1,5 @@
 using GoQueue.Simulation.Running;
+using GoQueue.Simulation.Swarm;
 
 namespace GoQueue.Simulation.Scenarios;
 
@@ -30,6 +31,7 @@ internal static class AllScenarios
         BrokerScenarios.Tiering,
         RestoreRun.Scenario,
         RestoreRun.Standby,
+        SwarmRun.Scenario,
     ];
 
     /// <summary>The scenario of this name, or none.</summary>

@@ -56,6 +56,9 @@ internal sealed class SimulationLoop
     /// <summary>Says how everything stands, for the report of a failure.</summary>
     public Func<string>? Describe { get; set; }
 
+    /// <summary>Receives the event and the fields of each log entry.</summary>
+    public Action<Microsoft.Extensions.Logging.EventId, object?>? Logged { get; set; }
+
     /// <summary>An event <paramref name="delay"/> ticks from now.</summary>
     public void Schedule(long delay, SimulatedProcess? owner, string kind, SendOrPostCallback callback, object? state) =>
         events.Push(new ScheduledEvent(Now + Math.Max(0, delay), order.Next(), owner, kind, callback, state));

@@ -1,0 +1,201 @@
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Broker.Redriving;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Topics;
+using GoQueue.Simulation.Swarm.Ledgers;
+
+namespace GoQueue.Simulation.Swarm.Actors;
+
+/// <summary>Watches the topic, waits until the work has ended (W6), and reads the logs for the ledger.</summary>
+internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
+{
+    /// <summary>What the observer is waiting for.</summary>
+    public string Obstacle { get; private set; } = "";
+
+    public async Task RunAsync()
+    {
+        while (true)
+        {
+            await PauseAsync(600);
+            await LookAsync(readsLog: Has(Feature.Compaction));
+            if (
+                Has(Feature.Limits)
+                && (await RetryAsync(api => api.Groups.DescribeAsync(World.NameOf(Ledger.Main), default))).Partitions.Any(static one =>
+                    one.Limit != DeliveryLimit.None
+                )
+            )
+            {
+                Ledger.Effects.Add((Feature.Limits, World.Now));
+            }
+        }
+    }
+
+    /// <summary>Waits for the requests and redrives in progress.</summary>
+    public Task AwaitChangesAsync() =>
+        UntilAsync(async () =>
+            World.Changing.Exists(World.Cluster.World.Runs) ? "a request does not end"
+            : (await ReadMetadataAsync()).Jobs.Values.Select(Redrive.Of).FirstOrDefault(static one => one?.State == RedriveState.Running)
+                is { } redrive
+                ? $"a redrive does not end: {redrive.Error}"
+            : null
+        );
+
+    public async Task DrainAsync()
+    {
+        await AwaitChangesAsync();
+        await UntilAsync(async () =>
+            (await ReadMetadataAsync()).Transactions.Open.FirstOrDefault(static one =>
+                one.Name.Contains("producer", StringComparison.Ordinal)
+            )
+                is { } open
+                ? $"a transaction does not end: {open.Name}"
+                : null
+        );
+        await LookAsync(readsLog: false);
+        await UntilAsync(async () =>
+            await RetryAsync(api => api.Delayed.DescribeAsync(World.Topic, default)) is { Pending: > 0 }
+                ? "delayed messages stay pending"
+                : null
+        );
+        await PauseAsync(100);
+        double published = World.Now;
+        foreach (string group in Ledger.Groups)
+        {
+            await RetryAsync(api => ResultOf(api.Groups.PauseAsync(World.NameOf(group), isPaused: false, default)));
+        }
+
+        await UntilAsync(async () =>
+            (await ReadMetadataAsync()).Transactions.Open.FirstOrDefault(static one => one.Partitions.Count > 0) is { } open
+                ? $"a transaction does not end: {open.Name}"
+                : null
+        );
+        foreach (string group in Ledger.Groups.Except([Ledger.Kafka]))
+        {
+            await UntilAsync(async () =>
+                (await DescribeAsync(group)).FirstOrDefault(static one =>
+                    one is not { Lag: 0, Expired: 0, InFlight: 0, Error.Code: ErrorCode.None }
+                )
+                    is { } left
+                    ? $"a group does not drain: {group} {left}"
+                    : null
+            );
+        }
+
+        await UntilAsync(() =>
+            Task.FromResult(Has(Feature.Kafka) && World.KafkaIdleAt < published ? "the Kafka group does not drain" : null)
+        );
+    }
+
+    /// <summary>Retention must not wait for a message that no group will receive.</summary>
+    public Task AwaitDeletionAsync() =>
+        UntilAsync(async () => await LookAsync(readsLog: true) is [var kept, ..] ? $"a work queue keeps a settled message: {kept}" : null);
+
+    public async Task ReadLogsAsync()
+    {
+        await UntilAsync(async () =>
+            (await ReadMetadataAsync()).Transactions.Open.FirstOrDefault(static one => one.Partitions.Count > 0) is { } open
+                ? $"a transaction does not end: {open.Name}"
+                : null
+        );
+        Ledger.Log.AddRange(await LookAsync(readsLog: true));
+        MetadataImage image = await ReadMetadataAsync();
+        foreach (
+            TopicImage topic in image
+                .Topics.Where(one => one.Id != World.Topic.Id)
+                .OrderByDescending(static one => one.Name, StringComparer.Ordinal)
+        )
+        {
+            TopicPartition partition = new(topic.Id, new PartitionIndex(0));
+            string group = DeadLetterTopic.IsDeadLetterTopic(topic.Name) ? topic.Name : $"{topic.Name}.sqs";
+            GroupMessages? redriven = image.TryGetGroup(group, out _)
+                ? await RetryAsync(api => api.Groups.DescribeMessagesAsync(group, partition, Offset.Zero, new Offset(10_000), default))
+                : null;
+            foreach (SeenRecord record in (await ReadAsync(partition, readsLog: true)).Records)
+            {
+                Ledger.AddDeadLetter(topic.Name, record, isPending: redriven?.IsDone(new Offset(record.Offset)) is not true);
+            }
+        }
+    }
+
+    private async Task UntilAsync(Func<Task<string?>> findObstacle)
+    {
+        while (await findObstacle() is { } obstacle)
+        {
+            Obstacle = obstacle;
+            await PauseAsync(300);
+        }
+
+        Obstacle = "";
+    }
+
+    private Task<MetadataImage> ReadMetadataAsync() => RetryAsync(static api => api.Backups.ReadMetadataAsync(default));
+
+    private Task<IReadOnlyList<GroupPartition>> DescribeAsync(string group) =>
+        RetryAsync(api => api.Groups.DescribeAsync(World.NameOf(group), World.Topic.Name, default));
+
+    /// <summary>Learns of added partitions, and notes the messages that have left the log. Returns the others.</summary>
+    private async Task<List<Message>> LookAsync(bool readsLog)
+    {
+        if (
+            (await ReadMetadataAsync()).TryGetTopic(World.Topic.Id, out TopicImage? topic)
+            && topic.Partitions.Count > World.Topic.Partitions.Count
+        )
+        {
+            World.Topic = topic;
+        }
+
+        List<Message> log = [];
+        foreach (TopicPartition partition in World.Topic.Partitions.Select(one => new TopicPartition(World.Topic.Id, one.Index)))
+        {
+            (PartitionOffsets range, List<SeenRecord> records) = await ReadAsync(partition, readsLog);
+            log.AddRange(records.Select(Ledger.Locate));
+            foreach (Message message in Ledger.Messages.Where(one => one.Position?.Partition == partition.Partition.Value).Except(log))
+            {
+                long offset = message.Position!.Value.Offset;
+                if (offset < range.LogStart.Value)
+                {
+                    message.DeletedAt = Math.Min(message.DeletedAt, World.Now);
+                }
+                else if (
+                    readsLog
+                    && offset < range.LastStable.Value
+                    && !message.Effects.Exists(static one => one.Feature == Feature.Compaction)
+                )
+                {
+                    message.Effects.Add((Feature.Compaction, World.Now));
+                }
+            }
+        }
+
+        return log;
+    }
+
+    private Task<(PartitionOffsets Range, List<SeenRecord> Records)> ReadAsync(TopicPartition partition, bool readsLog) =>
+        RetryAsync<(PartitionOffsets, List<SeenRecord>)>(async api =>
+        {
+            if (!(await api.Routes.OffsetsAsync(partition, default)).TryGet(out PartitionOffsets range, out Error error))
+            {
+                return error;
+            }
+
+            List<SeenRecord> records = [];
+            for (Offset next = range.LogStart; readsLog && next < range.LastStable; )
+            {
+                using FetchResult read = await api.Routes.FetchAsync(
+                    new(partition, next, 1 << 20, TimeSpan.FromMilliseconds(100)),
+                    default
+                );
+                if (!read.IsOk)
+                {
+                    return read.Error;
+                }
+
+                records.AddRange(Read(partition, read.Slices).Where(one => one.Offset >= next.Value));
+                next = read.NextOffset;
+            }
+
+            return (range, records);
+        });
+}

@@ -1,0 +1,174 @@
+using System.Text;
+using GoQueue.Broker;
+using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Records;
+using GoQueue.Metadata.Topics;
+using GoQueue.Simulation.Swarm.Ledgers;
+using GoQueue.Simulation.World;
+
+namespace GoQueue.Simulation.Swarm.Actors;
+
+/// <summary>Publishes each message once. A few keys are in use at a time, and each is then left alone.</summary>
+internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
+{
+    /// <summary>The recent messages with the positions that their publishes returned.</summary>
+    public List<(Message Message, PartitionIndex Partition, Offset Offset)> Handles { get; } = [];
+
+    public async Task RunAsync()
+    {
+        while (IsWild)
+        {
+            Process.Start(PublishAsync, "publish");
+            await PauseAsync(Random.Below(3) == 0 ? 600 : 30);
+        }
+    }
+
+    public async Task<bool> PublishAsync()
+    {
+        bool isSqs = Uses(Feature.Sqs, 2);
+        OpenTransaction? transaction = !isSqs && Uses(Feature.Transaction, 8) ? await BeginAsync() : null;
+        string key = $"k{(Ledger.NextSerial / 3) + Random.Below(4)}";
+        Message message = new(
+            Ledger.NextSerial,
+            isSqs && !Has(Feature.KeyOrder) ? $"none-{Ledger.NextSerial}" : key,
+            transaction?.Call ?? Ledger.Begin()
+        )
+        {
+            Due =
+                Uses(Feature.Delay, 4) && !(isSqs && Has(Feature.KeyOrder)) ? World.Now + (isSqs ? 1000 : SwarmPlan.Millis(Random)) : null,
+            Ttl = Uses(Feature.Ttl, 4) && !isSqs ? SwarmPlan.Millis(Random) / 2 : null,
+            IsFiltered = key.EndsWith('7') && (!isSqs || Has(Feature.KeyOrder)),
+            IsTombstone = Uses(Feature.Compaction, 4),
+            IsUnique = Uses(Feature.Unique, 2) && !isSqs && transaction is null,
+        };
+        Ledger.Add(message);
+        if (message.Due is { } due)
+        {
+            message.Effects.Add((Feature.Delay, due));
+        }
+
+        bool isStored = await (isSqs ? SendAsync(message) : StoreAsync(message, transaction?.Reference.Producer));
+        if (transaction is null)
+        {
+            Confirm(message.Publish, isStored);
+            return isStored;
+        }
+
+        await PauseAsync(SwarmPlan.Millis(Random) / 4);
+        return await EndAsync(transaction, isStored && Random.Below(3) > 0);
+    }
+
+    private async Task<bool> SendAsync(Message message)
+    {
+        object request = Has(Feature.KeyOrder)
+            ? new
+            {
+                MessageBody = $"{message.Serial}",
+                MessageGroupId = message.Key,
+                MessageDeduplicationId = $"{message.Serial}",
+            }
+            : new { MessageBody = $"{message.Serial}", DelaySeconds = message.Due is null ? 0 : 1 };
+        string queue = World.Topic.Name;
+        bool isStored = (await ChangeAsync(api => new SqsClient(api, Process.Time).CallAsync("SendMessage", queue, request))).IsOk;
+        if (isStored && message.Due is null)
+        {
+            message.LocatedAt = Math.Min(message.LocatedAt, World.Now);
+        }
+
+        return isStored;
+    }
+
+    private async Task<bool> StoreAsync(Message message, ProducerIdentity? transaction)
+    {
+        TopicImage topic = World.Topic;
+        TopicPartition partition = new(topic.Id, topic.PartitionOf(Encoding.UTF8.GetBytes(message.Key)));
+        byte[] batch = BatchOf(message, message.Due is null ? transaction : null);
+        if (!(await ChangeAsync(RequestAsync)).TryGet(out StoredMessage stored, out _))
+        {
+            return false;
+        }
+
+        if (message.IsUnique)
+        {
+            message.Effects.Add((Feature.Unique, World.Now));
+        }
+
+        // A node that forwards a publish can retry it, and then finds its own first attempt.
+        if (stored.IsDuplicate)
+        {
+            message.IsDuplicate = message.Publish.IsRejected = Handles.Exists(one =>
+                (one.Partition, one.Offset) == (stored.MovedTo ?? partition.Partition, stored.Offset)
+            );
+            return message.IsDuplicate;
+        }
+
+        Handles.Add((message, stored.MovedTo ?? partition.Partition, stored.Offset));
+        if (message.Due is null)
+        {
+            Ledger.Locate(message, Handles[^1].Partition.Value, stored.Offset.Value);
+        }
+
+        if (message.IsUnique && Random.Coin() && !Has(Feature.Promotion))
+        {
+            Process.Start(RepeatAsync, "retry");
+        }
+
+        return true;
+
+        // The retry of a stored publish is a duplicate, even after its job has ended.
+        async Task RepeatAsync()
+        {
+            await PauseAsync(SwarmPlan.Millis(Random));
+            Result<StoredMessage> again = await ChangeAsync(RequestAsync);
+            SimulationFailure.Unless(!again.IsOk || again.Value.IsDuplicate, "W3", $"the retry of a unique job is stored: {message}");
+        }
+
+        async ValueTask<Result<StoredMessage>> RequestAsync(BrokerApi api)
+        {
+            IDelayedRequests delayed = transaction is { } open ? api.Delayed.In(open) : api.Delayed;
+            IdHash id = message.IsUnique ? IdHash.Of(Encoding.UTF8.GetBytes(message.Key)) : default;
+            PublishReceipt receipt = message.Due is { } due
+                ? await delayed.ScheduleAsync(
+                    partition,
+                    [new(new UnixMillis(SwarmWorld.Epoch + (long)due), batch) { Id = id, IsRoutedByKey = true }],
+                    topic.Partitions.Count
+                )
+                : await api.Routes.PublishAsync(
+                    new(partition, SharedBuffer.CopyOf(batch), Acks.All) { KnownPartitions = topic.Partitions.Count }
+                );
+            return receipt.IsOk ? receipt.Find(0) : receipt.Error;
+        }
+    }
+
+    private byte[] BatchOf(Message message, ProducerIdentity? transaction)
+    {
+        List<RecordHeader> headers = [RecordHeader.OfText("serial", $"{message.Serial}")];
+        headers.AddRange(message.Ttl is { } ttl ? [RecordHeader.OfText(RecordTtl.HeaderName, $"{ttl}")] : []);
+        headers.AddRange(message.IsUnique ? [UniqueJob.ToHeader($"{message.Serial}", message.Key)] : []);
+        headers.AddRange(Uses(Feature.Priority, 4) ? [RecordHeader.OfText(FairnessKey.HeaderName, message.Key)] : []);
+        PriorityLane lane = Uses(Feature.Priority, 2) ? (PriorityLane)Random.Below(5) : PriorityLane.Normal;
+        if (lane != PriorityLane.Normal)
+        {
+            message.Effects.Add((Feature.Priority, World.Now));
+        }
+
+        using RecordBatchBuilder builder = new();
+        builder.Reset(lane: lane, isTransactional: transaction is not null);
+        byte[] key = Encoding.UTF8.GetBytes(message.Key);
+        byte[] value = Encoding.UTF8.GetBytes($"{message.Serial}");
+        builder.TryAppend(
+            UnixMillis.From(Process.Time),
+            key,
+            false,
+            value,
+            message.IsTombstone,
+            [.. headers],
+            int.MaxValue,
+            message.IsUnique ? key : []
+        );
+        using SharedBuffer batch = transaction is { } open ? builder.Build(open.Id, open.Epoch, 0) : builder.Build();
+        return batch.Span.ToArray();
+    }
+}

@@ -1,0 +1,155 @@
+using GoQueue.Simulation.World;
+
+namespace GoQueue.Simulation.Swarm.Ledgers;
+
+/// <summary>
+/// Records requests and responses by the serial number of each message. It predicts no delivery, and this namespace uses no code of
+/// the broker. The rules run when the groups have drained.
+/// </summary>
+internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
+{
+    public const string Main = "main";
+    public const string Bystander = "bystander";
+    public const string Kafka = "kafka";
+
+    /// <summary>The largest difference between two clocks, in ms.</summary>
+    public const double Skew = 30;
+
+    private readonly List<Message> originals = [];
+    private readonly List<Call> calls = [];
+    private readonly List<Func<Message, IEnumerable<Entry>>> bulk = [];
+
+    public List<Message> Messages { get; } = [];
+
+    public int NextSerial => originals.Count;
+
+    public IReadOnlyList<string> Groups { get; } =
+    [
+        Main,
+        .. features.Contains(Feature.Bystander) ? [Bystander] : Array.Empty<string>(),
+        .. features.Contains(Feature.Kafka) ? [Kafka] : Array.Empty<string>(),
+    ];
+
+    public required bool DeadLettersExpired { get; init; }
+
+    public required bool KeepsUnsettled { get; init; }
+
+    /// <summary>The features that took effect on all unsettled messages.</summary>
+    public List<(Feature Feature, double Time)> Effects { get; } = [];
+
+    /// <summary>By group, the number of unprocessed messages that the brokers have reported as deleted.</summary>
+    public Dictionary<string, long> ReportedLosses { get; } = [];
+
+    /// <summary>The final contents of the topic. A parent partition comes before its children.</summary>
+    public List<Message> Log { get; } = [];
+
+    /// <summary>The periods from a backup to the clients' move to its copy.</summary>
+    public List<Call> Moves { get; } = [];
+
+    public bool Has(Feature feature) => features.Contains(feature);
+
+    public Call Begin()
+    {
+        calls.Add(new Call(now()));
+        return calls[^1];
+    }
+
+    public void Add(Message message)
+    {
+        originals.Add(message);
+        Messages.Add(message);
+    }
+
+    /// <summary>Adds a purge or a reset. Its entries are computed at the end, when the positions are known.</summary>
+    public void AddBulk(Func<Message, IEnumerable<Entry>> entriesOf) => bulk.Add(entriesOf);
+
+    /// <summary>Returns the message of a record of the topic.</summary>
+    public Message Locate(SeenRecord record)
+    {
+        Message message = Find(record.Serial, record.Headers.GetValueOrDefault("goqueue-redriven-from", ""), record.Time);
+        Locate(message, record.Partition, record.Offset);
+        if (message.Origin.Length > 0)
+        {
+            // Only a copy in a compacted topic keeps the rest of its TTL.
+            message.Ttl = record.Headers.TryGetValue("goqueue-ttl-ms", out string? ttl) ? int.Parse(ttl) : null;
+        }
+
+        return message;
+    }
+
+    public void Locate(Message message, int partition, long offset)
+    {
+        message.Position ??= (partition, offset);
+        message.LocatedAt = Math.Min(message.LocatedAt, now());
+        SimulationFailure.Unless(message.Position == (partition, offset), "W2", $"a duplicate is at {partition}/{offset}: {message}");
+    }
+
+    /// <param name="isPending">False makes the group expect a redriven copy.</param>
+    public void AddDeadLetter(string topic, SeenRecord record, bool isPending)
+    {
+        Message message = Find(record.Serial, record.Headers.GetValueOrDefault("goqueue-redriven-from", ""), 0);
+        string group = GroupOf(record.Headers["goqueue-dlq-group"]);
+
+        // The timestamp precedes the commit by an unknown time.
+        message.Entries.Add(
+            new Entry(group, Step.DeadLettered, new Call(record.Time - Skew)) { Text = record.Headers["goqueue-dlq-reason"] }
+        );
+        message.Effects.Add((Feature.DeadLetter, record.Time));
+        if (!isPending)
+        {
+            Message copy = Find(record.Serial, $"{topic}/{record.Partition}/{record.Offset}", record.Time);
+            copy.Target = group;
+            copy.Publish.End = Math.Min(copy.LocatedAt, now());
+            copy.Effects.Add((Feature.Redrive, copy.Publish.Start));
+            message.Effects.Add((Feature.Redrive, copy.Publish.Start));
+        }
+    }
+
+    /// <summary>Returns the ledger's name of a group. The group of an SQS queue is named after its topic.</summary>
+    public static string GroupOf(string name) => name.EndsWith(".sqs", StringComparison.Ordinal) ? Main : name;
+
+    /// <summary>Records a forced promotion. Everything after its backup may be undone, and offsets may be used again.</summary>
+    public void Cut(double time)
+    {
+        Messages.RemoveAll(one => one.Origin.Length > 0 && one.LocatedAt > time && one.Entries.Count == 0);
+        foreach (Message message in Messages)
+        {
+            message.IsCut = message.Publish.IsConfirmed && message.Publish.End > time;
+            message.IsDuplicate &= message.Publish.End <= time;
+            message.Entries.RemoveAll(one => one.Step is Step.Delivered or Step.Reported && one.Call.End > time);
+            if (message.LocatedAt > time)
+            {
+                message.Position = null;
+                message.LocatedAt = Call.Never;
+            }
+        }
+
+        calls.FindAll(call => call.End > time).ForEach(static call => call.End = Call.Never);
+    }
+
+    /// <summary>Returns what each group has done with each message. Call it once, at the end.</summary>
+    public List<Account> Close()
+    {
+        Messages.ForEach(message => message.Entries.AddRange(bulk.SelectMany(entriesOf => entriesOf(message))));
+        return [.. Messages.SelectMany(_ => Groups, (message, name) => new Account(this, message, name))];
+    }
+
+    private Message Find(int serial, string origin, double time)
+    {
+        if (Messages.Find(one => one.Serial == serial && one.Origin == origin) is { } known)
+        {
+            return known;
+        }
+
+        Message original = originals[serial];
+        Messages.Add(
+            new Message(serial, original.Key, new Call(time - Skew))
+            {
+                Origin = origin,
+                Ttl = Has(Feature.Compaction) ? original.Ttl : null,
+                IsTombstone = original.IsTombstone,
+            }
+        );
+        return Messages[^1];
+    }
+}

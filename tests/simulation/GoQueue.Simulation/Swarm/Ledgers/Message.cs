@@ -1,0 +1,65 @@
+namespace GoQueue.Simulation.Swarm.Ledgers;
+
+/// <summary>A published message, or a redriven copy of one.</summary>
+internal sealed class Message(int serial, string key, Call publish)
+{
+    public int Serial => serial;
+
+    public string Key => key;
+
+    public Call Publish => publish;
+
+    /// <summary>For a copy, the position of its dead letter.</summary>
+    public string Origin { get; init; } = "";
+
+    /// <summary>For a copy, the only group that receives it.</summary>
+    public string? Target { get; set; }
+
+    public double? Due { get; init; }
+
+    public int? Ttl { get; set; }
+
+    public bool IsFiltered { get; init; }
+
+    public bool IsTombstone { get; init; }
+
+    /// <summary>Whether the key is also a unique id.</summary>
+    public bool IsUnique { get; init; }
+
+    /// <summary>Whether the broker has dropped it as the duplicate of a unique job.</summary>
+    public bool IsDuplicate { get; set; }
+
+    /// <summary>Whether it was confirmed after the backup that a forced promotion has taken.</summary>
+    public bool IsCut { get; set; }
+
+    public (int Partition, long Offset)? Position { get; set; }
+
+    /// <summary>When a client learned the position.</summary>
+    public double LocatedAt { get; set; } = Call.Never;
+
+    /// <summary>When an operator saw that the log starts after the message.</summary>
+    public double DeletedAt { get; set; } = Call.Never;
+
+    public List<Entry> Entries { get; } = [];
+
+    /// <summary>The features that took effect on the message.</summary>
+    public List<(Feature Feature, double Time)> Effects { get; } = [];
+
+    /// <summary>The earliest time at which it can have entered the log.</summary>
+    public double Earliest => Math.Max(publish.Start, (Due ?? 0) - Ledger.Skew);
+
+    /// <summary>Returns whether it certainly entered the log before another message.</summary>
+    public bool Precedes(Message other) => !IsCut && LocatedAt < other.Earliest;
+
+    /// <summary>A delayed message stays in its partition when its key moves. As in Pulsar, it then has no order.</summary>
+    public bool SharesOrderWith(Message other) =>
+        !(Due is not null && Position?.Partition < other.Position?.Partition)
+        && !(other.Due is not null && other.Position?.Partition < Position?.Partition);
+
+    public override string ToString() =>
+        $"message {serial} {Origin} of key {key} at {Position}, published {publish}, due {Due:0}, TTL {Ttl}, deleted {DeletedAt:0}"
+        + string.Concat(Entries.OrderBy(static one => one.Call.Start).Select(static one => $"\n    {one}"));
+}
+
+/// <summary>A record as a client has read it.</summary>
+internal sealed record SeenRecord(int Serial, int Partition, long Offset, double Time, IReadOnlyDictionary<string, string> Headers);

@@ -1,0 +1,114 @@
+namespace GoQueue.Simulation.Swarm.Ledgers;
+
+/// <summary>W3: order and exclusion hold where the guides promise them.</summary>
+internal static class OrderRules
+{
+    public static void Check(Ledger ledger, List<Account> accounts)
+    {
+        // Only durable leases survive a change of the leader.
+        bool keepsLeases = ledger.Has(Feature.Durable) || (ledger.Has(Feature.Shared) && !ledger.Has(Feature.Faults));
+        foreach (
+            Account[] key in accounts
+                .Where(static one => one.Group == Ledger.Main)
+                .GroupBy(static one => one.Message.Key, static (_, same) => same.ToArray())
+        )
+        {
+            foreach ((Account first, Account second) in key.SelectMany(_ => key, static (first, second) => (first, second)))
+            {
+                bool haveOrder = first.Message.SharesOrderWith(second.Message);
+                if (haveOrder && first.Message.Precedes(second.Message))
+                {
+                    CheckOrder(ledger, first, second);
+                }
+
+                CheckUnique(first, second.Message);
+
+                if (keepsLeases && (first == second || (haveOrder && ledger.Has(Feature.KeyOrder))))
+                {
+                    CheckExclusion(ledger, first, second, ledger.Has(Feature.KeyOrder) ? key : [first]);
+                }
+            }
+
+            CheckDuplicates(ledger, key);
+        }
+    }
+
+    /// <summary>A later delivery of the first message proves that it was still pending.</summary>
+    private static bool IsPendingAt(Account account, Call call) =>
+        account.Of(Step.Delivered).Any(later => call.Precedes(later.Call) && !account.May(Step.Replayed, call.Start, later.Call.End));
+
+    private static void CheckOrder(Ledger ledger, Account first, Account second)
+    {
+        foreach (Entry delivery in second.Of(Step.Delivered).Where(one => IsPendingAt(first, one.Call)))
+        {
+            // Without key order, a message that a member has returned loses its position.
+            bool isInOrder = ledger.Has(Feature.KeyOrder)
+                ? first.Of(Step.Delivered).Any(one => one.Call == delivery.Call)
+                : !ledger.Has(Feature.Exclusive)
+                    || first.Of(Step.Delivered).Any(one => one.Text == delivery.Text && one.Call.Start <= delivery.Call.Start)
+                    || first.Entries.Exists(one => one.Step is Step.Failed or Step.Rejected && one.Call.Start < delivery.Call.End);
+            bool mayHaveEnded = first.Entries.Exists(one => one.Ends && !one.Call.IsConfirmed && one.Call.Start < delivery.Call.End);
+            first.Require(isInOrder || mayHaveEnded, "W3", $"a message is overtaken: {delivery.Call}\n  by {second.Message}");
+        }
+    }
+
+    /// <param name="related">The messages whose settlement can end the leases.</param>
+    private static void CheckExclusion(Ledger ledger, Account first, Account second, Account[] related)
+    {
+        foreach (Entry one in first.Of(Step.Delivered))
+        {
+            foreach (
+                Entry other in second
+                    .Of(Step.Delivered)
+                    .Where(other => other.Call.End > one.Call.End && other.Call.End < one.Until - Ledger.Skew)
+            )
+            {
+                double from = Math.Min(one.Call.Start, other.Call.Start);
+                bool mayHaveEnded =
+                    other.Call.End >= other.Until - Ledger.Skew
+                    || related
+                        .SelectMany(static account => account.Message.Entries)
+                        .Where(static entry => entry is { Group: Ledger.Main, Step: not (Step.Delivered or Step.Reported) })
+                        .Select(static entry => entry.Call)
+                        .Concat(ledger.Moves)
+                        .Any(call => call.End >= from && call.Start <= other.Call.End);
+                first.Require(
+                    mayHaveEnded,
+                    "W3",
+                    $"two consumers hold one message or key: {one.Call} and {other.Call}\n  of {second.Message}"
+                );
+            }
+        }
+    }
+
+    private static void CheckUnique(Account first, Message second)
+    {
+        bool isPending =
+            first.Uses(Feature.Shared)
+            && second.Publish.IsConfirmed
+            && first.Message.Publish.Precedes(second.Publish)
+            && IsPendingAt(first, second.Publish)
+            && !first.Entries.Exists(one => one.Ends && one.Call.Start < second.Publish.End);
+        first.Require(
+            !first.Message.IsUnique || !second.IsUnique || !isPending,
+            "W3",
+            $"two jobs with one unique id are pending\n  {second}"
+        );
+    }
+
+    /// <summary>Only a declared shared group ends a unique job.</summary>
+    private static void CheckDuplicates(Ledger ledger, Account[] key)
+    {
+        foreach (Account duplicate in key.Where(one => one.Message.IsDuplicate && ledger.Has(Feature.Shared)))
+        {
+            Call publish = duplicate.Message.Publish;
+            bool mayBePending = key.Any(one =>
+                (one.Message.IsUnique || one.Message.Origin.Length > 0)
+                && !one.Message.Publish.IsRejected
+                && one.Message.Publish.Start <= publish.End
+                && one.EndBefore(publish) is not { Step: Step.Acknowledged, IsTransactional: false }
+            );
+            duplicate.Require(mayBePending, "W3", $"a unique job is dropped although its predecessors have ended");
+        }
+    }
+}

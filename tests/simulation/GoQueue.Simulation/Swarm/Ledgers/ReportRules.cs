@@ -1,0 +1,66 @@
+namespace GoQueue.Simulation.Swarm.Ledgers;
+
+/// <summary>W4 and W5: reasons, results and states belong to their own message and fit its history.</summary>
+internal static class ReportRules
+{
+    /// <summary>Starts every reason and result that a client sends.</summary>
+    public const string Mark = "#";
+
+    public static void Check(List<Account> accounts)
+    {
+        foreach (Account account in accounts)
+        {
+            foreach (Entry deadLetter in account.Of(Step.DeadLettered))
+            {
+                bool isOwn = account.Entries.Exists(one =>
+                    one.Step is Step.Failed or Step.Rejected && one.Text == deadLetter.Text!.Split(';')[0]
+                );
+                account.Require(
+                    isOwn || !deadLetter.Text!.StartsWith(Mark, StringComparison.Ordinal),
+                    "W4",
+                    $"a dead letter has the reason of another request"
+                );
+                Entry? end = account.EndBefore(deadLetter.Call);
+                account.Require(isOwn || end?.Step != Step.Rejected, "W5", $"a dead letter lacks the consumer's reason");
+                account.Require(end?.Step is not (Step.Acknowledged or Step.Cancelled), "W2", $"a message is dead-lettered after its end");
+            }
+
+            foreach (Entry report in account.Of(Step.Reported))
+            {
+                account.Require(IsTrue(account, report), "W5", $"a job has a wrong state or result: {report}");
+            }
+        }
+    }
+
+    private static bool IsTrue(Account account, Entry report)
+    {
+        Entry? end = account.EndBefore(report.Call);
+        if (report.State is "Waiting" or "Running" or "Retrying" or "Delayed" or "Throttled")
+        {
+            // A cancelled job runs until its lease ends, and a transaction's marker can follow the response to its commit.
+            return end is null or { Step: Step.Cancelled } or { IsTransactional: true };
+        }
+
+        bool returns = account
+            .Of(Step.Delivered)
+            .Any(one => report.Call.Precedes(one.Call) && !account.May(Step.Replayed, report.Call.Start, one.Call.End));
+        bool hasUnknownEnd = account.Entries.Exists(static one => one.Ends && !one.Call.IsConfirmed);
+        if (returns && !hasUnknownEnd && report.State != "Unknown")
+        {
+            return false;
+        }
+
+        if (end is { Step: Step.Acknowledged, Text: { } result } && !account.Has(Step.Purged))
+        {
+            return report.State == "Finished" && report.Text == result;
+        }
+
+        return report.State switch
+        {
+            "Finished" when account.Uses(Feature.Unique) => account.Of(Step.Acknowledged).Any(one => one.Text == report.Text),
+            "Cancelled" => account.Has(Step.Cancelled),
+            "Dead" or "Failed" => account.Has(Step.DeadLettered),
+            _ => true,
+        };
+    }
+}

@@ -1,0 +1,50 @@
+using GoQueue.Broker;
+using GoQueue.Metadata.Topics;
+using GoQueue.Simulation.Scenarios;
+using GoQueue.Simulation.Swarm.Ledgers;
+using GoQueue.Simulation.World;
+
+namespace GoQueue.Simulation.Swarm;
+
+/// <summary>What the clients of a swarm run share. A promotion changes the cluster, and a restore changes the topic.</summary>
+internal sealed class SwarmWorld(SimulationLoop loop, SwarmPlan plan)
+{
+    /// <summary>The Unix time at which a run starts.</summary>
+    public static readonly long Epoch = new DateTimeOffset(new HostClock(0, 0).Wall(0), TimeSpan.Zero).ToUnixTimeMilliseconds();
+
+    public SimulationLoop Loop => loop;
+
+    public SwarmPlan Plan => plan;
+
+    public Ledger Ledger =>
+        field ??= new(plan.Features, () => Now)
+        {
+            DeadLettersExpired = plan.Topic.DeadLetterExpired is true,
+            KeepsUnsettled = plan.Topic.KeepUnsettled is true,
+        };
+
+    public required SimulatedCluster Cluster { get; set; }
+
+    /// <summary>The topic as the clients last saw it.</summary>
+    public TopicImage Topic { get; set; } = null!;
+
+    public string DeadLetterTopic => plan.Has(Feature.Sqs) ? $"dead{plan.Suffix}" : $"{Topic.Name}.dlq";
+
+    /// <summary>Once set, producers and operators stop, and consumers process every message.</summary>
+    public bool IsDraining { get; set; }
+
+    /// <summary>The start of the last round in which the Kafka consumer found no message.</summary>
+    public double KafkaIdleAt { get; set; }
+
+    /// <summary>The node of each request that is changing the topic or a group, even if its client has stopped waiting.</summary>
+    public List<BrokerApi> Changing { get; } = [];
+
+    public double NextDiscardAt { get; set; }
+
+    public int Actors { get; set; }
+
+    public double Now => (double)loop.Now / TimeSpan.TicksPerMillisecond;
+
+    /// <summary>Returns the broker's name for a group of the ledger.</summary>
+    public string NameOf(string group) => group == Ledger.Main && plan.Has(Feature.Sqs) ? $"{Topic.Name}.sqs" : group;
+}
