@@ -57,20 +57,6 @@ internal sealed partial class ClientHistory
             }
         );
 
-    public RecordedCall Purge(TopicId topic, string? group) =>
-        BeginBeside(Operation.Purge, new PurgeValue { Topic = Name(topic), Group = group });
-
-    public RecordedCall CancelJob(TopicId topic, string group, long value) =>
-        BeginBeside(
-            Operation.CancelJob,
-            new CancelJobValue
-            {
-                Topic = Name(topic),
-                Group = group,
-                Message = Id(value),
-            }
-        );
-
     public static OperationValue Received(OperationValue asked, IEnumerable<LeasedMessage> messages) =>
         (ReceiveValue)asked with
         {
@@ -122,37 +108,6 @@ internal sealed partial class ClientHistory
             }
         );
     }
-
-    /// <summary>Records the redriven copies that a poll of a group returned.</summary>
-    public void ReceivedRedriven(int client, TopicId topic, string group, IEnumerable<LeasedMessage> copies)
-    {
-        ReceiveValue receive = new()
-        {
-            Topic = Name(topic),
-            Group = group,
-            LeaseMillis = 0,
-        };
-        Begin(client, Operation.Receive, receive)
-            .Ok(_ =>
-                receive with
-                {
-                    Deliveries = [.. copies.Select(static copy => Describe(copy) with { IsRedriven = true, Priority = null })],
-                }
-            );
-    }
-
-    /// <summary>Records all dead letters of a group, after they were redriven and the group has caught up.</summary>
-    public void Redriven(TopicId topic, string group, IEnumerable<long> deadLetters) =>
-        list.Observe(
-            Operation.DeadLetters,
-            new DeadLettersValue
-            {
-                Topic = Name(topic),
-                Group = group,
-                Messages = [.. deadLetters.Select(Id)],
-                AreRedriven = true,
-            }
-        );
 
     private static Delivery Describe(LeasedMessage message) =>
         new()

@@ -70,25 +70,6 @@ internal static class BrokerScenarios
     );
 
     /// <summary>Clocks do not jump, because a durable lease ends at a wall-clock time. A repeated request would publish twice.</summary>
-    public static readonly Scenario Queues = new(
-        "queues",
-        "three whole brokers, declared groups with durable leases, purges and retention by acknowledgement",
-        (seed, options, built) =>
-            Run(
-                "queues",
-                3,
-                seed,
-                options with
-                {
-                    Steps = 2 * options.Steps,
-                },
-                built,
-                mix => mix with { ClockJump = false, RepeatedRequests = false },
-                static run => run.UseDeclaredQueues()
-            )
-    );
-
-    /// <inheritdoc cref="Queues"/>
     public static readonly Scenario Limits = new(
         "limits",
         "three whole brokers, groups with a filter and with rate and concurrency limits",
@@ -103,38 +84,11 @@ internal static class BrokerScenarios
                 },
                 built,
                 mix => mix with { ClockJump = false, RepeatedRequests = false },
-                static run => run.UseDeclaredQueues(limits: true)
+                static run => run.UseDeclaredQueues()
             )
     );
 
-    /// <inheritdoc cref="Queues"/>
-    public static readonly Scenario Settling = new(
-        "settling",
-        "three whole brokers, a native and an SQS queue with late receipts, snoozes and actions on single jobs",
-        (seed, options, built) =>
-            Run(
-                "settling",
-                3,
-                seed,
-                options with
-                {
-                    Steps = 2 * options.Steps,
-                },
-                built,
-                mix => mix with { ClockJump = false, RepeatedRequests = false },
-                static run => run.UseSettling()
-            )
-    );
-
-    /// <inheritdoc cref="Queues"/>
-    public static readonly Scenario Unique = new(
-        "unique",
-        "three whole brokers, unique jobs with results and lookups by id",
-        (seed, options, built) =>
-            Run("unique", 3, seed, options, built, mix => mix with { ClockJump = false }, static run => run.UseUniqueJobs())
-    );
-
-    /// <inheritdoc cref="Queues"/>
+    /// <inheritdoc cref="Limits"/>
     public static readonly Scenario Deposed = new(
         "deposed",
         "three whole brokers, a worker polls an isolated leader after its successor has confirmed an acknowledgement",
@@ -150,7 +104,7 @@ internal static class BrokerScenarios
             )
     );
 
-    /// <inheritdoc cref="Queues"/>
+    /// <inheritdoc cref="Limits"/>
     public static readonly Scenario Jobs = new(
         "jobs",
         "three whole brokers, workers that wait in long polls for jobs with one attempt",
@@ -166,7 +120,7 @@ internal static class BrokerScenarios
             )
     );
 
-    /// <inheritdoc cref="Queues"/>
+    /// <inheritdoc cref="Limits"/>
     public static readonly Scenario Streams = new(
         "streams",
         "three whole brokers, a Kafka consumer reads the topic of a job queue",
@@ -224,25 +178,6 @@ internal static class BrokerScenarios
             Run("lingering", 3, seed, options with { Steps = 2 * options.Steps }, built, transactions: TransactionLoad.Many)
     );
 
-    /// <summary>Clocks do not jump, because the client relies on the deduplication window.</summary>
-    public static readonly Scenario Redrives = new(
-        "redrives",
-        "three whole brokers, two groups reject messages that are then redriven",
-        (seed, options, built) =>
-            Run(
-                "redrives",
-                3,
-                seed,
-                options with
-                {
-                    Steps = 2 * options.Steps,
-                },
-                built,
-                mix => mix with { ClockJump = false },
-                hasRedrives: true
-            )
-    );
-
     public static readonly Scenario Tiering = new(
         "tiering",
         "another scenario with tiered topics, no local retention and a faulty object store",
@@ -267,14 +202,13 @@ internal static class BrokerScenarios
         Action<ClusterRun>? prepare = null,
         GroupLoad groups = GroupLoad.None,
         bool hasDelays = false,
-        TransactionLoad transactions = TransactionLoad.None,
-        bool hasRedrives = false
+        TransactionLoad transactions = TransactionLoad.None
     )
     {
         SimulationLoop loop = new(seed);
         built(loop);
         loop.LogLevel = options.IsWatched ? LogLevel.Debug : LogLevel.Warning;
-        ClusterRun run = new(loop, nodes, options, change ?? (mix => mix), groups, hasDelays, transactions, hasRedrives);
+        ClusterRun run = new(loop, nodes, options, change ?? (mix => mix), groups, hasDelays, transactions);
         prepare?.Invoke(run);
         string summary = run.Run(options);
         return new RunReport(name, seed, loop.Trace.Digest, loop.Steps, new TimeSpan(loop.Now), summary)

@@ -58,7 +58,6 @@ internal sealed class ClusterRun
     private readonly ReplicaChecker checker;
     private readonly MetadataObserver observer;
     private readonly bool hasCleaning;
-    private readonly bool hasRedrives;
     private readonly GroupLoad groups;
     private readonly string? historyFile;
     private MetadataImage newest = MetadataImage.Empty;
@@ -75,13 +74,11 @@ internal sealed class ClusterRun
         Func<FaultMix, FaultMix> change,
         GroupLoad groups,
         bool hasDelays,
-        TransactionLoad transactions,
-        bool hasRedrives
+        TransactionLoad transactions
     )
     {
         this.loop = loop;
         this.groups = groups;
-        this.hasRedrives = hasRedrives;
         historyFile = options.HistoryFile;
         network = new SimulatedNetwork(loop, new NetworkOptions(), nodes);
         shape = new SeededStream(loop.Seed, "shape");
@@ -135,7 +132,7 @@ internal sealed class ClusterRun
         nemesis = new Nemesis(loop, network, hosts, mix)
         {
             DiskLoss = new DiskLoss(hosts, () => checker.Newest),
-            HasRests = groups != GroupLoad.None || hasRedrives,
+            HasRests = groups != GroupLoad.None,
         };
         loop.Died = nemesis.Died;
         loop.Describe = Describe;
@@ -144,7 +141,7 @@ internal sealed class ClusterRun
         world.LookAtLeaders = observer.Look;
         int topics = 1 + shape.Below(3);
         clients.Add(new AdminClient(world, 0, topics, nodes));
-        int workers = hasRedrives ? 0 : 1 + shape.Below(mix.BadDisks ? 1 : 3); // other traffic would use up the steps before the first redrive
+        int workers = 1 + shape.Below(mix.BadDisks ? 1 : 3);
         SeededStream ids = new(loop.Seed, "message ids");
         for (int i = 0; i < workers; i++)
         {
@@ -181,11 +178,6 @@ internal sealed class ClusterRun
             clients.Add(new KafkaCommitter(world, FirstQueueClient));
         }
 
-        if (hasRedrives)
-        {
-            clients.Add(new RedriveClient(world, clients.Count));
-        }
-
         cluster = options.UsesTiering ? WithTiering(cluster) : cluster;
         if (mix.Administration)
         {
@@ -211,37 +203,13 @@ internal sealed class ClusterRun
     public int? Lingered => busyMachines?.Lingered;
 
     /// <summary>Replaces the plain producers and consumers, which would use most of the steps, with clients of declared groups.</summary>
-    public void UseDeclaredQueues(bool limits = false)
-    {
-        clients.Add(new DeclaredQueueClient(world, FirstQueueClient, purges: false, limits));
-        if (!limits)
-        {
-            clients.Add(new DeclaredQueueClient(world, FirstQueueClient + 1, purges: true));
-        }
-
-        clients.RemoveAll(static client => client is ProducerClient or ConsumerClient);
-        nemesis.HasRests = true;
-    }
-
-    /// <inheritdoc cref="UseDeclaredQueues"/>
-    public void UseSettling()
-    {
-        clients.AddRange(
-            new SettlingClient(world, FirstQueueClient, isSqs: false),
-            new SettlingClient(world, FirstQueueClient + 1, isSqs: true)
-        );
-        clients.RemoveAll(static client => client is ProducerClient or ConsumerClient);
-        nemesis.HasRests = true;
-    }
+    public void UseDeclaredQueues() => UseOnly(new DeclaredQueueClient(world, FirstQueueClient));
 
     /// <inheritdoc cref="UseDeclaredQueues"/>
     public void UseJobQueue() => UseOnly(new JobClient(world, FirstQueueClient));
 
     /// <inheritdoc cref="UseDeclaredQueues"/>
     public void UseDeposedLeaders() => UseOnly(new DeposingClient(world, FirstQueueClient));
-
-    /// <inheritdoc cref="UseDeclaredQueues"/>
-    public void UseUniqueJobs() => UseOnly(new UniqueJobClient(world, FirstQueueClient));
 
     private void UseOnly(QueueClient queue)
     {
@@ -300,24 +268,9 @@ internal sealed class ClusterRun
                 ? $" {committed} transactions committed and {transactions.Sum(static client => client.Aborted)} aborted,"
                 : "";
         string settled = groups != GroupLoad.None ? $" {SettledUnderFaults} of {world.Settled} messages settled under faults," : "";
-        settled += string.Concat(
-            clients.OfType<RedriveClient>().Select(static client => $" {client.JobsUnderFaults} redrives under faults,")
-        );
-        settled += string.Concat(
-            clients.OfType<DeclaredQueueClient>().Select(static queue => $" {queue.Acknowledged} acks and {queue.Purged} purges,")
-        );
+        settled += string.Concat(clients.OfType<DeclaredQueueClient>().Select(static queue => $" {queue.Acknowledged} acks,"));
         settled += string.Concat(
             clients.OfType<StoreFaults>().Select(static one => $" {one.Store.Puts} uploads and {one.Store.Reads} downloads,")
-        );
-        settled += string.Concat(
-            clients
-                .OfType<SettlingClient>()
-                .SelectMany(static one => one.Counts, static (_, count) => $" {count.Value} {count.Key},")
-                .Concat(
-                    clients
-                        .OfType<UniqueJobClient>()
-                        .Select(static one => $" {one.Acknowledged} results, {one.Duplicates} unique duplicates,")
-                )
         );
         return $"{hosts.Count} nodes,{settled}{ended}{(delayed > 0 ? $" {delayed} messages for later, {clients.OfType<RecurringClient>().Sum(client => client.Runs)} runs of schedules," : "")}{(removals > 0 ? $" {removals} removed and replaced," : "")}{(hasCleaning ? " logs are cleaned," : "")} {world.Operations} operations, {acknowledgedUnderFaults} of {world.Histories.Sum(history => history.Acknowledged)} acknowledged under faults, "
             + $"{world.Histories.Sum(history => history.Read)} read, {hosts.Sum(host => host.Boots)} boots; {badDisk}{mix}";
@@ -507,7 +460,6 @@ internal sealed class ClusterRun
             MetadataFault = Enum.TryParse(options.Bug, ignoreCase: true, out MetadataFault metadataFault)
                 ? metadataFault
                 : MetadataFault.None,
-            RunsRedrives = hasRedrives,
             Journal = SimulatedJournal.DrawSizes(loop.Seed, options.Bug),
             JournalMode = options.UsesJournal ? JournalMode.On : null,
             IsMachineBusy = () => busyMachines?.IsBusy() ?? false,

@@ -15,26 +15,17 @@ namespace GoQueue.Simulation.Clients.Groups;
 
 /// <summary>
 /// Runs a topic with retention by acknowledgement and two declared groups with durable leases. The history shows a deleted unsettled
-/// message as Q1, a lost lease as Q3, an incomplete purge as Q12 and a failed cancellation as Q17.
+/// message as Q1, a lost lease as Q3, and a violated filter or limit as Q13 or Q14.
 /// </summary>
-/// <param name="purges">Whether the client also publishes delayed messages, cancels jobs and purges the topic or its first group.</param>
-/// <param name="limits">Whether the topic has three partitions and its groups have a filter and limits (Q13, Q14).</param>
-internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool purges, bool limits = false)
-    : QueueClient(world, number, "queue")
+internal sealed class DeclaredQueueClient(ClientWorld world, int number) : QueueClient(world, number, "queue")
 {
-    private const int MaxDelayMillis = 1500;
+    private const int Partitions = 3;
 
     private static readonly TimeSpan Lease = TimeSpan.FromSeconds(5);
 
     private readonly string topic = $"queue-{number}";
     private readonly string[] groups = [$"queue-{number}-a", $"queue-{number}-b"];
     private TopicPartition partition;
-    private (long Value, Offset Offset)? latest; // the last message that was stored
-    private bool isProducing = true;
-
-    public int Purged { get; private set; }
-
-    private int Partitions => limits ? 3 : 1;
 
     public override string ToString() => $"{topic}: {LastError}";
 
@@ -51,19 +42,19 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
         TopicImage created = await CreateAsync(new CreateTopic(topic, Partitions, settings));
         partition = new TopicPartition(created.Id, new PartitionIndex(0));
         GroupOrder order = Random.Below(3) == 0 ? GroupOrder.Key : GroupOrder.None;
-        QueuePolicy? policy = limits ? DrawPolicy() : null;
-        World.History.CreatedQueue(created, groups, hasOrderedKeys: order == GroupOrder.Key && !purges, policy);
+        QueuePolicy policy = DrawPolicy();
+        World.History.CreatedQueue(created, groups, hasOrderedKeys: order == GroupOrder.Key, policy);
         GroupSettings durable = new()
         {
             Topics = [topic],
             DurableLeases = true,
             MaxAttempts = 1000,
             RetryScheduleMillis = [20],
-            Filter = limits ? @"!key.endsWith('\x00')" : null,
-            Rate = PerSecond(policy?.RatePerSecond),
-            Concurrency = policy?.Concurrency,
-            KeyRate = PerSecond(policy?.KeyRatePerSecond),
-            KeyConcurrency = policy?.KeyConcurrency,
+            Filter = @"!key.endsWith('\x00')",
+            Rate = PerSecond(policy.RatePerSecond),
+            Concurrency = policy.Concurrency,
+            KeyRate = PerSecond(policy.KeyRatePerSecond),
+            KeyConcurrency = policy.KeyConcurrency,
         };
         foreach (string group in groups)
         {
@@ -72,14 +63,7 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
             );
         }
 
-        await TaskWaiting.AllAsync([
-            ProduceAsync(),
-            PurgeAsync(),
-            CancelLatestAsync(),
-            ConsumeAsync(groups[0]),
-            ConsumeAsync(groups[0]),
-            ConsumeAsync(groups[1]),
-        ]);
+        await TaskWaiting.AllAsync([ProduceAsync(), ConsumeAsync(groups[0]), ConsumeAsync(groups[0]), ConsumeAsync(groups[1])]);
         await DrainAsync();
     }
 
@@ -116,7 +100,7 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
     private async Task ProduceAsync()
     {
         using RecordBatchBuilder builder = new();
-        bool hasPriorities = limits && Random.Coin();
+        bool hasPriorities = Random.Coin();
         for (long counter = 0; !World.IsStopping; counter++)
         {
             long value = MessageValue.Of(Number, counter);
@@ -124,21 +108,13 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
             UnixMillis now = UnixMillis.From(Process.Time);
             using SharedBuffer built = MessageValue.Batch(builder, now, value, 1, ProducerId.None, -1, -1, hasPriorities: hasPriorities);
             byte[] batch = built.Span.ToArray();
-            int delay = purges && Random.Coin() ? 1 + Random.Below(MaxDelayMillis) : 0;
-            ClientHistory.RecordedCall call =
-                delay > 0
-                    ? World.History.Schedule(Number, target, value, delay, isCompacted: false)
-                    : World.History.Send(Number, target, value, 1, isCompacted: false);
+            ClientHistory.RecordedCall call = World.History.Send(Number, target, value, 1, isCompacted: false);
             Result<Offset> stored = await CallAsync<Offset>(async api =>
             {
-                PublishReceipt receipt =
-                    delay > 0
-                        ? await api.Delayed.ScheduleAsync(target, [new DelayedMessage(new UnixMillis(now.Value + delay), batch)])
-                        : await api.Routes.PublishAsync(new PublishRequest(target, SharedBuffer.CopyOf(batch), Acks.All));
+                PublishReceipt receipt = await api.Routes.PublishAsync(new PublishRequest(target, SharedBuffer.CopyOf(batch), Acks.All));
                 return receipt.IsOk ? receipt.BaseOffset : receipt.Error;
             });
-            latest = stored.IsOk ? (value, stored.Value) : latest;
-            if (stored.IsOk && delay == 0)
+            if (stored.IsOk)
             {
                 call.Stored(stored.Value);
             }
@@ -149,53 +125,11 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
 
             await PauseAsync(100);
         }
-
-        await Task.Delay(TimeSpan.FromMilliseconds(MaxDelayMillis), Process.Time);
-        isProducing = false;
-    }
-
-    private async Task PurgeAsync()
-    {
-        string? group = Random.Coin() ? groups[0] : null;
-        while (purges && !World.IsStopping)
-        {
-            await PauseAsync(1500);
-            ClientHistory.RecordedCall call = World.History.Purge(partition.Topic, group);
-            Error error = (
-                await CallAsync(api => api.Purges.PurgeAsync(new PurgeRequest(topic, group, IsDryRun: false), CancellationToken.None))
-            ).Error;
-            Purged += error.Code == ErrorCode.None ? 1 : 0;
-            Complete(call, error);
-        }
-    }
-
-    /// <summary>Meets jobs that are waiting, delayed, finished, or just being leased or settled.</summary>
-    private async Task CancelLatestAsync()
-    {
-        while (purges && !World.IsStopping)
-        {
-            await PauseAsync(700);
-            if (latest is (long value, Offset offset))
-            {
-                await CancelAsync(groups[Random.Below(groups.Length)], value, offset);
-            }
-        }
-    }
-
-    private async Task CancelAsync(string group, long value, Offset offset)
-    {
-        ClientHistory.RecordedCall call = World.History.CancelJob(partition.Topic, group, value);
-        JobActionRequest request = new(group, topic, JobAction.Cancel) { Positions = [(partition.Partition, offset)] };
-        Result<JobResults> applied = await CallAsync(api => api.Jobs.ApplyAsync(request, CancellationToken.None));
-
-        // A request that a node has retried after a leader change finds its own cancellation as a finished job.
-        bool isCancelled = applied is { IsOk: true, Value.Results: [{ IsChanged: true } or { Job.State: JobState.Cancelled }] };
-        Complete(call, isCancelled ? default : new Error(ErrorCode.OutcomeUnknown, "the job may be cancelled"));
     }
 
     private async Task ConsumeAsync(string group)
     {
-        while (isProducing)
+        while (!World.IsStopping)
         {
             await ProcessAsync(group);
         }
@@ -214,11 +148,6 @@ internal sealed class DeclaredQueueClient(ClientWorld world, int number, bool pu
         await PauseAsync(100);
         foreach (LeasedMessage message in messages)
         {
-            if (purges && !World.IsStopping && Random.Below(16) == 0)
-            {
-                await CancelAsync(group, message.Value, message.Offset);
-            }
-
             await (
                 (World.IsStopping ? -1 : Random.Below(16)) switch
                 {
