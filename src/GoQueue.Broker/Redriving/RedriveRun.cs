@@ -29,6 +29,7 @@ internal sealed class RedriveRun(
     private const int MaxBatchSize = 500;
 
     private const int MaxBytes = 4 << 20;
+    private const string LeasedToOthers = "leased to other consumers";
 
     /// <summary>Skipped messages held per consumer name, to stay below the per-consumer in-flight limit.</summary>
     private const int HeldPerConsumer = 400;
@@ -102,6 +103,12 @@ internal sealed class RedriveRun(
                 else if (authorize(redrive) is { } denied)
                 {
                     await EndAsync(denied.Detail);
+                }
+                else if (FindBlockedPredecessor() is { } earlier)
+                {
+                    await ExtendLeasesAsync([.. held.Values], TimeSpan.Zero);
+                    held.Clear();
+                    await WaitForAsync(new Error(ErrorCode.Overloaded, $"redrive {earlier.Id} of the same topic goes first"), stopping);
                 }
                 else if (RateLimitDelay() is { Ticks: > 0 } early)
                 {
@@ -179,6 +186,19 @@ internal sealed class RedriveRun(
 
         return goesOn;
     }
+
+    /// <summary>Two redrives can each hold messages that the other one needs. The later one then releases its messages.</summary>
+    private Redrive? FindBlockedPredecessor() =>
+        waitsFor is null
+            ? null
+            : requests
+                .List()
+                .FirstOrDefault(one =>
+                    one.Id < redrive.Id
+                    && one.TopicId == redrive.TopicId
+                    && one.State == RedriveState.Running
+                    && one.Error?.Contains(LeasedToOthers, StringComparison.Ordinal) is true
+                );
 
     private TimeSpan RateLimitDelay() =>
         redrive.Choice.Rate is { } rate ? TimeSpan.FromSeconds(sentHere / rate) - time.GetElapsedTime(started) : TimeSpan.Zero;
@@ -376,7 +396,7 @@ internal sealed class RedriveRun(
                 left.IsOk
                     ? new Error(
                         ErrorCode.Overloaded,
-                        $"the remaining {left.Value} messages are leased to other consumers of group {Group}, or the group is " + "paused"
+                        $"the remaining {left.Value} messages are {LeasedToOthers} of group {Group}, or the group is paused"
                     )
                     : left.Error,
                 stopping

@@ -111,6 +111,34 @@ public sealed class TargetedRedriveTests
     }
 
     [Fact]
+    public async Task Concurrent_redrives_do_not_wait_for_each_others_skipped_messages()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.CreateAsync("jobs");
+        await broker.PublishAsync(await broker.CreateAsync("jobs.dlq"), Batches.Keyed("xxyyxxyyxxyy".Select(static key => $"{key}=a")));
+        Redrive? job = null;
+        foreach (string key in (string[])["x", "y"])
+        {
+            RedriveChoice choice = new()
+            {
+                To = "jobs",
+                Key = key,
+                Rate = 2,
+            };
+            job = (await broker.Redrives.PlanAsync("jobs.dlq", choice, "test", static _ => true, default)).Require();
+            await broker.Redrives.StartAsync(job.Id, default);
+        }
+
+        await broker.RedriveUntilAsync(
+            job!,
+            _ => broker.Redrives.List().All(static one => one.State == RedriveState.Done),
+            TimeSpan.FromMilliseconds(50)
+        );
+
+        Assert.All(broker.Redrives.List(), static one => Assert.Equal((6, true), (one.Sent, one.ChangedMs - one.PlannedMs < 600_000)));
+    }
+
+    [Fact]
     public async Task Compaction_of_a_dead_letter_topic_removes_no_pending_message()
     {
         await using TestBroker broker = TestBroker.Open();
