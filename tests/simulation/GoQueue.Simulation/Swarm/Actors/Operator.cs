@@ -125,6 +125,7 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
         }
 
         Call call = Ledger.Begin();
+        bool deletes = Has(Feature.WorkQueue) || Has(Feature.Retention);
         Dictionary<int, long> starts = [];
         Ledger.AddBulk(EntriesOf);
         Finish(
@@ -138,20 +139,14 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
 
         // A deletion that was decided before the reset takes a moment to reach all replicas.
         await Task.Delay(TimeSpan.FromMilliseconds(600), Process.Time);
-        foreach (
-            PartitionIndex index in plan.Select(static change => change.Partition)
-                .Where(_ => Has(Feature.WorkQueue) && !Has(Feature.Faults))
-        )
+        foreach (PartitionIndex index in plan.Select(static change => change.Partition).Where(_ => deletes && !Has(Feature.Faults)))
         {
             starts[index.Value] = (await RetryAsync(api => api.Routes.OffsetsAsync(new(World.Topic.Id, index), default))).LogStart.Value;
         }
 
         bool MayBeRemoved(Message message) =>
-            (
-                Has(Feature.WorkQueue)
-                && message.Position is (int partition, long offset)
-                && offset < starts.GetValueOrDefault(partition, long.MaxValue)
-            ) || (Has(Feature.Compaction) && !Ledger.Log.Contains(message));
+            (deletes && message.Position is (int partition, long offset) && offset < starts.GetValueOrDefault(partition, long.MaxValue))
+            || (Has(Feature.Compaction) && !Ledger.Log.Contains(message));
 
         IEnumerable<Entry> EntriesOf(Message message)
         {
