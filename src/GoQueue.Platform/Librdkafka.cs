@@ -11,9 +11,14 @@ public static partial class Librdkafka
     /// <summary>The builds for Linux in order of preference. Only the first has Kerberos, for which it needs libsasl2.so.3.</summary>
     private static readonly string[] Builds = ["librdkafka.so", "centos8-librdkafka.so", "alpine-librdkafka.so"];
 
+    private static readonly Lazy<nint> Bundled = new(LoadBundled);
+    private static readonly HashSet<Assembly> Bound = [];
+    private static readonly Lock Gate = new();
+
     /// <summary>
     /// Binds an assembly to the first bundled build that loads. The default search would try the system's library before the second build,
-    /// and an older version crashes the process. Call once. Returns false if no build loads.
+    /// and an older version crashes the process. Call this before the assembly's first use of librdkafka; further calls have no effect.
+    /// Returns false if no build loads.
     /// </summary>
     public static bool Bind(Assembly client)
     {
@@ -22,6 +27,26 @@ public static partial class Librdkafka
             return true;
         }
 
+        if (Bundled.Value == 0)
+        {
+            return false;
+        }
+
+        lock (Gate)
+        {
+            foreach (Assembly assembly in new[] { client, typeof(Librdkafka).Assembly }.Where(Bound.Add))
+            {
+                NativeLibrary.SetDllImportResolver(assembly, static (name, _, _) =>
+                    name.Contains(Name, StringComparison.Ordinal) ? Bundled.Value : 0
+                );
+            }
+        }
+
+        return true;
+    }
+
+    private static nint LoadBundled()
+    {
         string[] folders =
         [
             AppContext.BaseDirectory,
@@ -31,16 +56,11 @@ public static partial class Librdkafka
         {
             if (NativeLibrary.TryLoad(path, out nint library))
             {
-                NativeLibrary.SetDllImportResolver(client, Resolve);
-                NativeLibrary.SetDllImportResolver(typeof(Librdkafka).Assembly, Resolve);
-                return true;
+                return library;
             }
-
-            nint Resolve(string name, Assembly assembly, DllImportSearchPath? search) =>
-                name.Contains(Name, StringComparison.Ordinal) ? library : 0;
         }
 
-        return false;
+        return 0;
     }
 
     /// <summary>Returns whether a client property has a valid value, or null if librdkafka does not know the property.</summary>

@@ -15,7 +15,6 @@ internal sealed record SourceCommit(string Group, TopicPartition Partition, long
 internal sealed class KafkaSource : IDisposable
 {
     private static readonly TimeSpan AdminTimeout = TimeSpan.FromSeconds(15);
-    private static readonly Lazy<bool> IsLoaded = new(static () => Librdkafka.Bind(typeof(Library).Assembly));
 
     private readonly ClientConfig config;
     private readonly Action<string> log;
@@ -72,7 +71,7 @@ internal sealed class KafkaSource : IDisposable
     /// <summary>Must precede every use of librdkafka.</summary>
     public static void LoadLibrary()
     {
-        if (!IsLoaded.Value)
+        if (!Librdkafka.Bind(typeof(Library).Assembly))
         {
             throw CommandFailure.Refused("cannot load the librdkafka that is bundled with goqueue", "reinstall goqueue with all its files");
         }

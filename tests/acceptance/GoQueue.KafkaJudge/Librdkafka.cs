@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Runtime.InteropServices;
 
 [assembly: DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
@@ -12,11 +11,6 @@ namespace GoQueue.KafkaJudge;
 internal static partial class Librdkafka
 {
     private const string Library = "librdkafka";
-
-    static Librdkafka() =>
-        NativeLibrary.SetDllImportResolver(typeof(Librdkafka).Assembly, static (name, assembly, path) =>
-            Builds(name, assembly, path).FirstOrDefault()
-        );
 
     [LibraryImport(Library, EntryPoint = "rd_kafka_conf_new")]
     public static partial nint NewSettings();
@@ -100,18 +94,6 @@ internal static partial class Librdkafka
     private static partial nint TextOf(nint error);
 
     public static string? Why(nint error) => error == 0 ? null : Marshal.PtrToStringUTF8(TextOf(error));
-
-    /// <summary>The package has one for each family of Linux; the first that loads is used, as Confluent.Kafka does.</summary>
-    private static IEnumerable<nint> Builds(string name, Assembly assembly, DllImportSearchPath? path)
-    {
-        foreach (string build in name == Library ? [name, $"centos8-{name}", $"alpine-{name}"] : new[] { name })
-        {
-            if (NativeLibrary.TryLoad(build, assembly, path, out nint loaded))
-            {
-                yield return loaded;
-            }
-        }
-    }
 
     /// <summary>As librdkafka lays it out (rd_kafka_message_t).</summary>
     [StructLayout(LayoutKind.Sequential)]

@@ -22,6 +22,11 @@ const string Usage = """
       read SERVERS TOPIC PARTITIONS COUNT                               the same from the beginning
     """;
 
+if (!Array.TrueForAll([typeof(Library).Assembly, typeof(Librdkafka).Assembly], GoQueue.Platform.Librdkafka.Bind))
+{
+    throw new DllNotFoundException("cannot load the bundled librdkafka");
+}
+
 return args switch
 {
     ["create", string servers, string topic, string partitions, string replicas] => await CreateAsync(

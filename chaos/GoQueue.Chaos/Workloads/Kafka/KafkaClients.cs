@@ -1,6 +1,8 @@
 using System.Globalization;
+using GoQueue.Harness;
 using GoQueue.Harness.Clusters;
 using GoQueue.History.Format;
+using GoQueue.Platform;
 
 namespace GoQueue.Chaos.Workloads.Kafka;
 
@@ -27,6 +29,11 @@ internal sealed class KafkaClients(Cluster cluster, WorkloadPlan plan, HistoryWr
     /// <param name="runToTheEnd">Starts a client that keeps running to read the remaining messages.</param>
     public void Start(Action<Func<CancellationToken, Task>> run, Action<Func<CancellationToken, Task>> runToTheEnd)
     {
+        if (!Librdkafka.Bind(typeof(Confluent.Kafka.Library).Assembly))
+        {
+            throw new HarnessException("cannot load the librdkafka that is bundled with goqueue-chaos");
+        }
+
         double rate = plan.Chosen.Contains("log") && plan.Chosen.Contains("idempotent") ? plan.Rate / 2.0 : plan.Rate;
         for (int i = 1; i <= 3 && plan.Chosen.Contains("log"); i++)
         {

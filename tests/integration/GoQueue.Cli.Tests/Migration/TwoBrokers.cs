@@ -26,7 +26,6 @@ public sealed class TwoBrokers : IAsyncLifetime
     public async Task InitializeAsync()
     {
         await Task.WhenAll(Source.InitializeAsync(), Target.InitializeAsync());
-        KafkaSource.LoadLibrary();
         producer = new ProducerBuilder<string?, string?>(
             new ProducerConfig
             {

@@ -1,4 +1,5 @@
 using System.Reflection;
+using GoQueue.Platform;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
@@ -39,6 +40,11 @@ public sealed class ObservingTestFramework(IMessageSink diagnostics) : XunitTest
             CancellationTokenSource cancellationTokenSource
         )
         {
+            if (Type.GetType("Confluent.Kafka.Library, Confluent.Kafka") is { } kafka)
+            {
+                Librdkafka.Bind(kafka.Assembly); // Any test can be the first to use the library.
+            }
+
             TaskFailures.Subscribe();
             RunSummary summary = await base.RunTestCollectionsAsync(messageBus, cancellationTokenSource);
             foreach (Exception failure in TaskFailures.Remaining())
