@@ -1,6 +1,9 @@
 # Starting and ending a broker of one's own, for scripts. Source it; needs $bin (folder with goqueue-server).
 # shellcheck shell=bash
 broker=
+# A prefix for commands that must get SIGTERM if this shell is killed.
+end_with_shell=
+! setpriv --pdeathsig TERM true 2>/dev/null || end_with_shell='setpriv --pdeathsig TERM'
 
 # start_broker DATA LOG [ARGS...]     free ports on loopback; returns when it is ready, with GOQUEUE_HTTP, _GRPC, _METRICS and broker_start_ms set
 start_broker() {
@@ -8,7 +11,7 @@ start_broker() {
   shift 2
   began=$(date +%s%N)
   # shellcheck disable=SC2154
-  env -u GOQUEUE_HTTP -u GOQUEUE_GRPC -u GOQUEUE_METRICS -u GOQUEUE_BIN -u GOQUEUE_ROOT "$bin/goqueue-server" --data "$data" --bind 127.0.0.1 --http-port 0 --grpc-port 0 --metrics-port 0 --peer-port 0 "$@" >"$log.out" 2>"$log.err" </dev/null &
+  $end_with_shell env -u GOQUEUE_HTTP -u GOQUEUE_GRPC -u GOQUEUE_METRICS -u GOQUEUE_BIN -u GOQUEUE_ROOT "$bin/goqueue-server" --data "$data" --bind 127.0.0.1 --http-port 0 --grpc-port 0 --metrics-port 0 --peer-port 0 "$@" >"$log.out" 2>"$log.err" </dev/null &
   broker=$!
   for _ in $(seq 3000); do
     line=$(grep -m1 '"event":"ready"' "$log.out" 2>/dev/null) && break

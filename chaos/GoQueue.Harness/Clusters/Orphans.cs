@@ -1,16 +1,19 @@
 namespace GoQueue.Harness.Clusters;
 
-/// <summary>Tracks child processes so that they can be killed when the harness exits.</summary>
+/// <summary>Tracks child processes so that they are killed when this process exits, crashes or is killed.</summary>
 internal static class Orphans
 {
     private static readonly HashSet<int> Running = [];
     private static readonly Lock Gate = new();
+    private static Reaper? reaper;
 
     public static void Add(int process)
     {
         lock (Gate)
         {
             Running.Add(process);
+            reaper ??= OperatingSystem.IsWindows() ? null : new Reaper();
+            reaper?.Watch(Running);
         }
     }
 
@@ -19,6 +22,7 @@ internal static class Orphans
         lock (Gate)
         {
             Running.Remove(process);
+            reaper?.Watch(Running);
         }
     }
 
@@ -40,6 +44,7 @@ internal static class Orphans
             }
 
             Running.Clear();
+            reaper?.Watch(Running);
         }
     }
 }

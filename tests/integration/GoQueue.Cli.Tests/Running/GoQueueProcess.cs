@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using GoQueue.Harness.Clusters;
 using GoQueue.Platform;
 
 namespace GoQueue.Cli.Tests.Running;
@@ -20,6 +21,7 @@ internal sealed class GoQueueProcess : IDisposable
     private GoQueueProcess(Process process)
     {
         this.process = process;
+        Orphans.Add(process.Id);
         reading = Task.WhenAll(CopyAsync(process.StandardOutput.BaseStream, output), CopyAsync(process.StandardError.BaseStream, error));
     }
 
@@ -83,6 +85,7 @@ internal sealed class GoQueueProcess : IDisposable
             process.Kill();
         }
 
+        Orphans.Remove(process.Id);
         process.Dispose();
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
+using GoQueue.Harness.Clusters;
 using GoQueue.Platform;
 using GoQueue.Server.Tests.Fixtures;
 
@@ -61,6 +62,7 @@ internal sealed class ServerProcessHandle : IDisposable
         }
 
         ServerProcessHandle handle = new(Process.Start(start)!);
+        Orphans.Add(handle.Process.Id);
         handle.Process.ErrorDataReceived += (_, line) =>
         {
             if (line.Data is { } text)
@@ -127,6 +129,7 @@ internal sealed class ServerProcessHandle : IDisposable
             Process.Kill();
         }
 
+        Orphans.Remove(Process.Id);
         Process.Dispose();
     }
 }
