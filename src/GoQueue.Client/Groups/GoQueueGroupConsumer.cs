@@ -60,9 +60,9 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
                 }
 
                 yield return message;
-                if (context.Options.AutoCommit && message.Lease.TryClose(message.Offset))
+                if (context.Options.AutoCommit)
                 {
-                    message.Lease.Partition.Done = message.Offset + 1;
+                    message.Lease.Partition.Commits.Processed(message);
                 }
             }
         }
@@ -139,14 +139,17 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
         }
     }
 
-    /// <summary>In an exclusive group, marks a message and all earlier messages of its partition as processed.</summary>
+    /// <summary>
+    /// In an exclusive group, marks a message and all earlier messages of its partition as processed. The commit omits messages that the
+    /// application has nacked, snoozed, released or rejected, and redeliveries that it did not receive before <paramref name="upTo"/>.
+    /// </summary>
     /// <param name="upTo">A message that this consumer returned.</param>
     /// <param name="cancellationToken">Cancels the wait. The commit may still take effect.</param>
     /// <exception cref="GoQueueException">The commit failed, for example with FencedMember if the partition was reassigned.</exception>
     /// <exception cref="InvalidOperationException">The group is shared, so each message must be settled individually.</exception>
     public Task CommitAsync(GroupMessage upTo, CancellationToken cancellationToken = default) =>
         membership is not null
-            ? membership.CommitAsync([(upTo.Lease.Partition, upTo.Offset + 1)], cancellationToken)
+            ? membership.CommitAsync(upTo, cancellationToken)
             : throw new InvalidOperationException("a shared group has no offset commits: acknowledge each message instead");
 
     /// <summary>Completes when every earlier settlement has been confirmed by the broker or has finally failed.</summary>

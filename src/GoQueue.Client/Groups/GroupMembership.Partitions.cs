@@ -7,11 +7,19 @@ namespace GoQueue.Client.Groups;
 /// <content>Partition assignment, revocation and offset commits.</content>
 internal sealed partial class GroupMembership
 {
-    /// <summary>Commits offsets, retrying retriable errors within the request timeout.</summary>
+    /// <summary>Commits up to a message, retrying retriable errors within the request timeout.</summary>
     /// <exception cref="GoQueueException">
     /// The commit was rejected, for example with FencedMember if the partition was reassigned.
     /// </exception>
-    public async Task CommitAsync(IReadOnlyList<(HeldPartition Partition, long Next)> positions, CancellationToken cancellationToken)
+    public Task CommitAsync(GroupMessage upTo, CancellationToken cancellationToken) =>
+        upTo.Lease.Partition.Commits.CommitAsync(
+            context,
+            upTo,
+            next => CommitOffsetAsync(upTo.Lease.Partition, next, cancellationToken),
+            cancellationToken
+        );
+
+    private async Task CommitOffsetAsync(HeldPartition partition, long next, CancellationToken cancellationToken)
     {
         long until = context.Clock.Ticks + context.Client.RequestTimeout.Ticks;
         for (int failures = 1; ; failures++)
@@ -19,13 +27,13 @@ internal sealed partial class GroupMembership
             GroupsCommitRequest request = new() { Group = context.Options.Group };
             (request.Member, request.Epoch) = await JoinedAsync(cancellationToken).ConfigureAwait(false);
             request.Offsets.Add(
-                positions.Select(position => new CommittedOffset
+                new CommittedOffset
                 {
-                    Topic = position.Partition.Name.Topic,
-                    TopicId = position.Partition.TopicId ?? "",
-                    Partition = position.Partition.Name.Partition,
-                    Offset = position.Next,
-                })
+                    Topic = partition.Name.Topic,
+                    TopicId = partition.TopicId ?? "",
+                    Partition = partition.Name.Partition,
+                    Offset = next,
+                }
             );
             try
             {
@@ -38,11 +46,6 @@ internal sealed partial class GroupMembership
             {
                 await Task.Delay(Backoff.After(failures, context.Client), context.Client.Time, cancellationToken).ConfigureAwait(false);
             }
-        }
-
-        foreach ((HeldPartition partition, long next) in positions)
-        {
-            context.Leases.CloseBefore(partition, next);
         }
     }
 
@@ -200,24 +203,14 @@ internal sealed partial class GroupMembership
         }
     }
 
-    /// <summary>Auto-commits the processed offsets of these partitions.</summary>
-    private async Task CommitDoneAsync(HeldPartition[] partitions)
-    {
-        (HeldPartition Partition, long Next)[] done =
-        [
-            .. partitions.Select(partition => (partition, partition.Done)).Where(position => position.Done > position.partition.Committed),
-        ];
-        if (done.Length == 0)
-        {
-            return;
-        }
-
-        await CommitAsync(done, CancellationToken.None).ConfigureAwait(false);
-        foreach ((HeldPartition partition, long next) in done)
-        {
-            partition.Committed = next;
-        }
-    }
+    /// <summary>Commits the processed messages of these partitions.</summary>
+    private Task CommitDoneAsync(HeldPartition[] partitions) =>
+        Task.WhenAll(
+            partitions
+                .Select(static partition => partition.Commits.Uncommitted)
+                .OfType<GroupMessage>()
+                .Select(last => CommitAsync(last, CancellationToken.None))
+        );
 
     private TimeSpan LeftUntil(long until) => TimeSpan.FromTicks(Math.Max(0, until - context.Clock.Ticks));
 

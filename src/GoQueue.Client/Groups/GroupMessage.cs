@@ -197,6 +197,7 @@ public sealed class GroupMessage : ConsumedMessage
         ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
         Outcome ??= MessageOutcome.Released;
         detached?.Settle(Settlement.GiveBack);
+        lease?.Partition.Commits.Returned(Offset);
         if (lease?.TryClose(Offset) == true)
         {
             lease.Returned?.Add(this);
@@ -244,6 +245,11 @@ public sealed class GroupMessage : ConsumedMessage
     private void Settle(in SettlementOperation operation)
     {
         Outcome ??= DetachedLease.OutcomeOf(operation.Settlement);
+        if (operation.Settlement != Settlement.Ack)
+        {
+            lease?.Partition.Commits.Returned(Offset);
+        }
+
         lease?.Settle(Offset, operation);
         detached?.Settle(operation.Settlement);
     }

@@ -6,7 +6,6 @@ namespace GoQueue.Client.Groups;
 internal sealed class HeldPartition(PartitionName name)
 {
     private volatile bool isRevoked;
-    private long done = -1;
 
     public PartitionName Name => name;
 
@@ -22,15 +21,7 @@ internal sealed class HeldPartition(PartitionName name)
     /// <summary>Set when a message of a revoked partition was settled.</summary>
     public AsyncSignal Settled { get; } = new();
 
-    /// <summary>With automatic commits, everything before this offset is done; -1 when nothing was read.</summary>
-    public long Done
-    {
-        get => Interlocked.Read(ref done);
-        set => Interlocked.Exchange(ref done, value);
-    }
-
-    /// <summary>The last auto-committed offset.</summary>
-    public long Committed { get; set; } = -1;
+    public PartitionCommits Commits { get; } = new();
 
     public void Revoke() => isRevoked = true;
 }

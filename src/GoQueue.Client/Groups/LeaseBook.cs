@@ -6,8 +6,11 @@ namespace GoQueue.Client.Groups;
 internal sealed class LeaseBook
 {
     private readonly ConcurrentDictionary<LeaseRun, bool> runs = new();
+    private long lastSequence;
 
     public ProgressReports Progress { get; } = new();
+
+    public long NextSequence() => Interlocked.Increment(ref lastSequence);
 
     public void Add(LeaseRun run) => runs[run] = true;
 
@@ -47,11 +50,23 @@ internal sealed class LeaseBook
     /// <summary>Closes the leases below an offset locally, because a commit has covered them.</summary>
     public void CloseBefore(HeldPartition partition, long next)
     {
-        foreach (LeaseRun run in runs.Keys.Where(run => run.Partition == partition && run.First < next))
+        foreach ((LeaseRun run, long offset) in OpenBefore(partition, next))
+        {
+            run.TryClose(offset);
+        }
+    }
+
+    /// <summary>Returns the unsettled messages below an offset, in the order of their arrival.</summary>
+    public IEnumerable<(LeaseRun Run, long Offset)> OpenBefore(HeldPartition partition, long next)
+    {
+        foreach (LeaseRun run in runs.Keys.Where(run => run.Partition == partition && run.First < next).OrderBy(static run => run.Sequence))
         {
             for (long offset = run.First; offset < Math.Min(run.End, next); offset++)
             {
-                run.TryClose(offset);
+                if (run.IsOpen(offset))
+                {
+                    yield return (run, offset);
+                }
             }
         }
     }

@@ -37,7 +37,12 @@ internal sealed class LeaseRun
         open = new ulong[(lease.Count + 63) / 64];
         handedOut = new ulong[open.Length];
         extended = new ulong[open.Length];
+        Sequence = book.NextSequence();
         book.Add(this);
+        if (lease.Attempt > 1)
+        {
+            partition.Commits.Returned(First);
+        }
     }
 
     public ProgressReports Progress => book.Progress;
@@ -53,6 +58,9 @@ internal sealed class LeaseRun
 
     /// <summary>The number of the poll that returned the run.</summary>
     public long Poll { get; init; }
+
+    /// <summary>Orders the runs of a consumer by their arrival.</summary>
+    public long Sequence { get; }
 
     public long First => lease.FirstOffset;
 

@@ -13,7 +13,7 @@ namespace GoQueue.Client.Groups;
 internal sealed class SettleBatcher(GroupContext context, Uri leader)
 {
     /// <summary>The maximum number of leases per request (proto/goqueue/v1/groups.proto).</summary>
-    private const int MaxLeases = 10_000;
+    public const int MaxLeases = 10_000;
 
     /// <summary>Each result needs its own request. Concurrent requests let the broker store many results with one fsync.</summary>
     public const int MaxResultsInFlight = 64;

@@ -157,6 +157,7 @@ public sealed class GoQueueTransaction : IGoQueueTransaction, IAsyncDisposable
                         .ThenBy(static one => one.Partition)
                         .ThenBy(static one => one.Offset),
                 ];
+                Array.ForEach(inOrder, static one => one.Lease.Partition.Commits.Returned(one.Offset)); // The transaction can abort.
                 if (Array.Find(inOrder, static one => !one.Lease.TryClose(one.Offset)) is { } gone)
                 {
                     throw new GoQueueException(

@@ -295,6 +295,26 @@ public sealed class MembershipTests
         Assert.Equal(3, fixture.Server.Group.Requests.OfType<GroupsCommitRequest>().Max(commit => commit.Offsets[0].Offset));
     }
 
+    [Theory]
+    [InlineData(false, 3)]
+    [InlineData(true, 1)]
+    public async Task After_a_leader_change_a_commit_stores_the_offset_of_the_first_unprocessed_message(bool rejects, long expected)
+    {
+        await using ClientFixture fixture = await StartAsync(3, owned: 0);
+        GoQueueGroupConsumer consumer = fixture.GroupConsumer(Options);
+        GroupMessage[] messages = await consumer.ReadAsync().Take(3).ToArrayAsync();
+        await messages[0].AckAsync();
+        fixture.Server.Group.OnSettle = (_, _) => ErrorCode.UnknownReceipt;
+        if (rejects)
+        {
+            messages[1].Reject();
+        }
+
+        await consumer.CommitAsync(messages[2]);
+
+        Assert.Equal(expected, Assert.Single(fixture.Server.Group.Requests.OfType<GroupsCommitRequest>()).Offsets[0].Offset);
+    }
+
     [Fact]
     public async Task A_commit_that_is_refused_says_why()
     {
