@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using GoQueue.Client.Telemetry;
-using GoQueue.Core.Records;
 
 namespace GoQueue.Client.Groups;
 
@@ -10,7 +9,6 @@ namespace GoQueue.Client.Groups;
 /// </summary>
 internal sealed class HandlerRunner(GroupContext context, MessageSource source, Func<GroupMessage, CancellationToken, Task> handler)
 {
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long a cancelled handler may take to return before its message is settled without it.</summary>
@@ -298,20 +296,15 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         }
 
         int attempt = message.Attempt - 1 + failures;
-        IReadOnlyList<TimeSpan> schedule = group?.RetrySchedule ?? [];
-        Topics.TopicLayout? topic = context.Catalog.Find(message.Topic);
-        if (attempt >= (OwnLimitOf(message) ?? group?.MaxAttempts ?? (schedule.Count > 0 ? schedule.Count + 1 : topic?.MaxAttempts ?? 1)))
+        RetryPolicy policy = new(group, context.Catalog.Find(message.Topic));
+        if (attempt >= policy.MaxAttemptsOf(message))
         {
             message.Reject(reason);
             return false;
         }
 
-        TimeSpan rest =
-            schedule.Count > 0
-                ? schedule[Math.Min(attempt, schedule.Count) - 1]
-                : (topic?.RetryBackoff ?? TimeSpan.Zero)
-                    * (topic?.IsBackoffLinear == true ? failures : Math.Pow(2, Math.Min(failures - 1, 20)));
-        await Task.Delay(rest < MaxBackoff ? rest : MaxBackoff, context.Client.Time, stop)
+        TimeSpan rest = policy.BackoffAfter(attempt, failures);
+        await Task.Delay(rest < RetryPolicy.MaxBackoff ? rest : RetryPolicy.MaxBackoff, context.Client.Time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (stop.IsCancellationRequested || message.IsCancelled)
         {
@@ -326,10 +319,4 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
 
         return !message.IsSettled; // the lease or the partition may have been lost during the backoff
     }
-
-    private static int? OwnLimitOf(GroupMessage message) =>
-        message.Headers.LastOrDefault(static header => header.Key == AttemptLimit.HeaderName) is { Key: not null } found
-        && AttemptLimit.Parse(found.Value.Span) is > 0 and var limit
-            ? limit
-            : null;
 }
