@@ -36,7 +36,7 @@ public enum HandlingOrder
 
     /// <summary>
     /// This consumer handles messages with the same key sequentially. It retries a failed message locally while later messages of that key
-    /// wait. Each backoff is at most a minute.
+    /// wait. In a shared group, each backoff is at most a minute.
     /// For ordering across all consumers of a shared group, see <see cref="GroupConsumerOptions.KeepKeyOrder"/>.
     /// </summary>
     PerKey,
@@ -45,6 +45,8 @@ public enum HandlingOrder
 /// <summary>Options for a group consumer. Validated by <see cref="GoQueueClient.CreateGroupConsumer"/>.</summary>
 public sealed record GroupConsumerOptions
 {
+    private readonly HandlingOrder? order;
+
     /// <summary>
     /// The group name. Consumers with the same group name share the messages. 1 to 249 characters from <c>A-Z a-z 0-9 . _ -</c>.
     /// </summary>
@@ -117,8 +119,15 @@ public sealed record GroupConsumerOptions
     /// </summary>
     public int Concurrency { get; init; } = 1;
 
-    /// <summary>The ordering guarantee of <see cref="GoQueueGroupConsumer.RunAsync"/>. Default none.</summary>
-    public HandlingOrder Order { get; init; } = HandlingOrder.None;
+    /// <summary>
+    /// The ordering guarantee of <see cref="GoQueueGroupConsumer.RunAsync"/>, and in an exclusive group also that of
+    /// <see cref="GoQueueGroupConsumer.RunTransactionsAsync"/>. Default: per key in an exclusive group, and none in a shared group.
+    /// </summary>
+    public HandlingOrder Order
+    {
+        get => order ?? (IsExclusive ? HandlingOrder.PerKey : HandlingOrder.None);
+        init => order = value;
+    }
 
     /// <summary>
     /// Invoked when a handler throws, before its message is nacked. Use it for logging. It must return quickly and may run concurrently.

@@ -31,7 +31,7 @@ public sealed class GroupMessage : ConsumedMessage
     }
 
     /// <summary>The delivery attempt: 1 for the first delivery to the group, incremented by each failed delivery.</summary>
-    public int Attempt => detached?.Attempt ?? Lease.Attempt;
+    public int Attempt => detached?.Attempt ?? (Lease.Attempt + LocalFailures);
 
     /// <summary>Whether this consumer has acknowledged, nacked, released or rejected the message, or has lost its partition.</summary>
     public bool IsSettled => detached?.IsSettled ?? !Lease.IsOpen(Offset);
@@ -61,6 +61,9 @@ public sealed class GroupMessage : ConsumedMessage
 
     /// <summary>The bytes charged to the prefetch limit.</summary>
     internal int Bytes => (Key?.Length ?? 0) + (Value?.Length ?? 0);
+
+    /// <summary>The failed attempts that only <see cref="OrderedRetries"/> has counted.</summary>
+    internal int LocalFailures { get; set; }
 
     /// <summary>The next message of the same key that waits for this one.</summary>
     internal GroupMessage? Follower { get; set; }

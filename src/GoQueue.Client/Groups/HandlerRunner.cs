@@ -15,6 +15,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
     private static readonly TimeSpan CancellationGrace = TimeSpan.FromSeconds(2);
 
     private readonly GroupSettingsCache settings = new(context);
+    private readonly OrderedRetries retries = new(context, source);
     private readonly SemaphoreSlim taking = new(1, 1);
     private readonly HandlerAttempt?[] attempts = new HandlerAttempt?[context.Options.Concurrency]; // by worker
     private readonly TaskCompletionSource finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -110,8 +111,8 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             GroupMessage? message = null;
             if (abandoned is not null)
             {
-                SettleInterrupted(abandoned, null);
-                message = order?.End(abandoned.Message);
+                Handling ended = await SettleInterruptedAsync(abandoned, null, stop).ConfigureAwait(false);
+                message = ended == Handling.Settled ? order?.End(abandoned.Message) : null;
             }
 
             while (!stop.IsCancellationRequested)
@@ -125,16 +126,16 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
                 await CancellationCheck.RunAsync(context, message, stop).ConfigureAwait(false);
 
                 // When stopping, skip unstarted messages; they are released.
-                if (
-                    !stop.IsCancellationRequested
-                    && source.TryBegin(message)
-                    && !await HandleAsync(worker, message, stop).ConfigureAwait(false)
-                )
+                Handling handling =
+                    !stop.IsCancellationRequested && source.TryBegin(message)
+                        ? await HandleAsync(worker, message, stop).ConfigureAwait(false)
+                        : Handling.Settled;
+                if (handling == Handling.Abandoned)
                 {
                     return; // Another worker has replaced this one.
                 }
 
-                message = order?.End(message);
+                message = handling == Handling.Settled ? order?.End(message) : null;
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -180,8 +181,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         }
     }
 
-    /// <summary>Returns false if the watchdog has abandoned the handler.</summary>
-    private async ValueTask<bool> HandleAsync(int worker, GroupMessage message, CancellationToken stop)
+    private async ValueTask<Handling> HandleAsync(int worker, GroupMessage message, CancellationToken stop)
     {
         for (int failures = 1; ; failures++)
         {
@@ -190,14 +190,14 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             Exception? problem = await InvokeAsync(attempt).ConfigureAwait(false);
             if (!attempt.TryEnd())
             {
-                return false;
+                return Handling.Abandoned;
             }
 
             Volatile.Write(ref attempts[worker], null);
             if (attempt.Interruption != Interruption.None)
             {
-                SettleInterrupted(attempt, problem); // A handler that returns may have left its work incomplete.
-                return true;
+                // A handler that returns may have left its work incomplete.
+                return await SettleInterruptedAsync(attempt, problem, stop).ConfigureAwait(false);
             }
 
             if (message.IsCancelled && problem is not null)
@@ -214,14 +214,20 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
             {
                 // This has no effect if the handler has settled the message.
                 message.AckWithPoll(context.PollAcks, TimeSpan.FromTicks(context.Clock.Ticks - attempt.StartedAt));
-                return true;
+                retries.Succeeded();
+                return Handling.Settled;
             }
 
             message.Result = null; // A local retry must not store the result of this attempt.
             context.HandlerFailed(message, message.Attempt - 1 + failures, problem);
+            if (context.Options.IsExclusive)
+            {
+                return await FailAsync(message, problem, stop).ConfigureAwait(false);
+            }
+
             if (!await ShouldRetryAsync(message, problem, failures, stop).ConfigureAwait(false))
             {
-                return true;
+                return Handling.Settled;
             }
         }
     }
@@ -253,7 +259,7 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
     }
 
     /// <param name="problem">The exception of the cancelled handler; null if it returned or is still running.</param>
-    private void SettleInterrupted(HandlerAttempt attempt, Exception? problem)
+    private async Task<Handling> SettleInterruptedAsync(HandlerAttempt attempt, Exception? problem, CancellationToken stop)
     {
         GroupMessage message = attempt.Message;
         if (attempt.Interruption == Interruption.LeaseLost)
@@ -274,8 +280,16 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         {
             TimeoutException reason = new($"The handler exceeded HandlerTimeout ({context.Options.HandlerTimeout})", problem);
             context.HandlerFailed(message, message.Attempt, reason);
-            message.Nack(reason: FailureReason.Of(reason, context.Options));
+            return await FailAsync(message, reason, stop).ConfigureAwait(false);
         }
+
+        return Handling.Settled;
+    }
+
+    private async Task<Handling> FailAsync(GroupMessage message, Exception problem, CancellationToken stop)
+    {
+        bool awaitsRetry = await retries.FailAsync(message, problem, stop).ConfigureAwait(false);
+        return awaitsRetry ? Handling.AwaitsRetry : Handling.Settled;
     }
 
     /// <summary>Settles a failed message or, if key order requires a local retry, waits for the backoff and returns true.</summary>
@@ -318,5 +332,16 @@ internal sealed class HandlerRunner(GroupContext context, MessageSource source, 
         }
 
         return !message.IsSettled; // the lease or the partition may have been lost during the backoff
+    }
+
+    private enum Handling
+    {
+        Settled,
+
+        /// <summary>The message keeps its key, but not its worker.</summary>
+        AwaitsRetry,
+
+        /// <summary>The watchdog has replaced the worker.</summary>
+        Abandoned,
     }
 }

@@ -5,7 +5,7 @@ namespace GoQueue.Client.Groups;
 /// <summary>A consumer's state for one partition. Each new assignment of the partition gets a new instance.</summary>
 internal sealed class HeldPartition(PartitionName name)
 {
-    private volatile bool isRevoked;
+    private readonly TaskCompletionSource revoked = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public PartitionName Name => name;
 
@@ -16,12 +16,14 @@ internal sealed class HeldPartition(PartitionName name)
     public bool IsForeign { get; init; }
 
     /// <summary>Whether delivery from this partition has stopped.</summary>
-    public bool IsRevoked => isRevoked;
+    public bool IsRevoked => Revoked.IsCompleted;
+
+    public Task Revoked => revoked.Task;
 
     /// <summary>Set when a message of a revoked partition was settled.</summary>
     public AsyncSignal Settled { get; } = new();
 
     public PartitionCommits Commits { get; } = new();
 
-    public void Revoke() => isRevoked = true;
+    public void Revoke() => revoked.TrySetResult();
 }

@@ -13,7 +13,7 @@ internal sealed class KeyOrder
     /// <summary>Returns false if the message must wait. A later <see cref="End"/> call then returns it.</summary>
     public bool TryBegin(GroupMessage message)
     {
-        if (message.Key is null)
+        if (message.Key is null || message.LocalFailures > 0) // A retry still holds its key.
         {
             return true;
         }

@@ -152,6 +152,16 @@ internal sealed class LeaseRun
         return false;
     }
 
+    /// <summary>Reverts <see cref="TryHandOut"/>.</summary>
+    public void TakeBack(long offset)
+    {
+        Interlocked.And(ref handedOut[(int)(offset - First) >> 6], ~BitOf(offset));
+        if (Partition.IsRevoked)
+        {
+            Settle(offset, SettlementOperation.GiveBackUnstarted);
+        }
+    }
+
     /// <summary>Whether the user has messages that are not settled.</summary>
     public bool HasUnsettledDeliveries()
     {

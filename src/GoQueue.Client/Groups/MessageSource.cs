@@ -65,6 +65,32 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
     /// <inheritdoc cref="PrefetchQueue.TryBegin"/>
     public bool TryBegin(GroupMessage message) => queue.TryBegin(message);
 
+    /// <inheritdoc cref="PrefetchQueue.ReleaseQueued"/>
+    public void ReleaseQueued() => queue.ReleaseQueued();
+
+    /// <summary>Reverts <see cref="TryBegin"/>, so that the message counts as prefetched until it is begun again.</summary>
+    public void Suspend(GroupMessage message)
+    {
+        queue.Window.Suspended(message);
+        message.Lease.TakeBack(message.Offset);
+    }
+
+    /// <summary>Queues a suspended message after a delay, or as soon as its partition is revoked. Never throws.</summary>
+    public async Task RequeueAsync(GroupMessage message, TimeSpan delay)
+    {
+        await message
+            .Lease.Partition.Revoked.WaitAsync(delay, context.Client.Time, cutting.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (cutting.IsCancellationRequested)
+        {
+            message.Lease.Settle(message.Offset, SettlementOperation.GiveBackUnstarted);
+            return;
+        }
+
+        queue.Add(message);
+        queue.Window.Began(message); // Both Suspend and Add have counted its bytes.
+    }
+
     /// <summary>Stops polling. Readers receive the queued messages and then this exception.</summary>
     public void Fail(Exception problem)
     {
@@ -208,7 +234,7 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
     /// <summary>A consumer must keep the key order of an ordered group even if its own options do not request it.</summary>
     private async Task LearnOrderAsync()
     {
-        for (int failures = 1; membership is null && !context.KeepsKeyOrder; failures++)
+        for (int failures = 1; !context.KeepsKeyOrder; failures++)
         {
             try
             {

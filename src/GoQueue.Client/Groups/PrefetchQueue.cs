@@ -6,7 +6,7 @@ namespace GoQueue.Client.Groups;
 
 /// <summary>
 /// The messages that were polled and not yet started. If the readers are too slow for them, the queue releases them to the rest of the
-/// group. One writer and any number of readers.
+/// group. Thread-safe.
 /// </summary>
 internal sealed class PrefetchQueue(GroupContext context)
 {
@@ -14,9 +14,7 @@ internal sealed class PrefetchQueue(GroupContext context)
     private static readonly TimeSpan MaxReleaseWait = TimeSpan.FromSeconds(1);
 
     // Bounded by the window.
-    private readonly Channel<GroupMessage> queue = Channel.CreateUnbounded<GroupMessage>(
-        new UnboundedChannelOptions { SingleWriter = true }
-    );
+    private readonly Channel<GroupMessage> queue = Channel.CreateUnbounded<GroupMessage>();
     private readonly AsyncSignal filled = new();
     private readonly Lock gate = new(); // orders releases and the starts of polls
     private long lastPoll;
@@ -166,7 +164,8 @@ internal sealed class PrefetchQueue(GroupContext context)
         }
     }
 
-    private void ReleaseQueued()
+    /// <summary>Releases the queued messages and those of the poll in flight.</summary>
+    public void ReleaseQueued()
     {
         List<GroupMessage> released = [];
         lock (gate)

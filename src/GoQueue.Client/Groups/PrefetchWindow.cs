@@ -177,6 +177,15 @@ internal sealed class PrefetchWindow(int mostMessages, int mostBytes, ClientCloc
         SignalIf(hasRoom);
     }
 
+    /// <summary>Reverts <see cref="Began"/>.</summary>
+    public void Suspended(GroupMessage message)
+    {
+        lock (gate)
+        {
+            bytes += message.Bytes;
+        }
+    }
+
     private void SignalIf(bool hasRoom)
     {
         if (hasRoom)

@@ -16,6 +16,8 @@ internal sealed class TransactionLoop(
     Func<IReadOnlyList<GroupMessage>, GoQueueTransaction, CancellationToken, Task> handler
 )
 {
+    private readonly OrderedRetries retries = new(context, source);
+    private readonly BlockedKeys keys = new(source);
     private int failures;
 
     /// <summary>Runs until <paramref name="stop"/> is cancelled and the current transaction has ended.</summary>
@@ -23,14 +25,14 @@ internal sealed class TransactionLoop(
     {
         try
         {
-            while (!stop.IsCancellationRequested && await source.NextAsync(stop).ConfigureAwait(false) is { } first)
+            while (!stop.IsCancellationRequested && (TakeAvailable() ?? await source.NextAsync(stop).ConfigureAwait(false)) is { } first)
             {
                 await CancellationCheck.RunAsync(context, first, stop).ConfigureAwait(false);
-                List<GroupMessage> batch = source.TryBegin(first) ? [first] : [];
-                while (batch.Count < maxMessages && source.TryNext(out GroupMessage? another))
+                List<GroupMessage> batch = TryBegin(first) ? [first] : [];
+                while (batch.Count < maxMessages && TakeAvailable() is { } another)
                 {
                     await CancellationCheck.RunAsync(context, another, stop).ConfigureAwait(false);
-                    if (source.TryBegin(another))
+                    if (TryBegin(another))
                     {
                         batch.Add(another);
                     }
@@ -52,11 +54,21 @@ internal sealed class TransactionLoop(
         }
     }
 
+    private GroupMessage? TakeAvailable() =>
+        keys.Unblocked.TryDequeue(out GroupMessage? message) || source.TryNext(out message) ? message : null;
+
+    private bool TryBegin(GroupMessage message)
+    {
+        keys.Unblock(message);
+        return source.TryBegin(message) && !keys.TryHold(message);
+    }
+
     private async Task HandleAsync(List<GroupMessage> batch, CancellationToken stop)
     {
         if (await TryAsync(batch).ConfigureAwait(false) is not { } problem)
         {
             failures = 0;
+            retries.Succeeded();
             return;
         }
 
@@ -73,15 +85,25 @@ internal sealed class TransactionLoop(
         )
         {
             GiveBack(batch); // not caused by the messages
+            Rewind();
             await Task.Delay(Backoff.After(++failures, context.Client), context.Client.Time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return;
         }
 
+        if (problem is GoQueueException && batch.Exists(static message => message is { IsSettled: true, Outcome: null }))
+        {
+            Rewind(); // The abort has released the messages that the transaction acknowledged.
+        }
+
         if (batch.Count == 1)
         {
             context.HandlerFailed(batch[0], batch[0].Attempt, problem);
-            batch[0].Nack(reason: FailureReason.Of(problem, context.Options));
+            if (await retries.FailAsync(batch[0], problem, stop).ConfigureAwait(false))
+            {
+                keys.Block(batch[0]);
+            }
+
             return;
         }
 
@@ -90,6 +112,7 @@ internal sealed class TransactionLoop(
         foreach (List<GroupMessage> part in (List<GroupMessage>[])[batch[..half], batch[half..]])
         {
             part.RemoveAll(static message => message.IsSettled); // they will be redelivered
+            part.RemoveAll(keys.TryHold);
             if (part.Count > 0)
             {
                 await HandleAsync(part, stop).ConfigureAwait(false);
@@ -117,6 +140,17 @@ internal sealed class TransactionLoop(
         catch (Exception problem)
         {
             return problem;
+        }
+    }
+
+    /// <summary>Releases all other messages after a batch was released, so that none of them overtakes the batch.</summary>
+    private void Rewind()
+    {
+        if (retries.IsEnabled)
+        {
+            context.Leases.GiveBack(alsoInHands: true);
+            source.ReleaseQueued();
+            keys.UnblockAll();
         }
     }
 
