@@ -30,6 +30,8 @@ PUBLISH := $(DOTNET) msbuild .ci/programs.proj -restore -m -v:m -p:Configuration
 SIMULATE := $(DOTNET) tests/simulation/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll
 # The release that `make upgrade-test` upgrades from.
 PREVIOUS_RELEASE := 38e644e2
+# The short cluster test without kill-leader, which `goqueue verify` repeats.
+CI_SCENARIOS := kill-all,rolling-restart
 
 ifdef SEED
 SIM_ARGS := $(SEED)
@@ -100,9 +102,9 @@ quick: test
 
 acceptance: solution ## stock tools against real brokers, and faults on real clusters
 	@tests/acceptance/run --prepare & trap wait EXIT; $(MAKE) --no-print-directory build
-	@GOQUEUE_TEST_HTTPCLIENT=1 .ci/quiet "client tests over HttpClient" $(TEST) tests/integration/GoQueue.Client.Tests
+	@GOQUEUE_TEST_HTTPCLIENT=1 .ci/quiet "client tests over HttpClient" $(TEST) tests/integration/GoQueue.Client.Tests $(if $(SKIP_REPEATS),--filter 'Speed!=Slow&Speed!=Scaled&FullyQualifiedName!~.Http2.')
 	@$(SHORT_LIVED) JUDGE_SOLUTION_BUILT=1 tests/acceptance/run
-	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin --short true
+	@$(SHORT_LIVED) dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin $(if $(SKIP_REPEATS),--only $(CI_SCENARIOS),--short true)
 	@.ci/quiet "goqueue verify on loopback" bin/goqueue verify --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-$$$$
 	@.ci/quiet "goqueue verify over Kafka, builtin quorum" bin/goqueue verify --interface kafka --set metadata.engine=builtin --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-kafka-$$$$
 	@.ci/quiet "goqueue verify over SQS" bin/goqueue verify --interface sqs --plain --faults kill-one --seconds 5 --rate 60 --seed 5 --out .chaos/test-sqs-$$$$
@@ -113,7 +115,7 @@ acceptance-test: build ## some acceptance tests by name: `make acceptance-test T
 # The earlier name of the target; JUDGES is the earlier name of TESTS.
 judges: acceptance-test
 
-ci: ## exactly what CI runs: lint, test, test-slow, acceptance
+ci: ## exactly what CI runs: lint, then test, test-slow and acceptance with SKIP_REPEATS=1
 	@.ci/run
 
 ##@ Develop
@@ -158,7 +160,8 @@ long-tests: solution build ## more simulator seeds, the seed searches, and the c
 	@.ci/quiet "seed searches" $(TEST) $(SLN) --filter 'Speed=SeedSearch'
 	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
 
-nightly: long-tests chaos-bugs solution ## the long checks: planted bugs, a rolling upgrade, tests with stalled threads, installation (hours, as root)
+nightly: long-tests chaos-bugs solution ## the long checks: all repetitions, planted bugs, a rolling upgrade, tests with stalled threads, installation (hours, as root)
+	@for target in test-slow acceptance; do $(MAKE) --no-print-directory -o solution $$target SKIP_REPEATS=; done
 	@$(MAKE) --no-print-directory upgrade-test
 	@for suite in Broker Client Server; do .ci/quiet "$$suite tests with stalled threads" tests/support/stalls/run $(TEST) tests/*/GoQueue.$$suite.Tests; done
 	@tests/acceptance/run $(filter-out release-clients,$(patsubst tests/acceptance/%/by-name,%,$(wildcard tests/acceptance/*/by-name)))

@@ -6,10 +6,10 @@ on:
 permissions:
   contents: read
 jobs:
-  # `make nightly` runs long-tests, chaos-bugs, upgrade-test, the main test suites with stalled threads, and the installation tests.
+  # `make nightly` runs long-tests, chaos-bugs, test-slow, acceptance, upgrade-test, the main test suites with stalled threads, and the installation tests.
   nightly:
     runs-on: ubuntu-latest
-    timeout-minutes: 300
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
         with:
@@ -20,6 +20,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 22
+      - uses: mamba-org/setup-micromamba@v2
       - run: docker build -f deploy/Dockerfile -t goqueue .
       - run: sudo git config --system --add safe.directory '*'
       # As root, because the faults use network namespaces.

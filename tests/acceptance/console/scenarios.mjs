@@ -407,6 +407,7 @@ export async function scenarios(kit) {
     for (const place of places) {
       await visit(place);
       assert.deepEqual(await faults({}), [], place);
+      if (process.env.SKIP_REPEATS && !['health', 'topics/orders', places.at(-1)].includes(place)) continue;
       await page.emulateMedia({ colorScheme: 'dark' });
       assert.deepEqual(await faults({ runOnly: ['color-contrast'] }), [], `${place}, dark`); // the rest is the same
       await shoot(`dark-${place.replace(/\W/g, '-')}`);
