@@ -83,9 +83,9 @@ internal sealed record GroupPosition(Offset Start, long Lag)
             {
                 leases.RestoreFailures(again, now + rest);
             }
-            else if (isExclusive && !again.History.IsRejected)
+            else if (isExclusive && !again.History.IsRejected && again.First > leases.Next)
             {
-                leases.WaitForScan(again, now + rest);
+                leases.Backoffs.AddUnreached(again, now + rest);
             }
             else
             {

@@ -23,6 +23,9 @@ internal sealed class GroupPositions(
     Func<CancellationToken, ValueTask<Error?>>? catchUp
 )
 {
+    private static readonly TimeSpan TransactionWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(50);
+
     /// <summary>Makes one quorum read for many queries. If it fails, each query makes its own and reports the error.</summary>
     public async ValueTask<GroupPositions> CatchUpAsync(GroupId group, CancellationToken cancellationToken) =>
         catchUp is not null && MayHaveStoredOffsets(group) && await catchUp(cancellationToken) is null
@@ -46,6 +49,39 @@ internal sealed class GroupPositions(
         return reply.Error.Code != ErrorCode.None ? reply.Error
             : PositionReply.Read(reply.Body.Span) is { } position ? position with { IsUndecided = position.IsUndecided || stored.IsPending }
             : Unexpected(partition, "group offsets");
+    }
+
+    /// <summary>Queries the leaders until no open transaction can change the positions. Errors: PreconditionFailed if one stays open.</summary>
+    public async ValueTask<Error> AwaitTransactionsAsync(
+        GroupImage group,
+        IEnumerable<TopicPartition> partitions,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
+    {
+        long started = time.GetTimestamp();
+        foreach (TopicPartition partition in partitions)
+        {
+            Result<PositionReply> now = await DescribeAsync(group.Id, partition, cancellationToken);
+            while (now is { IsOk: true, Value.IsUndecided: true } && time.GetElapsedTime(started) < TransactionWait)
+            {
+                await Task.Delay(RecheckInterval, time, cancellationToken);
+                now = await DescribeAsync(group.Id, partition, cancellationToken);
+            }
+
+            if (!now.IsOk || now.Value.IsUndecided)
+            {
+                return !now.IsOk
+                    ? now.Error
+                    : new Error(
+                        ErrorCode.PreconditionFailed,
+                        $"group {group.Name} has an open transaction in partition {partition.Partition}: no offsets were changed; "
+                            + "retry after the transaction ends, or abort it"
+                    );
+            }
+        }
+
+        return default;
     }
 
     public async ValueTask<Result<GroupMessages>> DescribeMessagesAsync(

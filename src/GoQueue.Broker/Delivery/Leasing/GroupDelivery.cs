@@ -256,6 +256,7 @@ internal sealed class GroupDelivery : IHeldMessages
     {
         lock (gate)
         {
+            state.Transitions.HasRevoked = true;
             state.Transitions.Wait(leases.Reassign(leases.Epoch), TimeSpan.Zero);
         }
     }
@@ -556,8 +557,8 @@ internal sealed class GroupDelivery : IHeldMessages
             if (poll.Visibility == LeaseRequest.Forever)
             {
                 leases.Reschedule(poll.Delivery, TimeSpan.MaxValue, state.Now);
-                leases.AreRevoked = false;
-                leases.AbortedCommit = Offset.None;
+                state.Transitions.HasRevoked = false;
+                state.Transitions.AbortedCommit = Offset.None;
                 return true;
             }
 

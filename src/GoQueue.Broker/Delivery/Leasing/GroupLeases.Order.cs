@@ -45,8 +45,9 @@ internal sealed partial class GroupLeases
     /// <summary>Set by <see cref="DeliveryMemory"/>.</summary>
     public bool LacksMemory { get; set; }
 
-    /// <summary>A new leader of an ordered group finds the retries only by scanning, so a lack of memory must not stop it before them.</summary>
-    public bool MayLookFurther => Held < MaxHeld && Keys is not { IsFull: true } && (!LacksMemory || Next < restoredEnd);
+    /// <summary>A new leader that keeps an order reaches the retries by scanning, so a lack of memory must not stop it earlier.</summary>
+    public bool MayLookFurther =>
+        Held < MaxHeld && Keys is not { IsFull: true } && (!LacksMemory || Next < restoredEnd || Backoffs.HasUnreached);
 
     /// <summary>Whether an SQS queue scans further. Blocked and failing keys must not hide the keys after them.</summary>
     public bool WantsMoreKeys(TimeSpan now) =>

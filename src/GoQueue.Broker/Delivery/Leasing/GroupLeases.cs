@@ -27,7 +27,6 @@ internal sealed partial class GroupLeases
 
     private readonly PriorityQueue<MessageRun, (int Rank, Offset First)> suspects = new(); // ready for an isolated attempt
     private readonly PriorityQueue<MessageRun, TimeSpan> rejected = new(); // awaiting dead-lettering, by retry time
-    private readonly Queue<(MessageRun Run, TimeSpan Until)> unreached = new(); // restored retries after the scan position
     private readonly EndedDeliveries ended = new();
     private readonly SettledRanges settledAhead;
     private Offset committed = Offset.Zero; // filters out runs that a poll was reading when a commit passed them
@@ -51,12 +50,6 @@ internal sealed partial class GroupLeases
 
     /// <summary>The current assignment epoch; older epochs are fenced.</summary>
     public int Epoch { get; private set; }
-
-    /// <summary>Whether an exclusive member may still work on messages whose leases have ended, because it has received nothing since.</summary>
-    public bool AreRevoked { get; set; } = true;
-
-    /// <summary>The offset of an exclusive member's aborted commit, until its next delivery; otherwise None.</summary>
-    public Offset AbortedCommit { get; set; } = Offset.None;
 
     /// <summary>Messages that are leased now.</summary>
     public int InFlight => Counts.Total;
@@ -113,7 +106,7 @@ internal sealed partial class GroupLeases
             .. suspects.UnorderedItems.Select(static one => one.Element),
             .. Backoffs.UnorderedItems.Select(static one => one.Element),
             .. keyStates.Values.SelectMany(static key => key.Blocked),
-            .. unreached.Select(static one => one.Run),
+            .. Backoffs.Unreached,
         ];
 
     /// <summary>Returns the messages that await dead-lettering.</summary>
@@ -236,18 +229,7 @@ internal sealed partial class GroupLeases
     public void PassTo(Offset next)
     {
         Next = settledAhead.Skip(Offset.Max(Next, next));
-        while (unreached.TryPeek(out (MessageRun Run, TimeSpan Until) retry) && retry.Run.First < Next)
-        {
-            Enqueue(unreached.Dequeue().Run, retry.Until);
-        }
-    }
-
-    /// <summary>Queues a restored retry once the scan has passed the earlier messages. Call it in offset order.</summary>
-    public void WaitForScan(in MessageRun run, TimeSpan until)
-    {
-        restoredEnd = run.End;
-        unreached.Enqueue((run, until));
-        PassTo(Next);
+        Backoffs.Reach(Next, committed);
     }
 
     /// <summary>Returns the first settled range that ends after the position, or null. Scans skip these ranges.</summary>
@@ -372,7 +354,6 @@ internal sealed partial class GroupLeases
     public IReadOnlyList<MessageRun> Reassign(int epoch)
     {
         Epoch = epoch;
-        AreRevoked = true;
         List<MessageRun> back = [];
         foreach (Lease lease in deliveries.Values.SelectMany(parts => parts).ToArray())
         {

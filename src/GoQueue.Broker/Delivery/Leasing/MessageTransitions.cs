@@ -77,6 +77,12 @@ internal sealed class MessageTransitions
     /// <summary>Whether any message has been returned without its settlement.</summary>
     public bool HasReturns { get; private set; }
 
+    /// <summary>Whether an exclusive member may still work on messages whose leases have ended. Its next delivery clears this.</summary>
+    public bool HasRevoked { get; set; } = true;
+
+    /// <summary>The offset of an exclusive member's aborted commit, until its next delivery; otherwise None.</summary>
+    public Offset AbortedCommit { get; set; } = Offset.None;
+
     /// <summary>Whether a reset has ended this delivery.</summary>
     public bool IsClosed { get; private set; }
 
@@ -342,7 +348,8 @@ internal sealed class MessageTransitions
         }
         else if (cursor is not null && change.Position is { } aborted)
         {
-            leases.AbortedCommit = aborted.Next;
+            HasRevoked = true;
+            AbortedCommit = aborted.Next;
             Wait(leases.Reassign(leases.Epoch).Select(run => run.First < aborted.Next ? Returned(run) : run), TimeSpan.Zero);
         }
 
@@ -366,7 +373,7 @@ internal sealed class MessageTransitions
             }
             else
             {
-                leases.AreRevoked = true;
+                HasRevoked = true;
                 leases.GiveBack(Returned(run));
             }
         }
@@ -395,6 +402,7 @@ internal sealed class MessageTransitions
     public void Reassign(int epoch)
     {
         using Lock.Scope held = Gate.EnterScope();
+        HasRevoked |= epoch > leases.Epoch;
         inherited = [.. Pending.Of(ChangeKinds.InTransaction).Where(static one => one.DeadLettered is null)];
         Wait(epoch > leases.Epoch ? leases.Reassign(epoch) : [], TimeSpan.Zero);
     }

@@ -22,16 +22,7 @@ internal sealed class MemberCommitter(DeliveryState state, OffsetCommitter commi
     /// <param name="awaitsTransactions">Whether transactions were open when the delivery was loaded.</param>
     public ValueTask<Error> CommitAsync(PositionOperation operation, ProducerIdentity? transaction, bool awaitsTransactions)
     {
-        bool maySkipMessages;
-        lock (state.Gate)
-        {
-            maySkipMessages =
-                awaitsTransactions
-                || leases.IsOrdered
-                || state.Transitions.HasReturns
-                || state.Transitions.Pending.Of(ChangeKinds.Holding).Any();
-        }
-
+        bool maySkipMessages = awaitsTransactions || MemberCommit.IsNeeded(state);
         return maySkipMessages && !operation.IsPurge
             ? CommitProcessedAsync(operation, transaction, awaitsTransactions)
             : committer.CommitAsync(operation, transaction);
@@ -40,18 +31,7 @@ internal sealed class MemberCommitter(DeliveryState state, OffsetCommitter commi
     /// <summary>Applies <see cref="MemberCommit"/>, unless the commit comes from outside the group.</summary>
     private async ValueTask<Error> CommitProcessedAsync(PositionOperation operation, ProducerIdentity? transaction, bool awaitsTransactions)
     {
-        HashSet<long> sent;
-        lock (state.Gate)
-        {
-            sent =
-            [
-                .. leases
-                    .Within(Offset.Zero, operation.Next)
-                    .Where(one => one.StartedAt is not null && operation.Epoch == leases.Epoch)
-                    .Select(static one => one.Delivery),
-            ];
-        }
-
+        HashSet<long> sent = MemberCommit.FindSent(state, operation);
         if (!(await IsOfMemberAsync(operation.Epoch)).TryGet(out bool isOfMember, out Error error) || !isOfMember)
         {
             return error.Code == ErrorCode.None ? await committer.CommitAsync(operation, transaction) : error;
@@ -70,13 +50,7 @@ internal sealed class MemberCommitter(DeliveryState state, OffsetCommitter commi
         await state.Owner.WaitAsync();
         try
         {
-            MemberCommit commit;
-            lock (state.Gate)
-            {
-                commit = MemberCommit.Of(state, operation.Next, transaction, sent, undecided.Value);
-            }
-
-            storing = StoreAsync(commit, operation, transaction);
+            storing = StoreAsync(MemberCommit.Of(state, operation.Next, transaction, sent, undecided.Value), operation, transaction);
         }
         finally
         {

@@ -24,9 +24,6 @@ internal sealed class OffsetResets(
     TimeProvider time
 )
 {
-    private static readonly TimeSpan TransactionWait = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(50);
-
     public async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetOffsetsAsync(
         ResetOffsetsRequest request,
         CancellationToken cancellationToken
@@ -197,31 +194,9 @@ internal sealed class OffsetResets(
         CancellationToken cancellationToken
     )
     {
-        long started = time.GetTimestamp();
-        foreach (TopicPartition partition in changes.Select(change => new TopicPartition(topic.Id, change.Partition)))
-        {
-            Result<PositionReply> now;
-            while (
-                (now = await positions.DescribeAsync(group.Id, partition, cancellationToken))
-                    is not { IsOk: true, Value.IsUndecided: false }
-            )
-            {
-                if (!now.IsOk || time.GetElapsedTime(started) >= TransactionWait)
-                {
-                    return !now.IsOk
-                        ? now.Error
-                        : new Error(
-                            ErrorCode.PreconditionFailed,
-                            $"group {group.Name} has an open transaction in partition {partition.Partition}: no offsets were changed; "
-                                + "retry after the transaction ends, or abort it"
-                        );
-                }
-
-                await Task.Delay(RecheckInterval, time, cancellationToken);
-            }
-        }
-
-        return await ResetAllAsync(group, topic, changes, by, cancellationToken);
+        IEnumerable<TopicPartition> partitions = changes.Select(change => new TopicPartition(topic.Id, change.Partition));
+        Error error = await positions.AwaitTransactionsAsync(group, partitions, time, cancellationToken);
+        return error.Code == ErrorCode.None ? await ResetAllAsync(group, topic, changes, by, cancellationToken) : error;
     }
 
     private async ValueTask<Result<IReadOnlyList<PositionChange>>> ResetAllAsync(

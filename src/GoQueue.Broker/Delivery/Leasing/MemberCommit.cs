@@ -1,10 +1,10 @@
-using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Policies;
+using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
 
-namespace GoQueue.Broker.Delivery.Settling;
+namespace GoQueue.Broker.Delivery.Leasing;
 
 /// <summary>
 /// What the offset commit of an exclusive member settles (G10). The committed offset stops at the first message that waits for a
@@ -14,7 +14,22 @@ namespace GoQueue.Broker.Delivery.Settling;
 /// <param name="IsExact">False if the member may have processed messages that the commit leaves unsettled.</param>
 internal sealed record MemberCommit(Offset Next, List<Receipt> Receipts, bool IsExact)
 {
-    /// <summary>The caller holds the gate, and no poll is running.</summary>
+    /// <summary>Returns false if no message can be waiting, so that a commit settles everything below its offset.</summary>
+    public static bool IsNeeded(DeliveryState state)
+    {
+        using Lock.Scope held = state.Gate.EnterScope();
+        return state.Leases.IsOrdered || state.Transitions.HasReturns || state.Transitions.Pending.Of(ChangeKinds.Holding).Any();
+    }
+
+    /// <summary>Returns the deliveries that have been sent to the member of a commit.</summary>
+    public static HashSet<long> FindSent(DeliveryState state, PositionOperation commit)
+    {
+        using Lock.Scope held = state.Gate.EnterScope();
+        IEnumerable<Lease> leases = commit.Epoch == state.Leases.Epoch ? state.Leases.Within(Offset.Zero, commit.Next) : [];
+        return [.. leases.Where(static one => one.StartedAt is not null).Select(static one => one.Delivery)];
+    }
+
+    /// <summary>The caller holds <see cref="DeliveryState.Owner"/>.</summary>
     /// <param name="sent">The deliveries that had been sent when the commit arrived.</param>
     /// <param name="undecided">The first message that a transaction under an earlier leader settles.</param>
     public static MemberCommit Of(
@@ -25,11 +40,12 @@ internal sealed record MemberCommit(Offset Next, List<Receipt> Receipts, bool Is
         Offset undecided
     )
     {
+        using Lock.Scope held = state.Gate.EnterScope();
         GroupLeases leases = state.Leases;
         PendingChanges pending = state.Transitions.Pending;
 
         // A member may repeat an aborted offset commit without polling again, as in Kafka.
-        bool isRepeated = requested <= leases.AbortedCommit;
+        bool isRepeated = requested <= state.Transitions.AbortedCommit;
         bool IsUnprocessed(DeliveryAttempts history) => leases.IsOrdered || history.IsDeferred || (history.Returns > 0 && !isRepeated);
 
         Offset ofOthers = pending
@@ -57,7 +73,7 @@ internal sealed record MemberCommit(Offset Next, List<Receipt> Receipts, bool Is
                 .Select(static range => range.First),
         ];
         Offset next = limits.Min();
-        bool knowsLeases = !leases.AreRevoked && leases.Next >= requested && !isUnprocessed[false].Any(run => run.End > next);
+        bool knowsLeases = !state.Transitions.HasRevoked && leases.Next >= requested && !isUnprocessed[false].Any(run => run.End > next);
         List<Receipt> receipts =
         [
             .. from lease in isHeld[true]
