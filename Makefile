@@ -157,6 +157,7 @@ fuzz: ## fuzz every format parser (FUZZ_SECONDS=60 each)
 
 long-tests: solution build ## more simulator seeds, the seed searches, and the command tests with bin/goqueue
 	@$(SIMULATE) --from 4 --count 37
+	@$(SIMULATE) --scenario swarm --count 2700
 	@.ci/quiet "seed searches" $(TEST) $(SLN) --filter 'Speed=SeedSearch'
 	@PUBLISHED_GOQUEUE="$(CURDIR)/bin/goqueue" .ci/quiet "command tests with bin/goqueue" $(TEST) tests/integration/GoQueue.Cli.Tests --filter FullyQualifiedName~.Commands.
 

@@ -16,6 +16,9 @@ internal sealed record CommandOptions
     /// <summary>Seeds per scenario; null is 100, or none beside fresh ones.</summary>
     public int? Count { get; init; }
 
+    /// <summary>Replaces <see cref="Count"/> for the swarm.</summary>
+    public int? SwarmCount { get; init; }
+
     /// <summary>Whether to run seeds that nobody ran before, for <see cref="Time"/>, after those asked for by number.</summary>
     public bool IsFresh { get; init; }
 
@@ -58,6 +61,7 @@ internal sealed record CommandOptions
                         ),
                     },
                 },
+                "--swarm" => options with { SwarmCount = int.Parse(value) },
                 "--lines" => options with { Lines = int.Parse(value) },
                 "--watch" => options with { Run = options.Run with { IsWatched = true } },
                 "--outside" => options with { Run = options.Run with { IsJudgedByHistoryAlone = true } },

@@ -6,8 +6,8 @@ namespace GoQueue.Simulation.Running;
 
 /// <summary>
 /// The console: <c>[SEED] [--scenario NAME] [--count N] [--from N] [--fresh] [--seconds S] [--steps N] [--jobs J] [--bug NAME] [--lines N]
-/// [--history FILE] [--watch] [--verbose]</c>. SEED is a number, for every scenario, or <c>scenario-number</c>, which is what a failure
-/// prints.
+/// [--swarm N] [--features A,B] [--history FILE] [--watch] [--verbose]</c>. SEED is a number, for every scenario, or
+/// <c>scenario-number</c>, which is what a failure prints.
 /// </summary>
 internal static class SimulationCommand
 {
@@ -54,7 +54,13 @@ internal static class SimulationCommand
     {
         int failures = 0;
         int count = options.Count ?? (options.IsFresh ? 0 : 100);
-        if (count > 0)
+        if (options.SwarmCount is { } seeds)
+        {
+            failures += RunBatch(options with { Scenarios = [SwarmRun.Scenario] }, options.From, seeds, options.Time);
+            options = options with { Scenarios = [.. options.Scenarios.Except([SwarmRun.Scenario])] };
+        }
+
+        if (count > 0 && options.Scenarios.Count > 0)
         {
             failures += RunBatch(options, options.From, count, options.IsFresh ? null : options.Time);
         }
