@@ -52,7 +52,7 @@ internal sealed class ReaderSurvey(PartitionTable partitions, IMetadataLog metad
         && (
             loop.Topic is { KeepUnsettled: true } or { DeleteSettledAfterMillis: >= 0 }
             || (
-                loop.LogStart == Offset.Zero
+                (loop.LogStart == Offset.Zero || !loop.Retention.Readers.HasSurvey)
                 && image.TryGetPartition(loop.Partition, out PartitionImage? partition)
                 && partition.Origin is not null
             )

@@ -79,7 +79,7 @@ internal sealed class LeaderRetention(
         Dictionary<GroupId, RetentionDemand> demands = [];
         Volatile.Write(ref pausedAt, Offset.None.Value);
         Offset start = status.PromisedStart;
-        if (status.Role != ReplicaRole.Leader || !topic.CleanupPolicy.Deletes())
+        if (status.Role != ReplicaRole.Leader || !topic.CleanupPolicy.Deletes() || readers.AwaitsSurvey(fold.State))
         {
             Volatile.Write(ref retriesBelow, 0);
             waitsForGroups = false;

@@ -22,7 +22,11 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
     private readonly HashSet<GroupId> recognized = []; // if such a group becomes unknown, it was deleted
     private Dictionary<GroupId, long>? unknownSince;
     private Dictionary<GroupId, Gap>? gaps;
+    private long? surveyAwaitedSince;
     private volatile Survey survey = new([], Offset.Zero);
+
+    /// <summary>Thread-safe.</summary>
+    public bool HasSurvey => survey.End > Offset.Zero;
 
     /// <summary>Returns whether the metadata omits the topics of some group, so that only its offsets show them.</summary>
     public static bool NeedSurvey(MetadataImage image) => IndexOf(image).WithoutTopics.Length > 0;
@@ -51,6 +55,17 @@ internal sealed class TopicReaders(TopicPartition partition, IMetadataLog metada
 
     /// <summary>Returns the group that receives a message which was redriven for the named group. Thread-safe.</summary>
     public string RecipientOf(string stored) => RenamedTopics.RecipientOf(metadata.Image, partition.Topic, stored);
+
+    /// <summary>
+    /// Returns whether an added partition must learn its readers before retention runs, to count their losses. The wait is bounded,
+    /// because an unavailable partition must not fill the disk.
+    /// </summary>
+    public bool AwaitsSurvey(PartitionState state) =>
+        !HasSurvey
+        && metadata.Image.TryGetPartition(partition, out PartitionImage? image)
+        && image.Origin is not null
+        && LimitToKnown(new Offset(1), state) == Offset.Zero
+        && time.GetElapsedTime(surveyAwaitedSince ??= time.GetTimestamp()) < UnknownGroupGrace;
 
     /// <summary>Lowers an offset to the first message that may have a reader which <see cref="Find"/> does not know yet.</summary>
     public Offset LimitToKnown(Offset end, PartitionState state)

@@ -63,6 +63,7 @@ public sealed class TopicReaderTests
         await new Worker(broker.Groups, "audit", "orders").PollAsync();
         TopicPartition added = await broker.AddPartitionAsync("orders");
         await broker.PublishAsync(added, Batches.Of("a", "b"));
+        await broker.CleanAsync("orders"); // before the leader has asked the other partition
 
         await broker.AdvanceUntilAsync(() => broker.LoopOf(added).LogStart > Offset.Zero, "the messages are deleted");
 
