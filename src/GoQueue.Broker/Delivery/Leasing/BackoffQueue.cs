@@ -1,6 +1,5 @@
 using GoQueue.Broker.Delivery.Visibility;
 using GoQueue.Core;
-using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Leasing;
 

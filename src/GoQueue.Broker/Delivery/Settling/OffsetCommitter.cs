@@ -1,12 +1,8 @@
 using GoQueue.Broker.Delivery.Leasing;
-using GoQueue.Broker.Delivery.Operations;
 using GoQueue.Broker.Delivery.Visibility;
-using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Positions.Operations;
 using GoQueue.Core;
-using GoQueue.Metadata.Groups;
-using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Delivery.Settling;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.Swarm;
 
 namespace GoQueue.Simulation.Running;

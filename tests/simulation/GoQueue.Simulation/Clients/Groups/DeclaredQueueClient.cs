@@ -1,12 +1,9 @@
-using GoQueue.Broker;
-using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
-using GoQueue.History.Events;
 using GoQueue.History.Format;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
