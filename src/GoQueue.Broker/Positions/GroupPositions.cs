@@ -51,7 +51,7 @@ internal sealed class GroupPositions(
             : Unexpected(partition, "group offsets");
     }
 
-    /// <summary>Queries the leaders until no open transaction can change the positions. Errors: PreconditionFailed if one stays open.</summary>
+    /// <summary>Waits until no open transaction can change the positions. Errors: PreconditionFailed if one stays open.</summary>
     public async ValueTask<Error> AwaitTransactionsAsync(
         GroupImage group,
         IEnumerable<TopicPartition> partitions,

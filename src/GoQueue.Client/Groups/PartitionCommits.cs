@@ -153,7 +153,7 @@ internal sealed class PartitionCommits
         return unconfirmed;
     }
 
-    /// <summary>Lowers an offset to the first message that may be unprocessed. A new leader's duplicates of the parts do not count.</summary>
+    /// <summary>Lowers an offset to the first message that may be unprocessed. Duplicates from a new leader do not count.</summary>
     private long Limit(LeaseBook leases, HeldPartition partition, LeasePart[] parts, long next)
     {
         foreach ((_, long offset) in leases.OpenBefore(partition, next))

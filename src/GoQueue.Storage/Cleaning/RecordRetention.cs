@@ -110,7 +110,8 @@ internal sealed class RecordRetention(
 
         if (record.KeyIsNull)
         {
-            return record.Offset >= KeepsExpiredFrom || !RecordTtl.IsExpired(record, expiredBefore); // An expired record is invisible to readers.
+            // An expired record is invisible to readers.
+            return record.Offset >= KeepsExpiredFrom || !RecordTtl.IsExpired(record, expiredBefore);
         }
 
         if (keys.Get(record.Key) > record.Offset)

@@ -14,7 +14,7 @@ internal sealed class DeliveryIds(Guid secret)
     /// <summary>Returns whether an id of <see cref="NextFor"/> belongs to a member.</summary>
     public static bool IsOf(long delivery, int member) => ((delivery ^ member) & MemberMask) == 0;
 
-    /// <summary>Returns an id that ends with the number of a shared group's member, so that its offset commit can find its leases.</summary>
+    /// <summary>Returns an id that ends with the number of a shared member, so that its offset commit can find its leases.</summary>
     public long NextFor(int member) => (Next() & ~MemberMask) | (member & MemberMask);
 
     public long Next()

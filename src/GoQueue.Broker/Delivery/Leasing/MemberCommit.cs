@@ -64,7 +64,11 @@ internal sealed record MemberCommit(Offset Next, List<Receipt> Receipts, bool Is
         [
             requested,
             ofOthers > Offset.Zero ? Offset.Zero : undecided,
-            leases.IsOrdered && leases.Next < state.Partition.EndOfMessages ? leases.Next : requested, // an earlier leader may have held these back
+            // An earlier leader may have held back messages that this leader has not read yet.
+            leases.IsOrdered
+            && leases.Next < state.Partition.EndOfMessages
+                ? leases.Next
+                : requested,
             .. isHeld[false].Select(static lease => lease.First),
             .. isUnprocessed[true].Select(static run => run.First),
             .. leases

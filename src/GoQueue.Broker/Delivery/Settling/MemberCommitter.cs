@@ -12,7 +12,7 @@ using GoQueue.Partitions.Transactions;
 
 namespace GoQueue.Broker.Delivery.Settling;
 
-/// <summary>Keeps the commit of an exclusive member from settling unprocessed messages. Other commits pass unchanged. Thread-safe.</summary>
+/// <summary>Keeps an exclusive member's commit from settling unprocessed messages. Other commits pass unchanged. Thread-safe.</summary>
 internal sealed class MemberCommitter(DeliveryState state, OffsetCommitter committer, LeaseSettler settler)
 {
     private readonly GroupLeases leases = state.Leases;

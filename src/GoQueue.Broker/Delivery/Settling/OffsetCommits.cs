@@ -138,7 +138,8 @@ internal sealed class OffsetCommits(
                 : await FindBeyondEndAsync([position], cancellationToken) is { Code: not ErrorCode.None } beyond ? beyond
                 : new Error(
                     ErrorCode.UnknownReceipt,
-                    $"the member holds no message below offset {position.Next} of partition {position.Partition.Partition}; to skip messages, reset the offsets"
+                    $"the member holds no message below offset {position.Next} of partition {position.Partition.Partition}; "
+                        + "to skip messages, reset the offsets"
                 );
         }
 

@@ -85,7 +85,8 @@ internal sealed class SwarmCoverage
 
         (Feature First, Feature Second) rarest = FeatureSets.Pairs.MinBy(hits.GetValueOrDefault);
         text.AppendLine(
-            $"      {FeatureSets.Pairs.Count(hits.ContainsKey)} of {FeatureSets.Pairs.Length} pairs took effect; the rarest is {rarest} with {hits.GetValueOrDefault(rarest)} runs"
+            $"      {FeatureSets.Pairs.Count(hits.ContainsKey)} of {FeatureSets.Pairs.Length} pairs took effect; "
+                + $"the rarest is {rarest} with {hits.GetValueOrDefault(rarest)} runs"
         );
         text.Append($"      {Excused} of {Messages} messages excused");
         return text + string.Concat(excuses.Order().CountBy(static one => one).Select(static one => $", {one.Value} {one.Key}"));

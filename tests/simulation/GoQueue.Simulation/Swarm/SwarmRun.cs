@@ -223,11 +223,8 @@ internal sealed class SwarmRun
         Task? task = null;
         actor.Process.Start(() => task = work(), "step");
         loop.Run(loop.Now + Bound.Ticks, long.MaxValue, () => task is { IsCompletedSuccessfully: true });
-        SimulationFailure.Unless(
-            task!.IsCompleted,
-            "W6",
-            $"{observer.Obstacle}; the last errors are:{string.Concat(clients.Prepend(actor).Select(static one => $"\n  {one.Process} {one.LastError}"))}"
-        );
+        IEnumerable<string> errors = clients.Prepend(actor).Select(static one => $"\n  {one.Process} {one.LastError}");
+        SimulationFailure.Unless(task!.IsCompleted, "W6", $"{observer.Obstacle}; the last errors are:{string.Concat(errors)}");
     }
 
     /// <summary>The log has the counts of all groups, including Kafka groups, and a reset does not clear it.</summary>

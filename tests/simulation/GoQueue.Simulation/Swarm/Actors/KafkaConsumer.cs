@@ -9,7 +9,7 @@ using GoQueue.Testing;
 
 namespace GoQueue.Simulation.Swarm.Actors;
 
-/// <summary>A static member of a Kafka group. It fetches by offset, and commits the offset after its last message, as librdkafka does.</summary>
+/// <summary>A static member of a Kafka group. It commits the offset after its last message, as librdkafka does.</summary>
 internal sealed class KafkaConsumer(SwarmWorld world) : Consumer(world, "kafka", Ledger.Kafka)
 {
     private readonly KafkaReads reads = new(Ledger.Kafka, version: 12);

@@ -1,6 +1,6 @@
 namespace GoQueue.Simulation.Swarm.Ledgers;
 
-/// <summary>A request or a transaction. Times are milliseconds of the run. Without a response, it can take effect at any later time.</summary>
+/// <summary>A request or a transaction. Times are milliseconds of the run. Without a response, it can take effect later.</summary>
 internal sealed class Call(double start)
 {
     public const double Never = double.PositiveInfinity;

@@ -20,7 +20,8 @@ internal static class LossRules
             SimulationFailure.Unless(
                 lost.Length <= reported,
                 "W5",
-                $"losses are not reported: {reported} of {lost.Length} in group {group.Key}\n{string.Join('\n', lost.Select(static one => one.Message))}"
+                $"losses are not reported: {reported} of {lost.Length} in group {group.Key}\n"
+                    + $"{string.Join('\n', lost.Select(static one => one.Message))}"
             );
             SimulationFailure.Unless(
                 reported == 0 || Deletes(ledger) || ledger.Has(Feature.Reset),
