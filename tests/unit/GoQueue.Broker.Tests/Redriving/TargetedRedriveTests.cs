@@ -100,14 +100,18 @@ public sealed class TargetedRedriveTests
         await broker.Redrives.StartAsync(job.Id, default);
         InFlightMessages[] held = [];
 
-        await broker.RedriveUntilAsync(
+        job = await broker.RedriveUntilAsync(
             job,
             seen =>
-                seen.Sent > 0 && (held = broker.Leader.Deliveries.Find(dead, queue)!.InFlightWithin(Offset.Zero, new Offset(1))).Length > 0,
+            {
+                held = broker.Leader.Deliveries.Find(dead, queue)?.InFlightWithin(Offset.Zero, new Offset(100)) ?? [];
+                return seen is not { State: RedriveState.Running, Sent: 0, Error: null };
+            },
             TimeSpan.FromMilliseconds(20)
         );
 
-        Assert.InRange(held[0].MillisLeft, 1, 30_000);
+        Assert.Equal((RedriveState.Running, 1, null), (job.State, job.Sent, job.Error));
+        Assert.InRange(Assert.Single(held).MillisLeft, 1, 30_000);
     }
 
     [Fact]
