@@ -351,17 +351,13 @@ internal sealed partial class GroupLeases
     }
 
     /// <summary>Switches to a new assignment epoch and revokes the previous consumer's leases.</summary>
-    public IReadOnlyList<MessageRun> Reassign(int epoch)
+    public IReadOnlyList<MessageRun> Reassign(int epoch, Offset? below = null)
     {
         Epoch = epoch;
-        List<MessageRun> back = [];
-        foreach (Lease lease in deliveries.Values.SelectMany(parts => parts).ToArray())
-        {
-            back.Add(new MessageRun(lease.First, lease.Count, lease.History));
-            TakeBack(lease);
-        }
-
-        return back;
+        List<Lease> revoked = [.. deliveries.Values.SelectMany(parts => parts).Where(lease => below is null || lease.First < below)];
+        revoked.ForEach(TakeBack);
+        revoked.ForEach(lease => expiries.Schedule(lease, TimeSpan.MaxValue));
+        return revoked.ConvertAll(static lease => new MessageRun(lease.First, lease.Count, lease.History));
     }
 
     /// <summary>Starts reporting changes to the consumer counts, beginning with the leases that were restored.</summary>

@@ -350,7 +350,8 @@ internal sealed class MessageTransitions
         {
             HasRevoked = true;
             AbortedCommit = aborted.Next;
-            Wait(leases.Reassign(leases.Epoch).Select(run => run.First < aborted.Next ? Returned(run) : run), TimeSpan.Zero);
+            Offset? below = leases.Epoch == 0 ? aborted.Next : null; // the other workers of a shared group keep their later messages
+            Wait(leases.Reassign(leases.Epoch, below).Select(run => run.First < aborted.Next ? Returned(run) : run), TimeSpan.Zero);
         }
 
         List<PendingChange> moves = [];

@@ -174,6 +174,23 @@ public sealed class MemberCommitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_aborted_commit_in_a_shared_group_ends_only_the_leases_that_it_covers()
+    {
+        Worker worker = new(broker.Groups, "billing", "orders");
+        Delivered first = Assert.Single(await worker.PollAsync(max: 1, TimeSpan.FromSeconds(30)));
+        await new Worker(broker.Groups, "billing", "orders", "other").PollAsync(visibility: LongTimeout);
+        TransactionReference transaction = await BeginAsync();
+        CommitRequest commit = new("billing", null, [new(partition, first.Offset.Next)]) { Transaction = transaction.Producer };
+        Assert.Equal(ErrorCode.None, (await broker.Groups.CommitAsync(commit, default)).Code);
+
+        await EndAsync(transaction, isCommit: false);
+
+        Assert.Equal("a", Assert.Single(await worker.PollAsync(visibility: LongTimeout)).Value);
+        broker.Time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Empty(await worker.PollAsync());
+    }
+
+    [Fact]
     public async Task A_member_can_repeat_an_aborted_commit()
     {
         Member member = await Member.JoinAsync(broker);
