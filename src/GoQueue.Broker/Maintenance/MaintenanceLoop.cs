@@ -38,7 +38,6 @@ internal sealed class MaintenanceLoop(
                     );
                     foreach (PartitionLoop loop in some.Where(static loop => loop.Topic.CleanupPolicy.Compacts()))
                     {
-                        tombstones.Guard(loop);
                         await CompactAsync(loop, cancellationToken);
                     }
                 }
@@ -56,7 +55,7 @@ internal sealed class MaintenanceLoop(
     {
         try
         {
-            await loop.Maintenance.CompactAsync(loop.Topic, options.CompactionBytesPerSecond, cancellationToken);
+            await loop.Maintenance.CompactAsync(tombstones.Guard(loop), options.CompactionBytesPerSecond, cancellationToken);
         }
         catch (IOException failure)
         {

@@ -8,7 +8,7 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Maintenance;
 
 /// <summary>
-/// Keeps deleted keys deleted after partitions are added. Compaction cannot remove the value that a moved key has left in another
+/// Keeps deleted keys deleted. After partitions are added, compaction cannot remove the value that a moved key has left in another
 /// partition, so its tombstone must stay. The check reads the partitions, because a Kafka client can use any partitioner.
 /// </summary>
 internal sealed class TombstoneChecks(BrokerOptions options, IMetadataLog metadata, IPartitionRequests routes, TimeProvider time)
@@ -20,13 +20,19 @@ internal sealed class TombstoneChecks(BrokerOptions options, IMetadataLog metada
 
     private TimeSpan nextCheck;
 
-    /// <summary>Call before each compaction of a replica.</summary>
-    public void Guard(PartitionLoop loop)
+    /// <summary>Call before each compaction of a replica. Returns the settings for that compaction.</summary>
+    public TopicSettings Guard(PartitionLoop loop)
     {
         if (metadata.Image.TryGetTopic(loop.Partition.Topic, out TopicImage? topic) && topic.Partitions[^1].Origin is not null)
         {
             loop.Maintenance.Tombstones ??= new HeldTombstones();
         }
+
+        // A replica that misses a tombstone keeps the value, and serves it when it becomes the leader.
+        bool isReplicated =
+            metadata.Image.TryGetPartition(loop.Partition, out PartitionImage? partition)
+            && partition.InSync.Count == partition.Replicas.Count;
+        return isReplicated ? loop.Topic : loop.Topic with { DeleteRetentionMillis = -1 };
     }
 
     /// <summary>Reads each topic once for all its local replicas. Must not run concurrently with their compaction.</summary>
