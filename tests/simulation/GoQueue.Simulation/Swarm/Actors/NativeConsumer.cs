@@ -80,11 +80,16 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
 
     private async Task<bool> PollAsync()
     {
-        int lease = IsMain && IsWild ? SwarmPlan.Millis(Random) : 1000;
+        // An abandoned lease is long enough to outlast a failover.
+        bool abandons = IsMain && Uses(Feature.Durable, 10) && LeadersChange;
+        int lease =
+            abandons ? 5000
+            : IsMain && IsWild ? SwarmPlan.Millis(Random)
+            : 1000;
         PollRequest request = new(
             GroupName,
             member is null ? [World.Topic.Name] : null,
-            IsWild && Random.Below(3) == 0 ? 1 : 6,
+            abandons || (IsWild && Random.Below(3) == 0) ? 1 : 6,
             1 << 20,
             TimeSpan.FromMilliseconds(300),
             IsExclusive ? null : TimeSpan.FromMilliseconds(lease)
@@ -108,7 +113,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
         result.Dispose();
         await (batch.Count > 0 ? WorkAsync() : PauseAsync(20));
         await ReuseReceiptAsync();
-        return batch.Count == 0 || await HandleAsync(batch);
+        return batch.Count == 0 || (!abandons && await HandleAsync(batch));
     }
 
     /// <summary>Returns whether the session continues.</summary>

@@ -3,6 +3,8 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Redriving;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata.Topics;
+using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.Swarm.Ledgers;
 using GoQueue.Simulation.World;
 
@@ -22,6 +24,7 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
             RepeatAsync(Has(Feature.Reset), 3000, ResetAsync),
             RepeatAsync(Has(Feature.Redrive), 2000, RedriveAsync),
             RepeatAsync(Has(Feature.Split), 3000, SplitAsync),
+            RepeatAsync(Has(Feature.Faults), 3000, MoveLeaderAsync),
             RepeatAsync(Has(Feature.JobAction), 500, () =>
                 ActAsync(Random.Pick([JobAction.Retry, JobAction.Cancel, JobAction.DeadLetter]))
             ),
@@ -58,6 +61,19 @@ internal sealed class Operator(SwarmWorld world, Producer producer) : Actor(worl
     }
 
     private string AnyGroup() => Random.Coin() ? Ledger.Main : Random.Pick(Ledger.Groups);
+
+    /// <summary>Most machine faults miss the leader, or end before another node takes over.</summary>
+    private async Task MoveLeaderAsync()
+    {
+        PartitionImage partition = Random.Pick(World.Topic.Partitions);
+        NodeId to = Random.Pick(partition.Replicas);
+        await World.Cluster.World.Network.CallAsync(
+            Process,
+            Random.Below(SimulatedCluster.Nodes),
+            node => node.Cluster.TransferLeaderAsync(Topic, partition.Index.Value, to, isForced: false, default),
+            TimeSpan.FromSeconds(1)
+        );
+    }
 
     private async Task SplitAsync()
     {

@@ -53,7 +53,10 @@ internal static class LossRules
         Message message = account.Message;
         double since = account.OwedSince;
         bool isInLog = ledger.Log.Contains(message);
-        bool dropsExpired = account.Group == Ledger.Kafka ? ledger.Has(Feature.Compaction) && !isInLog : !ledger.DeadLettersExpired;
+
+        // Each replica compacts its own log, so the last leader can have a message that an earlier one had removed.
+        bool mayBeCompacted = ledger.Has(Feature.Compaction) && (!isInLog || ledger.Has(Feature.Faults));
+        bool dropsExpired = account.Group == Ledger.Kafka ? mayBeCompacted : !ledger.DeadLettersExpired;
         bool awaitsDeadLetter =
             !account.Uses(Feature.Sqs)
             && account.Entries.Exists(one =>
@@ -71,9 +74,9 @@ internal static class LossRules
             : account.May(Step.Purged, since) ? Excuse.Purged
             : account.May(Step.Skipped, since) ? Excuse.ForwardReset
             : message.Ttl is not null && dropsExpired ? Excuse.Expired
+            : mayBeCompacted && !message.IsCut && (hasNewerValue || message.IsTombstone) ? Excuse.NewerValue
             : isInLog && !(account.Uses(Feature.Sqs) && Deletes(ledger)) ? null
             : message.IsCut ? Excuse.ForcedPromotion
-            : ledger.Has(Feature.Compaction) && (hasNewerValue || message.IsTombstone) ? Excuse.NewerValue
             : Deletes(ledger) && !awaitsDeadLetter ? Excuse.Retention
             : null;
     }
