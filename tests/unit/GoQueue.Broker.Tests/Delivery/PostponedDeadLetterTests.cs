@@ -5,6 +5,7 @@ using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
@@ -123,6 +124,40 @@ public sealed class PostponedDeadLetterTests
         await Eventually.TrueAsync(async () => await ExpireAsync(broker, TimeSpan.FromMilliseconds(100)) > 0, "retention proceeds");
 
         Assert.Single(await ReasonsAsync(broker));
+    }
+
+    [Fact]
+    public async Task A_retry_that_retention_has_ended_does_not_follow_the_next_message_of_its_key()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition orders = await broker.CreateAsync("orders", Source with { MaxAttempts = 3, RetryBackoffMillis = 0 });
+        await broker.CreateAsync("orders.dlq", Rejecting);
+        await broker.PublishAsync(orders, Batches.Keyed("k=a"));
+        Worker worker = new(broker.Groups, "billing", "orders", order: GroupOrder.Key);
+        await worker.SettleAsync(Settlement.Return, await worker.PollAsync(), TimeSpan.FromHours(10));
+        await ExpireAsync(broker, TimeSpan.FromMinutes(2));
+        await broker.PublishAsync(orders, Batches.Keyed("k=b"));
+        IReadOnlyList<Delivered> next = [];
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                await ExpireAsync(broker, TimeSpan.FromMilliseconds(100));
+                return (next = await worker.PollAsync()).Count > 0;
+            },
+            "retention releases the key"
+        );
+        Assert.Equal("b", Assert.Single(next).Value);
+        await worker.AckAsync(next);
+
+        for (int second = 0; second < 20; second++)
+        {
+            broker.Time.Advance(TimeSpan.FromSeconds(1));
+            Assert.Empty(await worker.PollAsync());
+        }
+
+        await AcceptAsync(broker);
+        await Eventually.TrueAsync(async () => await ExpireAsync(broker, TimeSpan.FromMilliseconds(100)) > 0, "retention proceeds");
+        Assert.Equal("retention ended before the next attempt", (await ReasonsAsync(broker))[0]);
     }
 
     private static async Task AcceptAsync(TestBroker broker) =>
