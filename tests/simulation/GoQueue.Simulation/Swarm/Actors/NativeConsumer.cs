@@ -217,6 +217,14 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
         return true;
     }
 
+    /// <summary>A new leader stops a commit at the first message that waits for a retry or a transaction.</summary>
+    private bool MayFollowWaiting(Message message) =>
+        Ledger.Messages.Exists(earlier =>
+            earlier.Position?.Partition == message.Position?.Partition
+            && earlier.Position?.Offset < message.Position?.Offset
+            && earlier.Entries.Exists(one => one.Group == Group && (one.IsTransactional || one.Step is Step.Failed or Step.Rejected))
+        );
+
     private async Task<bool> CommitAsync(List<Delivery> batch, List<Delivery> processed, OpenTransaction? transaction)
     {
         Call call = transaction?.Call ?? Ledger.Begin();
@@ -224,8 +232,10 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
         {
             // A commit leaves a message that has been returned, unless the current leader knows that the member holds it again.
             bool wasReturned = Has(Feature.KeyOrder) || message.Entries.Count(one => one.Group == Group) > 1;
-            bool isDoubtful =
-                !IsExclusive || (transaction is null && wasReturned && (LeadersChange || Has(Feature.Transaction) || Has(Feature.Reset)));
+            bool mayStay = wasReturned
+                ? LeadersChange || Has(Feature.Transaction) || Has(Feature.Reset)
+                : LeadersChange && MayFollowWaiting(message);
+            bool isDoubtful = !IsExclusive || (transaction is null && mayStay);
             Record(
                 message,
                 new Entry(Group, Step.Acknowledged, call) { IsTransactional = transaction is not null, IsDoubtful = isDoubtful }
