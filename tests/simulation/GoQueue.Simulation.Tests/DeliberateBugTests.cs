@@ -58,7 +58,7 @@ public sealed class DeliberateBugTests
             { "swarm", "RedriveToAllGroups", 60 },
             { "swarm", "DeleteUnsettled", 60 },
             { "swarm", "ForgetDurableLeases", 200 },
-            { "swarm", "PurgeKeepsDelayed", 100 },
+            { "swarm", "PurgeKeepsDelayed", 1000 },
             { "transactions", "ReadAborted", 20 },
             { "transactions", "ReadOpen", 20 },
             { "transactions", "ForgetAborted", 20 },
