@@ -119,7 +119,9 @@ internal sealed class Administrator(SwarmWorld world) : Actor(world, "administra
     /// <summary>A group without members and offsets reads no topic, so the runs that remove members start with one offset.</summary>
     private async Task SubscribeAsync()
     {
-        if (Has(Feature.Restore) || Has(Feature.Promotion) || Has(Feature.Reset))
+        // A fault can interrupt a rejoin after the broker has removed the previous member.
+        bool mayLoseReader = Has(Feature.Faults) && Has(Feature.WorkQueue);
+        if (mayLoseReader || Has(Feature.Restore) || Has(Feature.Promotion) || Has(Feature.Reset))
         {
             OffsetCommit commit = new(Ledger.Kafka, "", -1, [new StoredOffset(new(World.Topic.Id, new PartitionIndex(0)), Offset.Zero)]);
             await RetryAsync(api => ResultOf(api.Offsets.CommitAsync(commit, default)));
