@@ -98,11 +98,11 @@ internal sealed class RedriveRun(
                 }
                 else if (Sent >= redrive.Letters || Sent + skipped.Count >= redrive.Found)
                 {
-                    await EndAsync(SummarizeFailures());
+                    await EndAsync(SummarizeFailures(), stopping);
                 }
                 else if (authorize(redrive) is { } denied)
                 {
-                    await EndAsync(denied.Detail);
+                    await EndAsync(denied.Detail, stopping);
                 }
                 else if (FindBlockedPredecessor() is { } earlier)
                 {
@@ -216,7 +216,7 @@ internal sealed class RedriveRun(
         Result<PollResult> polled = await groups.PollAsync(poll, stopping);
         if (poll.ExistingGroup is not null && polled.Error.Code is ErrorCode.UnknownGroup or ErrorCode.UnknownTopic)
         {
-            await EndAsync(polled.Error.WithoutPaths().Detail);
+            await EndAsync(polled.Error.WithoutPaths().Detail, stopping);
             return false;
         }
 
@@ -278,7 +278,7 @@ internal sealed class RedriveRun(
         await ExtendLeasesAsync(chosen.ConvertAll(static message => message.Letter), TimeSpan.Zero);
         if (DeadLetterMover.IsPermanent(error))
         {
-            await EndAsync(error.WithoutPaths().Detail);
+            await EndAsync(error.WithoutPaths().Detail, stopping);
         }
         else
         {
@@ -388,7 +388,7 @@ internal sealed class RedriveRun(
         Result<long> left = await CountAsync(null, stopping);
         if (left.IsOk && left.Value <= skipped.Count)
         {
-            await EndAsync(SummarizeFailures());
+            await EndAsync(SummarizeFailures(), stopping);
         }
         else
         {
@@ -427,14 +427,18 @@ internal sealed class RedriveRun(
         );
     }
 
-    private ValueTask<Result<Redrive>> EndAsync(string? error)
+    private async ValueTask EndAsync(string? error, CancellationToken stopping)
     {
         RedriveState state = error is null ? RedriveState.Done : RedriveState.Failed;
-        return requests.ChangeAsync(
+        Result<Redrive> ended = await requests.ChangeAsync(
             redrive.Id,
             seen => WithProgress(seen with { State = seen.State == RedriveState.Running ? state : seen.State, Error = error }),
             CancellationToken.None
         );
+        if (!ended.IsOk)
+        {
+            await Task.Delay(Pause, time, stopping); // the next attempt can also fail without waiting
+        }
     }
 
     private async ValueTask ExtendLeasesAsync(IReadOnlyList<Receipt> some, TimeSpan time)
