@@ -67,7 +67,7 @@ public sealed class LaneQueueTests
         Assert.All(await worker.SettleAsync(Settlement.Return, all), code => Assert.Equal(ErrorCode.None, code));
         Assert.Equal(["high1", "high2", "normal", "low1"], await EachAsync(worker, 4));
 
-        broker.Time.Advance(TimeSpan.FromSeconds(30)); // the leases run out
+        await broker.ExpireLeasesAsync(TimeSpan.FromSeconds(30));
         Assert.Equal(["high1", "high2"], await EachAsync(worker, 2));
         disk.Crash(CrashMode.Tear);
 
