@@ -170,15 +170,15 @@ internal sealed class PartitionCopier(
         return (await LogExport.SnapshotAsync(loop, epoch)).OrThrow();
     }
 
-    /// <summary>A turn that starts after the quorum read sees the freeze. The wait covers the writes with acks=leader.</summary>
+    /// <summary>A turn that starts after the quorum read sees the freeze. Earlier writes and deletions can still be in flight.</summary>
     private async Task DrainAsync()
     {
         BackupSteps.ThrowIfFailed(await environment.CatchUpAsync(cancellationToken));
-        Offset end = (await loop.InspectAsync(_ => loop.LogEnd)).OrThrow();
+        (Offset start, Offset end) = (await loop.InspectAsync(_ => (loop.Status.PromisedStart, loop.LogEnd))).OrThrow();
         await AwaitCommitAsync(end);
-        if (loop.HighWatermark < end)
+        if (loop.HighWatermark < end || loop.LogStart < start)
         {
-            throw Outdated("its last writes are not replicated yet");
+            throw Outdated("its last writes or deletions are not replicated yet");
         }
     }
 

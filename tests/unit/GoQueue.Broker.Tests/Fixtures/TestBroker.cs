@@ -182,6 +182,9 @@ internal sealed class TestBroker : IAsyncDisposable
     /// <summary>Works on redrives until it is cancelled.</summary>
     public Task RedriveAsync(CancellationToken stopping) => node.RedriveAsync(static _ => { }, stopping);
 
+    public Task RedriveAsync(Func<Redrive, Error?> authorize, CancellationToken stopping) =>
+        node.RedriveAsync(static _ => { }, authorize, stopping);
+
     public IDelayedRequests Delayed => node.Api.Delayed;
 
     public IPartitionRoutes Routes => node.Services.Leader.Routes;
