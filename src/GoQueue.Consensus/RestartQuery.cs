@@ -108,7 +108,7 @@ public static class RestartQuery
         CancellationToken cancellationToken
     )
     {
-        if (peers.LevelOf(node) < FormatLevel.Three)
+        if (peers.LevelOf(node) < FeatureLevel.VerifiedRestarts)
         {
             return VoterState.OfEarlierRelease;
         }

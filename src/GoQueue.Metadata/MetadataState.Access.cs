@@ -30,7 +30,7 @@ public sealed partial class MetadataState
             access = next;
         }
 
-        TenantRegistry users = Image.Level < FormatLevel.Three ? TenantRegistry.Empty : Image.Tenants;
+        TenantRegistry users = Image.Level < FeatureLevel.TenantUsers ? TenantRegistry.Empty : Image.Tenants;
         if (!command.MayLeaveNoAdmin && Image.Access.HasPermanentAdmin(users) && !access.HasPermanentAdmin(users))
         {
             return Refused(

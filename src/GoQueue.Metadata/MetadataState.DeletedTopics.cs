@@ -62,7 +62,9 @@ public sealed partial class MetadataState
             .Transactions.Open.Where(static transaction => transaction.IsEnding)
             .SelectMany(transaction => MissedMarker.Of(transaction, id => id == command.Id));
         TopicImage closed =
-            Image.Level < FormatLevel.Three ? deleted.Topic : DeadLetterSettings.Restore(Image, deleted.Topic, command.Name, version);
+            Image.Level < FeatureLevel.RestoredTopics
+                ? deleted.Topic
+                : DeadLetterSettings.Restore(Image, deleted.Topic, command.Name, version);
         TopicImage topic = WithLeaders(closed, version).Renamed(command.Name, version);
         Image = Image with
         {
@@ -95,7 +97,7 @@ public sealed partial class MetadataState
         {
             // From level 3, the tenant with the most deleted topics loses one, so that no tenant can evict those of the others.
             IEnumerable<DeletedTopic> candidates =
-                Image.Level < FormatLevel.Three
+                Image.Level < FeatureLevel.TenantIsolation
                     ? Image.DeletedTopics.All
                     : Image.DeletedTopics.All.GroupBy(one => Image.Tenants.OwnerOf(one.Name)).MaxBy(static all => all.Count())!;
             Forget(candidates.MinBy(static one => one.Version)!.Topic.Id, topic.Version);

@@ -67,7 +67,7 @@ public sealed class BackupRequests
     ) =>
         await environment.CatchUpAsync(cancellationToken)
         ?? (
-            metadata.Image.Level >= FormatLevel.Two
+            metadata.Image.Level >= FeatureLevel.Backups
                 ? null
                 : new Error(
                     ErrorCode.PreconditionFailed,

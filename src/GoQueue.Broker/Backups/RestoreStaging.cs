@@ -154,7 +154,7 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
         ILogDirectory own = directory.Subdirectory(partition + UploadSuffix);
         PartitionImport import = new(partition, own, options, environment.Time, environment.Logger)
         {
-            IsBelowLevelFour = metadata.Image.Level < FormatLevel.Four,
+            IsBelowLevelFour = metadata.Image.Level < FeatureLevel.JobHistory,
         };
         foreach ((string saved, GroupId id) in options.Groups)
         {

@@ -69,7 +69,7 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
                     MinInSyncReplicas = Math.Clamp(replicas - 1, 1, Topic.Settings.MinInSyncReplicas),
                 },
                 Topic.Settings,
-                FormatLevel.Two
+                FeatureLevel.PendingMinInSync
             );
 
     /// <summary>

@@ -281,7 +281,7 @@ internal sealed class DuePartition(
             partition.DeliverAsync(
                 chunk.Runs.Count == 0
                     ? visible
-                    : [ScheduleRecords.RunAdvanced(chunk.Runs, written, metadata.Image.Level >= FormatLevel.Three), .. visible],
+                    : [ScheduleRecords.RunAdvanced(chunk.Runs, written, metadata.Image.Level >= FeatureLevel.ScheduleStatus), .. visible],
                 ScheduleKeys.ByTime(messages[^1].DueAt, messages[^1].Id),
                 epoch
             )

@@ -34,7 +34,7 @@ internal sealed class GroupDeclarations(
             if (
                 (
                     await environment.CatchUpAsync(cancellationToken)
-                    ?? new FormatGate(metadata, environment.Peers).Require(FormatLevel.Two)
+                    ?? new FormatGate(metadata, environment.Peers).Require(FeatureLevel.DeclaredGroups)
                 ) is
                 { } unavailable
             )

@@ -65,7 +65,7 @@ internal sealed class GroupRequests : IGroupRequests
             : poller.PollAsync(request, cancellationToken);
 
     public ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(SettleRequest request, CancellationToken cancellationToken) =>
-        (CheckRedriveGroup(request) ?? (request.Settlement == Settlement.Snooze ? formats.Require(FormatLevel.Three) : null))
+        (CheckRedriveGroup(request) ?? (request.Settlement == Settlement.Snooze ? formats.Require(FeatureLevel.JobControl) : null))
             is { } rejected
             ? new(rejected)
             : settlements.SettleAsync(WithinLevel(request), cancellationToken);
@@ -201,7 +201,7 @@ internal sealed class GroupRequests : IGroupRequests
 
     /// <summary>Below format level 3 no call shows the progress, and an older leader would reject the whole extension.</summary>
     private SettleRequest WithinLevel(SettleRequest request) =>
-        request.Progress is not null && metadata.Image.Level < FormatLevel.Three ? request with { Progress = null } : request;
+        request.Progress is not null && metadata.Image.Level < FeatureLevel.JobControl ? request with { Progress = null } : request;
 
     /// <summary>A redrive acknowledges a dead letter in the transaction that republishes it. No other request may end one.</summary>
     private Error? CheckRedriveGroup(SettleRequest request) =>

@@ -97,7 +97,7 @@ public sealed partial class GroupMembership
             );
         }
 
-        if (request.SkipsTopic is not null && metadata.Image.Level < FormatLevel.Three)
+        if (request.SkipsTopic is not null && metadata.Image.Level < FeatureLevel.MemberIdentities)
         {
             return new Error(
                 ErrorCode.PermissionDenied,
@@ -123,7 +123,7 @@ public sealed partial class GroupMembership
             JoinId = request.JoinId is { } chosen ? JoinId.Of(chosen) : new JoinId(environment.NewId()),
             InstanceId = request.InstanceId,
             Profile = profile,
-            Owner = metadata.Image.Level >= FormatLevel.Three ? request.Owner : default,
+            Owner = metadata.Image.Level >= FeatureLevel.MemberIdentities ? request.Owner : default,
             ClientHost = MemberOrigin.Join(request.ClientHost, request.Client),
             Topics = [.. request.Topics.Distinct().Order(StringComparer.Ordinal)],
             ExcludedTopics = MemberExclusions.Of(metadata.Image, request.Topics, request.SkipsTopic),
@@ -272,7 +272,7 @@ public sealed partial class GroupMembership
             return error;
         }
 
-        isFinal &= metadata.Image.Level >= FormatLevel.Three;
+        isFinal &= metadata.Image.Level >= FeatureLevel.MemberIdentities;
         error = (
             await calls.SendAsync(
                 group,

@@ -65,7 +65,11 @@ internal sealed class ConditionExchange
     {
         foreach (BrokerImage broker in image.Brokers)
         {
-            if (broker.Node != peers.Self && image.Level >= FormatLevel.Three && calls.GetValueOrDefault(broker.Node)?.IsCompleted != false)
+            if (
+                broker.Node != peers.Self
+                && image.Level >= FeatureLevel.NodeConditions
+                && calls.GetValueOrDefault(broker.Node)?.IsCompleted != false
+            )
             {
                 calls[broker.Node] = CallAsync(broker.Node);
                 tasks.Observe(calls[broker.Node], "exchanging node health");

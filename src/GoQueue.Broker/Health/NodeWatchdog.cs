@@ -146,7 +146,7 @@ internal sealed class NodeWatchdog
     private async ValueTask CheckAsync(TimeSpan elapsed)
     {
         MetadataImage image = metadata.Image;
-        bool isProbing = probe is not null && image.Level >= FormatLevel.Three;
+        bool isProbing = probe is not null && image.Level >= FeatureLevel.NodeConditions;
         TimeSpan stuck = Enumerable.Max([
             MeasureStall(quorum.Status.RunningTurn, ref metadataTurn, ReportAfter),
             MeasureStall(environment.Committers.OldestRunningTurn, ref partitionTurn, PartitionStallAfter),
@@ -154,7 +154,7 @@ internal sealed class NodeWatchdog
         ]);
         if (isProbing)
         {
-            bool storesTime = environment.Agreed.IsKnown && image.Level >= FormatLevel.Four;
+            bool storesTime = environment.Agreed.IsKnown && image.Level >= FeatureLevel.StoredTime;
             UnixMillis time = storesTime
                 ? UnixMillis.From(new AgreedClock(environment.Time, environment.Agreed))
                 : environment.Agreed.BeforeRestart;

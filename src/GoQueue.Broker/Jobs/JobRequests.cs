@@ -164,7 +164,7 @@ internal sealed class JobRequests(
         (PartitionIndex Partition, Offset Offset)? origin = request.Origin;
         if (request.Selection is not { } selection)
         {
-            bool asksLeader = metadata.Image.Level >= FormatLevel.Four;
+            bool asksLeader = metadata.Image.Level >= FeatureLevel.JobHistory;
             return new JobResults(await waits.LookUpAsync(ApplyOnceAsync, group.Id, request.Wait, asksLeader, cancellationToken), null);
         }
 
@@ -302,7 +302,7 @@ internal sealed class JobRequests(
                 )
             : RedriveGroups.Includes(metadata.Image, group.Name)
                 ? Invalid($"group {name} records the redrives of a dead-letter topic and has no jobs")
-            : services.Formats.Require(FormatLevel.Three);
+            : services.Formats.Require(FeatureLevel.JobControl);
         return unsupported is { } rejected ? rejected : group;
     }
 
@@ -442,7 +442,8 @@ internal sealed class JobRequests(
         }
 
         // A limit moves a whole backlog between waiting and throttled at any time, and that must not end a selection.
-        bool mayIgnoreLimits = selection.State is JobState.Waiting or JobState.Throttled && metadata.Image.Level >= FormatLevel.Four;
+        bool mayIgnoreLimits =
+            selection.State is JobState.Waiting or JobState.Throttled && metadata.Image.Level >= FeatureLevel.UnthrottledJobLists;
         bool ignoresLimits = mayIgnoreLimits && (token?.IgnoresLimits is true || (selection.State == JobState.Waiting && !hasMessages));
         List<Job> jobs = [];
         JobPosition from = token?.Position ?? JobPosition.First;

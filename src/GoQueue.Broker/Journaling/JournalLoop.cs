@@ -80,7 +80,7 @@ internal sealed class JournalLoop : ITurn, ITurnScheduler, IDisposable
                 environment.Metrics.Journal.Failed();
             },
             OnDamage = LogDamageOnce,
-            WritesCopies = () => metadata.Image.Level >= FormatLevel.Three,
+            WritesCopies = () => metadata.Image.Level >= FeatureLevel.FileCopies,
         };
         environment.Metrics.Journal.Observe(Journal);
     }

@@ -11,7 +11,7 @@ internal sealed class JournalPolicy(JournalMode mode, IMetadataLog metadata, Tim
 
     public bool WantsJournal =>
         (mode == JournalMode.On || (mode == JournalMode.Auto && time.GetTimestamp() < Volatile.Read(ref concurrentUntil)))
-        && metadata.Image.Level >= FormatLevel.Two;
+        && metadata.Image.Level >= FeatureLevel.Journal;
 
     /// <summary>Call before a small write that does not use the journal, and <see cref="EndDirectWrite"/> after its flush.</summary>
     public void BeginDirectWrite() => RecordWaiting(Interlocked.Increment(ref flushing));

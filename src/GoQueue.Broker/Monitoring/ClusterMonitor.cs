@@ -77,7 +77,11 @@ internal sealed class ClusterMonitor : IMonitoringRequests
     {
         long now = environment.Time.GetTimestamp();
         activity.Sweep(metadata.Image);
-        ClusterSnapshot snapshot = await CollectAsync(null, isSample: metadata.Image.Level >= FormatLevel.Three, cancellationToken);
+        ClusterSnapshot snapshot = await CollectAsync(
+            null,
+            isSample: metadata.Image.Level >= FeatureLevel.SampledStatistics,
+            cancellationToken
+        );
         history.Record(snapshot, UnixMillis.From(environment.Time), environment.Time.GetElapsedTime(sampledAt ?? now, now));
         sampledAt = now;
         environment.Metrics.Monitoring.SetGroups([.. snapshot.Groups.Select(WithTrends)]);

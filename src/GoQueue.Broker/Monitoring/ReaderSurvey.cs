@@ -26,7 +26,7 @@ internal sealed class ReaderSurvey(PartitionTable partitions, IMetadataLog metad
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         MetadataImage image = metadata.Image;
-        if (image.Level < FormatLevel.Two || !TopicReaders.NeedSurvey(image))
+        if (image.Level < FeatureLevel.Backups || !TopicReaders.NeedSurvey(image))
         {
             return;
         }

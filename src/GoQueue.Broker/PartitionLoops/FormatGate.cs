@@ -15,7 +15,7 @@ internal sealed class FormatGate(IMetadataLog metadata, IPeerTransport? peers)
     /// <summary>Returns null if every replica can read the batch, otherwise InvalidArgument.</summary>
     public Error? Check(ReadOnlySpan<byte> batch) =>
         (metadata.Image.Level == FormatLevel.First && batch.Length >= RecordBatchLayout.HeaderSize && IsNew(new RecordBatchHeader(batch)))
-        || (metadata.Image.Level < FormatLevel.Three && AttemptLimit.IsIn(batch))
+        || (metadata.Image.Level < FeatureLevel.AttemptLimits && AttemptLimit.IsIn(batch))
             ? UnsupportedFormat()
             : null;
 
@@ -26,9 +26,9 @@ internal sealed class FormatGate(IMetadataLog metadata, IPeerTransport? peers)
             OperationKind.ScheduleMessages
             or OperationKind.CreateSchedule
             or OperationKind.UpsertSchedule
-            or OperationKind.Enlist when metadata.Image.Level < FormatLevel.Three && AttemptLimit.MayBeIn(operation.Body.Span) =>
+            or OperationKind.Enlist when metadata.Image.Level < FeatureLevel.AttemptLimits && AttemptLimit.MayBeIn(operation.Body.Span) =>
                 UnsupportedFormat(),
-            OperationKind.ScheduleMessages or OperationKind.CreateSchedule => Require(FormatLevel.Two),
+            OperationKind.ScheduleMessages or OperationKind.CreateSchedule => Require(FeatureLevel.ScheduleWrites),
             _ => null,
         };
 

@@ -207,7 +207,7 @@ internal sealed class LeaderRetention(
 
             CountLoss(group.Name, lost);
             bool hasCursor = fold.State.Cursors.TryGet(group.Id, out GroupCursor? _);
-            if (metadata.Image.Level >= FormatLevel.Two && (hasCursor || !IsKafkaConsumer(group)))
+            if (metadata.Image.Level >= FeatureLevel.LossCounts && (hasCursor || !IsKafkaConsumer(group)))
             {
                 if (!hasCursor)
                 {

@@ -183,7 +183,7 @@ internal sealed class MovedMessageIds(IMetadataLog metadata, PartitionTable part
 
     /// <summary>Returns the topic if a previous owner of a key can have an original.</summary>
     private TopicImage? Grown(TopicId id) =>
-        metadata.Image is { Level: >= FormatLevel.Two } image
+        metadata.Image is { Level: >= FeatureLevel.MovedMessageIds } image
         && image.TryGetTopic(id, out TopicImage? topic)
         && topic.Partitions[^1].Origin is not null
         && (topic.Settings.JobHistoryMillis > 0 || IsRecent(topic))

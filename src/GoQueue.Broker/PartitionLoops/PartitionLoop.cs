@@ -321,7 +321,11 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
             partitionLog.Flush();
             PartitionFold fold = new(partition, partitionLog, environment.Logger);
             fold.Tier.Open(options.Topic);
-            fold.Files.ListFrom(() => replication.Metadata.Image.Level >= FormatLevel.Three, fold.State, options.RequiresPendingLists);
+            fold.Files.ListFrom(
+                () => replication.Metadata.Image.Level >= FeatureLevel.Inventories,
+                fold.State,
+                options.RequiresPendingLists
+            );
             partitionLog.Opened();
             OffsetRange? lost = RecoveryFindings.Review(partitionLog, directory, fold, options, environment.Logger);
             PartitionReplica replica = new(self, options.Replica);

@@ -50,13 +50,13 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
     public bool IsSealDue =>
         fold.State.UnsealedBytes is > MinSealBytes and long bytes
         && (bytes > budget.Pending.FairShare || !budget.Pending.MayGrow(bytes))
-        && metadata.Image.Level >= FormatLevel.Four;
+        && metadata.Image.Level >= FeatureLevel.EarlySeals;
 
     /// <summary>Whether the leader must append <see cref="PartitionState.WriteMerge"/>.</summary>
     public bool IsMergeDue =>
         fold.State.RangeBytes is > MinMergeBytes and long bytes
         && !budget.Ranges.MayGrow(bytes)
-        && metadata.Image.Level >= FormatLevel.Four;
+        && metadata.Image.Level >= FeatureLevel.RangeMerges;
 
     /// <summary>Thread-safe.</summary>
     public QueryIndexes Queries { get; } = new(budget.Queries, time);
@@ -140,7 +140,7 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
         }
 
         bool addsEntries = header.IsControl || operation.Ids is { HasAny: true };
-        if (addsEntries && budget.Pending.UsedBytes / 2 > budget.Pending.MaxBytes && metadata.Image.Level < FormatLevel.Four)
+        if (addsEntries && budget.Pending.UsedBytes / 2 > budget.Pending.MaxBytes && metadata.Image.Level < FeatureLevel.EarlySeals)
         {
             budget.OnStateShortage?.Invoke();
             return TooManyEntries;

@@ -49,7 +49,7 @@ internal sealed class ReplicaInventory
             DiskLog.FileDamaged(environment.Logger, $"{data.Path}/{InventoryFile.FileName}");
         }
 
-        isLost = loaded is null && metadata.Image.Level >= FormatLevel.Three && metadata.Image.TryGetBroker(self, out _);
+        isLost = loaded is null && metadata.Image.Level >= FeatureLevel.Inventories && metadata.Image.TryGetBroker(self, out _);
         stored = loaded ?? [];
         unopened = new ConcurrentDictionary<TopicPartition, InventoryEntry>(stored);
         foreach (TopicPartition missing in stored.Keys.Where(id => IsAssigned(metadata.Image, id) && !partitions.Exists(id.ToString())))
@@ -124,7 +124,7 @@ internal sealed class ReplicaInventory
     {
         await earlier;
         MetadataImage image = metadata.Image;
-        if (image.Level < FormatLevel.Three || (onlyIfListed is { } removed && !stored.ContainsKey(removed)))
+        if (image.Level < FeatureLevel.Inventories || (onlyIfListed is { } removed && !stored.ContainsKey(removed)))
         {
             return;
         }

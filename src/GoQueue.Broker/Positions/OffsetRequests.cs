@@ -57,7 +57,7 @@ internal sealed class OffsetRequests(
             return bypassed; // a consumer with manually assigned partitions never joins
         }
 
-        if (group.Type == GroupType.Shared || metadata.Image.Level < FormatLevel.Two)
+        if (group.Type == GroupType.Shared || metadata.Image.Level < FeatureLevel.KafkaGroups)
         {
             return await cursors.CommitAsync(
                 group,
@@ -167,7 +167,7 @@ internal sealed class OffsetRequests(
     {
         MetadataImage image = metadata.Image;
         IEnumerable<IGrouping<NodeId?, int>> byLeader = Enumerable
-            .Range(0, image.Level >= FormatLevel.Three ? offsets.Length : 0)
+            .Range(0, image.Level >= FeatureLevel.OffsetGaps ? offsets.Length : 0)
             .Where(i => offsets[i].Offset >= Offset.Zero)
             .GroupBy(i => image.TryGetPartition(offsets[i].Partition, out PartitionImage? partition) ? partition.Leader : null);
         await TaskWaiting.AllAsync(byLeader.Where(static led => led.Key is not null).Select(SkipAllAsync));

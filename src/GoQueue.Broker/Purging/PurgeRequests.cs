@@ -22,7 +22,10 @@ internal sealed class PurgeRequests(BrokerEnvironment environment, IMetadataLog 
     public async ValueTask<Result<IReadOnlyList<PurgedPartition>>> PurgeAsync(PurgeRequest request, CancellationToken cancellationToken)
     {
         if (
-            (await environment.CatchUpAsync(cancellationToken) ?? new FormatGate(metadata, environment.Peers).Require(FormatLevel.Two)) is
+            (
+                await environment.CatchUpAsync(cancellationToken)
+                ?? new FormatGate(metadata, environment.Peers).Require(FeatureLevel.Purges)
+            ) is
             { } unavailable
         )
         {
@@ -59,7 +62,7 @@ internal sealed class PurgeRequests(BrokerEnvironment environment, IMetadataLog 
             ?? [.. topic.Partitions.Select(static partition => new PurgedPartition(partition.Index, Offset.None, 0, 0))];
         PurgeOperation operation = new(group?.Id ?? default, Offset.None, IsDryRun: true)
         {
-            FreesSpace = request.FreesSpace && image.Level >= FormatLevel.Four,
+            FreesSpace = request.FreesSpace && image.Level >= FeatureLevel.FreeingPurges,
         };
         Result<IReadOnlyList<PurgedPartition>> preview = await SendAsync(topic.Id, targets, operation, cancellationToken);
         return request.IsDryRun || !preview.IsOk

@@ -221,7 +221,7 @@ public sealed class ClusterQuotas : IQuotas
         Dictionary<QuotaSubject, long> totals = [];
         foreach (
             IGrouping<NodeId, QuotaUse> counted in exceeded.GroupBy(use =>
-                image.Level >= FormatLevel.Three ? HomeOf(image, use.Subject) : self
+                image.Level >= FeatureLevel.ClusterQuotas ? HomeOf(image, use.Subject) : self
             )
         )
         {

@@ -110,7 +110,7 @@ internal sealed class ReplicaLimitLog(IMetadataLog log, SharedResource limit) : 
                 timesItFits >= load.NodeCount
                 || conflicts == MaxConflicts
                 || command.BasedOn is not null
-                || image.Level < FormatLevel.Three
+                || image.Level < FeatureLevel.ClusterQuotas
             )
             {
                 return await log.ProposeAsync(command, CancellationToken.None);

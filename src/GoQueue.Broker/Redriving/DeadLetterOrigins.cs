@@ -14,7 +14,7 @@ internal static class DeadLetterOrigins
     public static async ValueTask<Error> RecordAsync(IMetadataLog metadata, TopicImage source, TopicImage deadLetters)
     {
         MetadataImage image = metadata.Image;
-        return image.Level < FormatLevel.Three || image.DeadLetterSources.Contains(deadLetters.Name, source.Name)
+        return image.Level < FeatureLevel.DeadLetterSources || image.DeadLetterSources.Contains(deadLetters.Name, source.Name)
             ? default
             : (await metadata.DecideAsync(new AddDeadLetterSourceCommand(deadLetters.Id, source.Name), CancellationToken.None)).Error;
     }
@@ -23,7 +23,7 @@ internal static class DeadLetterOrigins
     public static bool IsSource(MetadataImage image, string deadLetters, string source) =>
         image.DeadLetterSources.Contains(deadLetters, source)
         || (
-            image.Level < FormatLevel.Three
+            image.Level < FeatureLevel.DeadLetterSources
             && image.Groups.Any(group => group.Settings?.DeadLetterTopic == deadLetters && group.Declares(source))
         );
 }

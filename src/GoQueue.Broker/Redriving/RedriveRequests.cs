@@ -40,7 +40,10 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         }
 
         // An older node that took over the job would ignore the pattern and redrive every message.
-        if (choice.Pattern is not null && new FormatGate(metadata, environment.Peers).Require(FormatLevel.Two) is { } unsupported)
+        if (
+            choice.Pattern is not null
+            && new FormatGate(metadata, environment.Peers).Require(FeatureLevel.TargetedRedrives) is { } unsupported
+        )
         {
             return unsupported;
         }
@@ -51,7 +54,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
         }
 
         // Older nodes would deliver a targeted message to every group, and would ignore the source filter.
-        bool canTarget = metadata.Image.Level >= FormatLevel.Two;
+        bool canTarget = metadata.Image.Level >= FeatureLevel.TargetedRedrives;
         if (!canTarget && (choice.Source is not null || choice is { AllGroups: false, IsDiscard: false, To: null }))
         {
             Error upgrade = CommandLevel.UpgradeRequired(metadata.Image, node => environment.Peers?.LevelOf(node));
@@ -85,7 +88,7 @@ internal sealed class RedriveRequests(BrokerEnvironment environment, IMetadataLo
                         .Select(static target => new RedriveTarget(target.Key, target.Value)),
                 ],
                 IsTargeted = canTarget && choice is { AllGroups: false, IsDiscard: false },
-                IsSentExact = metadata.Image.Level >= FormatLevel.Three,
+                IsSentExact = metadata.Image.Level >= FeatureLevel.ExactRedriveCounts,
                 Left = sorter.Left,
                 TooOften = sorter.TooOften,
                 Unread = read.Unread,

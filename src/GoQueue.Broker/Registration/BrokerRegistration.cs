@@ -215,7 +215,7 @@ internal sealed class BrokerRegistration(
     {
         if (
             options.Endpoints.KafkaExternal is not null
-            && metadata.Image.Level >= FormatLevel.Four
+            && metadata.Image.Level >= FeatureLevel.ExternalKafkaListener
             && metadata.Image.TryGetBroker(self, out BrokerImage? known)
             && known.Endpoints.KafkaExternal is null
         )

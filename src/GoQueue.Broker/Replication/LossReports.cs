@@ -52,7 +52,7 @@ internal sealed class LossReports(NodeId self, ReplicationOptions options, Broke
     public void Report(TopicPartition partition, OffsetRange range)
     {
         DiskLog.RecordsLost(environment.Logger, partition, range.First, range.End);
-        if (metadata.Image.Level >= FormatLevel.Three && range.End > range.First)
+        if (metadata.Image.Level >= FeatureLevel.LossEvents && range.End > range.First)
         {
             Enqueue(new RecordLossCommand(partition, self, range));
         }

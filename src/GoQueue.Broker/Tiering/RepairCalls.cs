@@ -38,7 +38,7 @@ internal sealed class RepairCalls(
     private async Task<bool> RequestAsync(PartitionLoop loop, Offset offset, CancellationToken cancellationToken)
     {
         MetadataImage image = metadata.Image;
-        if (image.Level < FormatLevel.Three || loop.LeadingEpoch == LeaderEpoch.None)
+        if (image.Level < FeatureLevel.Repairs || loop.LeadingEpoch == LeaderEpoch.None)
         {
             return false;
         }

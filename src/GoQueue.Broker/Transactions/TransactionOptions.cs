@@ -45,6 +45,6 @@ public sealed record TransactionOptions
         (int)
             Math.Min(
                 MaxTimeout.TotalMilliseconds,
-                level >= FormatLevel.Three ? TransactionImage.MaxTimeoutMillis : TransactionImage.MaxLevelTwoTimeoutMillis
+                level >= FeatureLevel.LongTransactions ? TransactionImage.MaxTimeoutMillis : TransactionImage.MaxLevelTwoTimeoutMillis
             );
 }

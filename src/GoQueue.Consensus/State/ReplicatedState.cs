@@ -71,7 +71,7 @@ internal sealed class ReplicatedState
     public void Skip(in RaftEntry entry, long previousTerm)
     {
         Advance(entry.Index);
-        if (previousTerm > 0 && entry.Term - previousTerm >= TermGap.Size && Image.Level >= FormatLevel.Three)
+        if (previousTerm > 0 && entry.Term - previousTerm >= TermGap.Size && Image.Level >= FeatureLevel.IdGaps)
         {
             metadata.SkipIds(entry.Index - 1);
             Gaps = [.. Gaps.TakeLast(TermGap.MaxCount - 1), new TermGap(entry.Index, entry.Term, previousTerm)];

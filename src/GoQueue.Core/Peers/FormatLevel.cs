@@ -23,7 +23,7 @@ public static class FormatLevel
 
     /// <summary>
     /// The level of this program. It rises at most once between two releases. A new command, field or message declares the level that
-    /// it needs in <c>CommandLevel</c>, or in the code that writes it.
+    /// it needs in <c>FeatureLevel</c>.
     /// </summary>
     public const byte Newest = Four;
 }

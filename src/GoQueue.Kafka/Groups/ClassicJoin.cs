@@ -83,7 +83,7 @@ internal sealed class ClassicJoin(IKafkaBroker broker, ClientNames names, IKafka
 
     private KafkaError Build(out JoinRequest join)
     {
-        bool hasProfiles = broker.Image.Level >= FormatLevel.Two;
+        bool hasProfiles = broker.Image.Level >= FeatureLevel.KafkaGroups;
         Subscription? subscription = request.ReadSubscription();
         KafkaError denial = names.Subscribe(subscription?.Topics ?? [], out string[] topics);
         bool isBuiltIn = subscription is not null && HasBuiltInStrategy(hasProfiles);

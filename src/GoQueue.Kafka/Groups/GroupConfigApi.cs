@@ -25,7 +25,7 @@ internal static class GroupConfigApi
 
     /// <summary>Creates a missing group with Kafka's defaults. Below format level 2, the first join creates it with the native defaults.</summary>
     public static async ValueTask<Error> CreateShareGroupAsync(IKafkaBroker broker, string group, CancellationToken gone) =>
-        broker.Image.Level < FormatLevel.Two
+        broker.Image.Level < FeatureLevel.DeclaredGroups
             ? default
             : await CreateAsync(broker, group, GroupType.Shared, GroupConfig.ShareDefaults, gone);
 

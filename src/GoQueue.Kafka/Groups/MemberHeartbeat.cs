@@ -190,7 +190,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             return Reject(KafkaError.InvalidRequest, "the first heartbeat must contain a subscription");
         }
 
-        if (join.Topics.Count == 0 && broker.Image.Level < FormatLevel.Two)
+        if (join.Topics.Count == 0 && broker.Image.Level < FeatureLevel.KafkaGroups)
         {
             return Reject(KafkaError.CoordinatorNotAvailable, "an empty subscription requires format level 2"); // the client retries
         }

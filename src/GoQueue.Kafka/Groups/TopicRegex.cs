@@ -21,7 +21,7 @@ internal sealed class TopicRegex
     /// <summary>Returns the internal names of the visible topics whose whole name matches. Errors: InvalidArgument.</summary>
     public Result<string[]> Resolve(string pattern, MetadataImage image, ClientNames names)
     {
-        if (image.Level < FormatLevel.Two)
+        if (image.Level < FeatureLevel.KafkaGroups)
         {
             return new Error(ErrorCode.InvalidArgument, "regular expressions require format level 2; upgrade every node");
         }

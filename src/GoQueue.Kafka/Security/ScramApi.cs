@@ -105,7 +105,11 @@ internal sealed class ScramApi(IKafkaBroker broker, IKafkaClient client)
         string id =
             change.Upsertion is null && exists
                 ? old[0].Id
-                : ScramPassword.KeyIdOf(change.User, isSha512, isDelegated: !client.IsAdmin && broker.Image.Level >= FormatLevel.Three);
+                : ScramPassword.KeyIdOf(
+                    change.User,
+                    isSha512,
+                    isDelegated: !client.IsAdmin && broker.Image.Level >= FeatureLevel.DelegatedPasswords
+                );
         List<AccessChange> changes = [.. old.Select(static key => new AccessChange.RemoveKey(key.Id))];
         if (change.Upsertion is { } upsertion)
         {

@@ -45,7 +45,10 @@ public sealed class AccessPolicy
     public bool HasDenyRules { get; }
 
     public static AccessPolicy Of(MetadataImage image) =>
-        new(image.Access.Rules, image.Tenants, sharesUserNames: image.Level < FormatLevel.Three) { Sources = image.DeadLetterSources };
+        new(image.Access.Rules, image.Tenants, sharesUserNames: image.Level < FeatureLevel.TenantUsers)
+        {
+            Sources = image.DeadLetterSources,
+        };
 
     /// <param name="user">The caller's user name.</param>
     /// <param name="roles">The roles from the credential. ACLs may grant more.</param>

@@ -94,7 +94,7 @@ public sealed class DeadLetterSources
     /// <summary>Applies the effects of a successful command on the sources.</summary>
     internal static MetadataImage Follow(MetadataImage before, MetadataImage after, MetadataCommand command, MetadataOutcome outcome)
     {
-        if (after.Level < FormatLevel.Three || outcome.IsRefused)
+        if (after.Level < FeatureLevel.DeadLetterSources || outcome.IsRefused)
         {
             return after;
         }
@@ -111,7 +111,7 @@ public sealed class DeadLetterSources
 
         IEnumerable<GroupImage> groups = outcome switch
         {
-            _ when before.Level < FormatLevel.Three => after.Groups,
+            _ when before.Level < FeatureLevel.DeadLetterSources => after.Groups,
             MetadataOutcome.GroupChanged changed when command is DeclareGroupCommand => [changed.Group],
             MetadataOutcome.TopicCreated created => GroupsThatName(after, created.Topic.Name),
             MetadataOutcome.TopicRestored restored => GroupsThatName(after, restored.Topic.Name),

@@ -121,7 +121,8 @@ public static class RestoredAccess
     {
         string tenant = image.Tenants.OwnerOf(topic);
         bool isInTenant =
-            (image.Level < FormatLevel.Three && rule.Name.Length == 0) || (TenantUsers.TenantOf(rule, image.Tenants) ?? tenant) == tenant;
+            (image.Level < FeatureLevel.TenantUsers && rule.Name.Length == 0)
+            || (TenantUsers.TenantOf(rule, image.Tenants) ?? tenant) == tenant;
         bool isNamed =
             (rule.IsPrefix ? topic.StartsWith(rule.Name, StringComparison.Ordinal) : rule.Name == topic)
             || (rule.Name == DeadLetterTopic.SourceOf(topic) && (rule.IsDenied || !rule.IsKafka))

@@ -85,7 +85,7 @@ public sealed record BackupState(Guid Owner)
 
     internal void WriteClaim(IBufferWriter<byte> to, byte level)
     {
-        if (level >= FormatLevel.Three && (HasClaimed || CoversAllTopics || Predecessor != Guid.Empty))
+        if (level >= FeatureLevel.StoreClaims && (HasClaimed || CoversAllTopics || Predecessor != Guid.Empty))
         {
             to.WriteByte(ClaimSection);
             to.WriteBoolean(HasClaimed);
@@ -98,7 +98,7 @@ public sealed record BackupState(Guid Owner)
     internal BackupState ReadClaim(ref FieldReader from, byte level)
     {
         FieldReader ahead = from;
-        if (level < FormatLevel.Three || ahead.ReadByte() != ClaimSection)
+        if (level < FeatureLevel.StoreClaims || ahead.ReadByte() != ClaimSection)
         {
             return this;
         }
@@ -109,7 +109,7 @@ public sealed record BackupState(Guid Owner)
 
     internal void WriteJobIds(IBufferWriter<byte> to, byte level)
     {
-        if (level >= FormatLevel.Four && JobIdBase > 0)
+        if (level >= FeatureLevel.JobIdBase && JobIdBase > 0)
         {
             to.WriteByte(JobSection);
             to.WriteInt64(JobIdBase);
@@ -121,7 +121,7 @@ public sealed record BackupState(Guid Owner)
     {
         FieldReader ahead = from;
         if (
-            level < FormatLevel.Four
+            level < FeatureLevel.JobIdBase
             || ahead.ReadByte() != JobSection
             || ahead.ReadInt64() is not (> 0 and < long.MaxValue / 2 and long first)
         )

@@ -89,7 +89,7 @@ public sealed record ClusterRole(long Revision, ClusterMode Mode)
 
     internal void Write(IBufferWriter<byte> to, byte level)
     {
-        if (level >= FormatLevel.Four && Revision > 0)
+        if (level >= FeatureLevel.Standby && Revision > 0)
         {
             to.WriteByte(Section);
             to.WriteInt64(Revision);
@@ -104,7 +104,7 @@ public sealed record ClusterRole(long Revision, ClusterMode Mode)
     internal static ClusterRole Read(ref FieldReader from, byte level)
     {
         FieldReader ahead = from;
-        if (level < FormatLevel.Four || ahead.ReadByte() != Section)
+        if (level < FeatureLevel.Standby || ahead.ReadByte() != Section)
         {
             return Initial;
         }

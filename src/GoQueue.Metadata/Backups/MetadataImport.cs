@@ -43,7 +43,9 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
             Role = role,
             Backup = BackupState.Merge(image, entry.Backup),
             DeadLetterSources =
-                image.Level < FormatLevel.Three ? image.DeadLetterSources : image.DeadLetterSources.Merge(entry.DeadLetterSources),
+                image.Level < FeatureLevel.DeadLetterSources
+                    ? image.DeadLetterSources
+                    : image.DeadLetterSources.Merge(entry.DeadLetterSources),
             // An ACL keeps its id unless this cluster has already used that id.
             Access = image.Access.SkipRuleIdsBelow(entry.Access.NextRule - entry.Access.RuleCount),
             NextProducerId = new ProducerId(Math.Max(image.NextProducerId.Value, entry.NextProducerId.Value)),
@@ -78,7 +80,7 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
 
     private Error? MigrateUsers(MetadataImage entry)
     {
-        if (entry is { Level: < FormatLevel.Three, Access.KeyCount: > 0 } && image.Level >= FormatLevel.Three)
+        if (entry is { Level: < FeatureLevel.TenantUsers, Access.KeyCount: > 0 } && image.Level >= FeatureLevel.TenantUsers)
         {
             image = TenantUsers.CopyToQualifiedNames(image);
         }
@@ -132,7 +134,7 @@ internal sealed class MetadataImport(MetadataImage initial, long version)
 
     private Error? AddPause(TopicId topic, RetentionPause pause)
     {
-        if (image.Level >= FormatLevel.Three && image.TryGetTopic(topic, out _))
+        if (image.Level >= FeatureLevel.RestoredTopics && image.TryGetTopic(topic, out _))
         {
             image = image with { DeletedTopics = image.DeletedTopics with { Pauses = image.DeletedTopics.Pauses.SetItem(topic, pause) } };
         }

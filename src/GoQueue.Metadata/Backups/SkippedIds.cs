@@ -23,7 +23,7 @@ public sealed record SkippedIds(MetadataImage Restored, MetadataImage Newest, in
     public long JobIdBase => After(static image => image.JobVersionAt(image.Version), SurvivorMetadata.VersionGap);
 
     /// <summary>Schema ids stay consecutive after a backup of format level 2, as in the release that wrote it.</summary>
-    private long SchemaIdGap => Newest.Level < FormatLevel.Three ? 0 : LostIds.SchemaIdGap;
+    private long SchemaIdGap => Newest.Level < FeatureLevel.IdGaps ? 0 : LostIds.SchemaIdGap;
 
     /// <summary>Returns the entry that skips schema and ACL ids. It follows the restored ACLs, so that those keep their ids.</summary>
     public MetadataImage ToEntry() =>

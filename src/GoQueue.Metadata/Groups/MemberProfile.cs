@@ -54,7 +54,7 @@ public sealed record MemberProfile
     public MemberProfile? At(byte level) =>
         level switch
         {
-            < FormatLevel.Two => null,
+            < FeatureLevel.KafkaGroups => null,
             FormatLevel.Two => this with { KafkaId = null },
             _ => this,
         };

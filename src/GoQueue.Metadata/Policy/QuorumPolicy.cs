@@ -48,7 +48,7 @@ public static class QuorumPolicy
     {
         NodeId[] voters = [.. Voters(status).Select(static voter => voter.Member.Node)];
         int staying = voters.Count(voter => !IsDrained(image, voter));
-        return image.Level >= FormatLevel.Two
+        return image.Level >= FeatureLevel.VoterPlacement
             && voters.Contains(node)
             && IsDrained(image, node)
             && staying > 0

@@ -45,7 +45,7 @@ public static class ReplicationPolicy
             : settings with
             {
                 MinInSyncReplicas = current,
-                PendingMinInSyncReplicas = level >= FormatLevel.Two ? TargetMinInSync(settings) : 0,
+                PendingMinInSyncReplicas = level >= FeatureLevel.PendingMinInSync ? TargetMinInSync(settings) : 0,
             };
 
     /// <summary>Returns the commands that apply the pending minimums that are due.</summary>

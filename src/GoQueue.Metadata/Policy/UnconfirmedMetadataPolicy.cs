@@ -23,7 +23,7 @@ public static class UnconfirmedMetadataPolicy
     public static List<PartitionChange> Extend(IEnumerable<PartitionChange> changes, MetadataImage unconfirmed, MetadataImage image)
     {
         SortedDictionary<TopicPartition, PartitionChange> all = new(changes.ToDictionary(static change => change.Partition));
-        foreach (TopicImage before in image.Level >= FormatLevel.Three ? unconfirmed.Topics : [])
+        foreach (TopicImage before in image.Level >= FeatureLevel.VerifiedRestarts ? unconfirmed.Topics : [])
         {
             if (!image.TryGetTopic(before.Id, out TopicImage? topic))
             {

@@ -29,7 +29,7 @@ public sealed class VoterZones(QuorumStatus status, MetadataImage image)
     /// </summary>
     internal QuorumStep? NextStep(List<QuorumMemberStatus> learners)
     {
-        if (image.Level < FormatLevel.Two || LargestRack is not { } largest || !voters.All(static voter => voter.IsCaughtUp))
+        if (image.Level < FeatureLevel.VoterPlacement || LargestRack is not { } largest || !voters.All(static voter => voter.IsCaughtUp))
         {
             return null;
         }

@@ -34,11 +34,11 @@ public static class LostIds
 
     /// <summary>Returns the lowest producer id that no gap follows. Lost changes may have used later epochs of a lower id.</summary>
     internal static ProducerId FirstTrusted(MetadataImage image) =>
-        new(image.Level < FormatLevel.Three ? 0 : image.NextProducerId.Value - ProducerIdGap);
+        new(image.Level < FeatureLevel.IdGaps ? 0 : image.NextProducerId.Value - ProducerIdGap);
 
     internal static MetadataImage Skip(MetadataImage image, long version)
     {
-        if (image.Level < FormatLevel.Three)
+        if (image.Level < FeatureLevel.IdGaps)
         {
             return image;
         }
@@ -57,7 +57,7 @@ public static class LostIds
     /// replica can still have the log of a lost partition with the same index.
     /// </summary>
     internal static LeaderEpoch FirstEpochIn(MetadataImage image, TopicImage topic) =>
-        image.Level < FormatLevel.Three
+        image.Level < FeatureLevel.IdGaps
             ? LeaderEpoch.Zero
             : new(
                 topic.Partitions.Max(static partition => partition.LeaderEpoch.Value) / PartitionChange.EpochGap * PartitionChange.EpochGap

@@ -72,7 +72,7 @@ public sealed class SurvivorMetadata(MetadataImage image, BrokerImage survivor, 
         recovered.Backup is { } old
             ? recovered with
             {
-                Level = Math.Max(recovered.Level, FormatLevel.Three),
+                Level = Math.Max(recovered.Level, FeatureLevel.StoreClaims),
                 Backup = old with
                 {
                     Owner = owner,

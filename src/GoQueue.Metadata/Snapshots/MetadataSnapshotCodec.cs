@@ -76,7 +76,7 @@ internal static class MetadataSnapshotCodec
             body.WriteJobs(image.Jobs);
         }
 
-        if (image.Level >= FormatLevel.Two)
+        if (image.Level >= FeatureLevel.KafkaGroups)
         {
             body.WriteByte(image.Level);
             body.WriteKafkaGroups(image);
@@ -239,11 +239,11 @@ internal static class MetadataSnapshotCodec
             );
         }
 
-        OffsetRegistry offsets = level >= FormatLevel.Two ? from.ReadKafkaGroups(ref groups) : OffsetRegistry.Empty;
-        BackupState? backup = level >= FormatLevel.Two ? BackupState.Read(ref from) : null;
-        VerificationSection? verification = level >= FormatLevel.Three ? VerificationSection.Read(ref from) : null;
+        OffsetRegistry offsets = level >= FeatureLevel.KafkaGroups ? from.ReadKafkaGroups(ref groups) : OffsetRegistry.Empty;
+        BackupState? backup = level >= FeatureLevel.Backups ? BackupState.Read(ref from) : null;
+        VerificationSection? verification = level >= FeatureLevel.VerifiedRestarts ? VerificationSection.Read(ref from) : null;
         backup = backup?.ReadClaim(ref from, level);
-        DeadLetterSources sources = level >= FormatLevel.Three ? DeadLetterSources.Read(ref from) : DeadLetterSources.Empty;
+        DeadLetterSources sources = level >= FeatureLevel.DeadLetterSources ? DeadLetterSources.Read(ref from) : DeadLetterSources.Empty;
         backup = backup?.ReadJobIds(ref from, level);
         ClusterRole role = ClusterRole.Read(ref from, level);
         if (!from.IsAtEnd)

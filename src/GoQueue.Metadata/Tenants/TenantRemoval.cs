@@ -15,7 +15,7 @@ internal static class TenantRemoval
 {
     public static MetadataImage Remove(MetadataImage image, string tenant)
     {
-        if (image.Level < FormatLevel.Three)
+        if (image.Level < FeatureLevel.TenantIsolation)
         {
             return image;
         }

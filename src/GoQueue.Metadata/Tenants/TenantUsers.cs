@@ -14,7 +14,7 @@ public static class TenantUsers
 {
     /// <summary>Returns the name under which ACLs and quotas refer to a user. An empty name stays empty.</summary>
     public static string Qualify(MetadataImage image, string tenant, string user) =>
-        image.Level < FormatLevel.Three || user.Length == 0 ? user : TenantName.PrefixOf(tenant) + user;
+        image.Level < FeatureLevel.TenantUsers || user.Length == 0 ? user : TenantName.PrefixOf(tenant) + user;
 
     /// <summary>
     /// Returns the tenant in which an ACL applies, or null if it applies within every tenant. Only admins can create the latter kind: the
@@ -35,7 +35,7 @@ public static class TenantUsers
     /// <summary>Returns the ACLs that apply only in the default tenant, although their user has API keys only in other tenants.</summary>
     public static IEnumerable<AccessRule> FindIneffectiveRules(MetadataImage image)
     {
-        if (image.Level < FormatLevel.Three || image.Tenants.Count == 0)
+        if (image.Level < FeatureLevel.TenantUsers || image.Tenants.Count == 0)
         {
             return [];
         }
@@ -51,7 +51,7 @@ public static class TenantUsers
     /// <summary>Adapts the ACLs, the quotas and the creators of topics when the cluster's level rises to 3.</summary>
     internal static MetadataImage Migrate(MetadataImage image, byte toLevel, long version)
     {
-        if (image.Level >= FormatLevel.Three || toLevel < FormatLevel.Three || image.Tenants.Count == 0)
+        if (image.Level >= FeatureLevel.TenantUsers || toLevel < FeatureLevel.TenantUsers || image.Tenants.Count == 0)
         {
             return image;
         }

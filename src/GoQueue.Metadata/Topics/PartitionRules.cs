@@ -79,7 +79,7 @@ internal static class PartitionRules
 
     /// <summary>Returns whether a restart makes the replica unverified (L7). A sole replica has no other log to be compared with.</summary>
     public static bool BecomesUnverified(PartitionImage partition, NodeId node, byte level) =>
-        level >= FormatLevel.Three
+        level >= FeatureLevel.VerifiedRestarts
         && partition.Replicas.Count > 1
         && (partition.InSync.Contains(node) || partition.EligibleLeaders.Contains(node));
 

@@ -143,7 +143,7 @@ internal sealed partial class DiskMonitor : IDisposable
         BinaryPrimitives.WriteInt64BigEndian(bytes[1..], own.FreeBytes);
         foreach (BrokerImage broker in image.Brokers)
         {
-            if (broker.Node != peers.Self && peers.LevelOf(broker.Node) >= FormatLevel.Two)
+            if (broker.Node != peers.Self && peers.LevelOf(broker.Node) >= FeatureLevel.NodeStatistics)
             {
                 peers.TrySend(broker.Node, PeerMessageKind.DiskStatus, PeerChannel.Control, SharedBuffer.CopyOf(bytes));
             }

@@ -25,7 +25,7 @@ internal static class PatternAccess
         string member
     ) =>
         access.IsOn
-        && image.Level >= FormatLevel.Three
+        && image.Level >= FeatureLevel.MemberIdentities
         && image.TryGetGroup(group, out GroupImage? found)
         && found.FindMember(member, MemberUse.Act) is { } known
         && known.Topics.Any(TopicPattern.IsPattern)

@@ -13,7 +13,7 @@ internal static class ProducerAccess
 {
     /// <summary>Returns the id to give to the caller. Nodes of older releases reject the heartbeats of an owned id.</summary>
     public static ProducerId Issue(MetadataImage image, Caller caller, ProducerId allocated) =>
-        caller.User.Length > 0 && image.Level >= FormatLevel.Three ? OwnedProducerId.Of(allocated, caller.Digest) : allocated;
+        caller.User.Length > 0 && image.Level >= FeatureLevel.OwnedProducers ? OwnedProducerId.Of(allocated, caller.Digest) : allocated;
 
     /// <summary>Returns null if the caller may use the id. Codes: UnknownProducer, InvalidArgument, MetadataUnavailable.</summary>
     public static Error? Check(MetadataImage image, Caller caller, ProducerId producer)
@@ -30,7 +30,7 @@ internal static class ProducerAccess
         }
 
         // From level 3, this node knows every allocation of an id without an owner.
-        return image.Level >= FormatLevel.Three || OwnedProducerId.IsOwned(producer)
+        return image.Level >= FeatureLevel.OwnedProducers || OwnedProducerId.IsOwned(producer)
             ? new Error(ErrorCode.UnknownProducer, $"producer id {producer} was not issued to {caller}; request a new producer id")
             : new Error(ErrorCode.MetadataUnavailable, $"producer id {producer} was never issued, or is not yet known to this node");
     }

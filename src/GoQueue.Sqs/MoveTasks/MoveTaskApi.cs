@@ -168,7 +168,7 @@ internal static class MoveTaskApi
     /// <summary>AWS identifies a task by a UUID. Nodes below format level 4 accept only the number.</summary>
     private static string HandleOf(SqsCall call, SqsQueue source, Redrive task)
     {
-        string id = call.Image.Level >= FormatLevel.Four ? UuidOf(task) : NumberOf(task);
+        string id = call.Image.Level >= FeatureLevel.SqsRedriveForms ? UuidOf(task) : NumberOf(task);
         return Convert.ToBase64String(Encoding.UTF8.GetBytes($$"""{"taskId":"{{id}}","sourceArn":"{{call.ArnOf(source.Name)}}"}"""));
     }
 

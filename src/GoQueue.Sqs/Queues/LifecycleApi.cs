@@ -38,7 +38,7 @@ internal static class LifecycleApi
         };
         if (await call.FindLatestAsync(name) is null)
         {
-            if (call.Image.Level < FormatLevel.Three)
+            if (call.Image.Level < FeatureLevel.SqsQueues)
             {
                 throw new SqsException(
                     SqsErrorCode.UnsupportedOperation,

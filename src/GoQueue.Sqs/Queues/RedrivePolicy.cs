@@ -48,7 +48,8 @@ internal sealed record RedrivePolicy(string Target, int MaxReceiveCount)
     /// <summary>Stores the spacing, because clients such as Terraform compare the attribute with the text that they have sent.</summary>
     public static QueueDocument WithSpacingOf(SqsCall call, QueueDocument document, string text)
     {
-        bool isCompact = text.Length > 0 && !text.Contains(' ', StringComparison.Ordinal) && call.Image.Level >= FormatLevel.Four;
+        bool isCompact =
+            text.Length > 0 && !text.Contains(' ', StringComparison.Ordinal) && call.Image.Level >= FeatureLevel.SqsRedriveForms;
         return document with
         {
             Attributes = isCompact ? document.Attributes.SetItem(CompactKey, "true") : document.Attributes.Remove(CompactKey),
@@ -68,7 +69,8 @@ internal sealed record RedrivePolicy(string Target, int MaxReceiveCount)
         SqsException.ThrowIfFailed(call.Caller.AuthorizeCopy(call.Caller.ToInternal(source), target));
         string? problem =
             Target == source && QueueNames.IsFifo(source) ? "A FIFO queue cannot be its own dead-letter queue."
-            : Target == source && call.Image.Level < FormatLevel.Four ? "A queue can name itself only after the upgrade is finalized."
+            : Target == source && call.Image.Level < FeatureLevel.SqsRedriveForms
+                ? "A queue can name itself only after the upgrade is finalized."
             : call.Find(Target) is not { } queue ? "Dead letter target does not exist."
             : queue.IsFifo != QueueNames.IsFifo(source) ? "Dead-letter queue must be same type of queue as the source."
             : !RedriveAllowPolicy.Allows(queue, source) ? "The RedriveAllowPolicy of the dead-letter queue does not allow this queue."

@@ -48,9 +48,9 @@ internal sealed record BackupServices(
 
     public ClusterRole Role => Metadata.Image.Role;
 
-    public bool HasLevelThree => Metadata.Image.Level >= FormatLevel.Three;
+    public bool HasLevelThree => Metadata.Image.Level >= FeatureLevel.BackupOptions;
 
-    public bool HasLevelFour => Metadata.Image.Level >= FormatLevel.Four;
+    public bool HasLevelFour => Metadata.Image.Level >= FeatureLevel.Standby;
 
     public BackupLocations Locations { get; } = new(Environment);
 

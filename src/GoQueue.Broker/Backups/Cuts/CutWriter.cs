@@ -95,7 +95,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
         MetadataImage stored = CutMetadata.WithSchemasOf(manifest.Image, await services.ReadMetadataAsync(cancellationToken));
         bool isIncomplete = manifest.Outdated.Length > 0 || !damaged.IsEmpty;
         bool isFinal = IsDraining && stored.Role == role && !isIncomplete;
-        CutDetails? details = stored.Level < FormatLevel.Four ? null : new(UnixMillis.From(services.Time), services.Interval, isFinal);
+        CutDetails? details = stored.Level < FeatureLevel.Standby ? null : new(UnixMillis.From(services.Time), services.Interval, isFinal);
         ReadOnlyMemory<byte> bytes = (manifest with { Image = stored, Details = details }).Encode();
         CutName name = new(generation, number, passStarted, manifest.Image.Version, Crc32C.Compute(bytes.Span))
         {

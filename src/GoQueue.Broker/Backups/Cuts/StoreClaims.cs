@@ -32,7 +32,7 @@ internal sealed class StoreClaims(
     public async Task<Generation> RequireAsync(BackupStore store, CancellationToken cancellationToken)
     {
         Generation generation = await FindAsync(store, cancellationToken) ?? await ClaimAsync(store, 0, cancellationToken);
-        if (store.IsTieringStore && metadata.Image is { Level: >= FormatLevel.Three, Backup.HasClaimed: false })
+        if (store.IsTieringStore && metadata.Image is { Level: >= FeatureLevel.StoreClaims, Backup.HasClaimed: false })
         {
             await SettleAsync(hasClaimed: true, cancellationToken);
         }

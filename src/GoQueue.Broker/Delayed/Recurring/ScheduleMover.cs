@@ -54,7 +54,7 @@ internal sealed class ScheduleMover(
 
         MetadataImage image = metadata.Image;
         bool isDue = image.Version != seenVersion || (grown.Count > 0 && time.GetElapsedTime(startedAt) >= Interval);
-        if (!isDue || !Running.IsCompleted || image.Level < FormatLevel.Three)
+        if (!isDue || !Running.IsCompleted || image.Level < FeatureLevel.ScheduleStatus)
         {
             return;
         }

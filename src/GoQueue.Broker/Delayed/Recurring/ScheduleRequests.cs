@@ -107,7 +107,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             return error;
         }
 
-        Error? tooEarly = formats.Require(FormatLevel.Two);
+        Error? tooEarly = formats.Require(FeatureLevel.ScheduleUpserts);
         if (existing.Length == 0 || tooEarly is not null)
         {
             Result<ScheduleDescription> created = await CreateAsync(topic, name, rule, partition, batch, isUpsert: true, cancellationToken);
@@ -190,7 +190,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
     {
         if (
             (
-                formats.Require(FormatLevel.Three)
+                formats.Require(FeatureLevel.ScheduleStatus)
                 ?? ScheduleName.Validate(name)
                 ?? await CheckNotMovingAsync(topic, name, cancellationToken)
             ) is
@@ -243,7 +243,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
     /// <summary>A change waits until <see cref="ScheduleMover"/> has moved the schedule, so that the change reaches its only copy.</summary>
     private async ValueTask<Error?> CheckNotMovingAsync(TopicImage topic, string name, CancellationToken cancellationToken)
     {
-        if (!ScheduleRouting.HasAddedPartitions(topic) || formats.Require(FormatLevel.Three) is not null)
+        if (!ScheduleRouting.HasAddedPartitions(topic) || formats.Require(FeatureLevel.ScheduleStatus) is not null)
         {
             return null;
         }
@@ -272,7 +272,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             return wrongRule;
         }
 
-        if (ScheduleRules.NeedsLevelTwo(meant) && formats.Require(FormatLevel.Two) is { } tooEarly)
+        if (ScheduleRules.NeedsLevelTwo(meant) && formats.Require(FeatureLevel.CrontabDays) is { } tooEarly)
         {
             return tooEarly with { Detail = $"the cron expression has both a day of month and a weekday; {tooEarly.Detail}" };
         }
@@ -385,7 +385,8 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
         in ScheduleStatus status
     )
     {
-        bool isPinned = named is not null && ScheduleRouting.KeyOf(batch) is not null && formats.Require(FormatLevel.Three) is null;
+        bool isPinned =
+            named is not null && ScheduleRouting.KeyOf(batch) is not null && formats.Require(FeatureLevel.ScheduleStatus) is null;
         return new(name, rule, WithScheduleHeader(batch, name))
         {
             Producer = ProducerHeader.Encode(producer),

@@ -36,7 +36,7 @@ internal sealed class BacklogScan(GroupId group, GroupFilter? filter, GroupView 
     public static BacklogScan? Of(PartitionLoop partition, GroupId group, DeliveryServices services)
     {
         string? filter = FilterScope.FilterOf(services.Image, group, partition.Partition.Topic);
-        if (filter is null && !(partition.Topic.CleanupPolicy.Compacts() && services.Image.Level >= FormatLevel.Two))
+        if (filter is null && !(partition.Topic.CleanupPolicy.Compacts() && services.Image.Level >= FeatureLevel.Backlogs))
         {
             return null;
         }

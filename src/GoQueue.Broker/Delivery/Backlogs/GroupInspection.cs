@@ -43,7 +43,7 @@ internal static class GroupInspection
         GroupMessages messages = cursor is null ? new GroupMessages(Offset.None, query.UpTo, [], [], []) : Of(cursor, query);
 
         messages = messages with { InWork = delivery?.InFlightWithin(query.From, messages.Known) ?? Nothing };
-        if (query.UpTo == query.From.Next && cursor is not null && services.Image.Level >= FormatLevel.Four)
+        if (query.UpTo == query.From.Next && cursor is not null && services.Image.Level >= FeatureLevel.JobHistory)
         {
             JobSnapshot jobs = delivery?.Jobs.Snapshot(cursor, hasParked: false, [])
                 ?? new(partition.Partition, cursor, partition.LogStart);
@@ -55,7 +55,7 @@ internal static class GroupInspection
         if (
             query.UpTo == query.From.Next
             && messages.IsDone(query.From)
-            && services.Image.Level >= FormatLevel.Three
+            && services.Image.Level >= FeatureLevel.AppliedFilters
             && !cursor!.Filter.Decided(query.From, settings.Filter)
         )
         {

@@ -88,7 +88,7 @@ internal sealed class DeadLetterRestores(
             return default;
         }
 
-        if (metadata.Image.Level < FormatLevel.Three)
+        if (metadata.Image.Level < FeatureLevel.RestoredTopics)
         {
             return new Error(ErrorCode.PreconditionFailed, "the record of those messages moves to a new name only at format level 3");
         }

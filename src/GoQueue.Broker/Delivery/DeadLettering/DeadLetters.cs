@@ -108,7 +108,7 @@ internal sealed class DeadLetters(
             UnixMillis.From(time)
         )
         {
-            KeepsAttemptLimit = metadata.Image.Level >= FormatLevel.Three,
+            KeepsAttemptLimit = metadata.Image.Level >= FeatureLevel.AttemptLimits,
             FirstReceive = messages.Run.History.Stamp?.First,
         };
         if (await DeadLetterOrigins.RecordAsync(metadata, topic, target) is { Code: not ErrorCode.None } unrecorded)

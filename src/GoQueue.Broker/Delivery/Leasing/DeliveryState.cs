@@ -136,7 +136,7 @@ internal sealed class DeliveryState : ITransitionHost
         FailureKind kind = FailureKind.Failed
     )
     {
-        (UnixMillis now, string? stored) = (Wall, Services.Image.Level >= FormatLevel.Three ? error : null);
+        (UnixMillis now, string? stored) = (Wall, Services.Image.Level >= FeatureLevel.JobControl ? error : null);
         List<FailedMessages> failed = runs.ConvertAll(run => new FailedMessages(
             run.First,
             run.End,

@@ -144,7 +144,7 @@ internal static class DurableLeases
     {
         TimeSpan now = services.Time.GetElapsedTime(0);
         UnixMillis wall = UnixMillis.From(services.Time);
-        long keyMask = services.Image.Level >= FormatLevel.Three ? long.MaxValue : uint.MaxValue;
+        long keyMask = services.Image.Level >= FeatureLevel.WideKeyHashes ? long.MaxValue : uint.MaxValue;
         foreach (Lease lease in leases.Of(delivery))
         {
             int left = (int)Math.Clamp(Math.Ceiling((duration ?? (lease.ExpiresAt - now)).TotalMilliseconds), 0, int.MaxValue);
@@ -161,7 +161,7 @@ internal static class DurableLeases
                     lease.Consumer
                 )
                 {
-                    Stamp = services.Image.Level >= FormatLevel.Four ? lease.History.Stamp : null,
+                    Stamp = services.Image.Level >= FeatureLevel.ReceiveStamps ? lease.History.Stamp : null,
                 };
             }
         }

@@ -26,7 +26,7 @@ internal sealed class DurableState(DeliveryState state, GroupCursor loaded)
     /// <summary>Records a change of the filter before a poll uses it, so that no earlier message is explained by it.</summary>
     public async ValueTask<Error> SaveFilterAsync(long id)
     {
-        if (id == Volatile.Read(ref filter) || services.Image.Level < FormatLevel.Three)
+        if (id == Volatile.Read(ref filter) || services.Image.Level < FeatureLevel.AppliedFilters)
         {
             return default;
         }
@@ -146,7 +146,7 @@ internal sealed class DurableState(DeliveryState state, GroupCursor loaded)
         {
             buckets = limiter.TakeUnsavedRates();
             earlier = ratesSaved;
-            if (buckets.Count > 0 && services.Image.Level >= FormatLevel.Three)
+            if (buckets.Count > 0 && services.Image.Level >= FeatureLevel.DurableRates)
             {
                 saving = new(TaskCreationOptions.RunContinuationsAsynchronously);
                 ratesSaved = saving.Task;

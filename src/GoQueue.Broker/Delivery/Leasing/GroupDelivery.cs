@@ -399,7 +399,7 @@ internal sealed class GroupDelivery : IHeldMessages
     private ReceiveStamp? StampOf(LeaseRequest request) =>
         partition.Policy.StampsReceives
         && request.Origin is { } origin
-        && (origin.Node == services.Notices.Self || services.Image.Level >= FormatLevel.Four)
+        && (origin.Node == services.Notices.Self || services.Image.Level >= FeatureLevel.ReceiveStamps)
         && state.Wall is var now
             ? new ReceiveStamp(now, now, request.AttemptId)
             : null;

@@ -92,10 +92,10 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
 
     /// <summary>Like <see cref="HasRetry"/>, for the other nodes. An unreachable node counts as none.</summary>
     public async Task<bool> HadRetryElsewhereAsync(GroupId group, string consumer) =>
-        metadata.Image.Level >= FormatLevel.Three && await IsCountedElsewhereAsync(OperationKind.CountRetries, group, consumer);
+        metadata.Image.Level >= FeatureLevel.RetryCounts && await IsCountedElsewhereAsync(OperationKind.CountRetries, group, consumer);
 
     /// <summary>Returns the failure count from which the next attempt may be isolated.</summary>
-    public int IsolatedFrom(int maxFailures) => metadata.Image.Level >= FormatLevel.Two ? maxFailures - 1 : int.MaxValue;
+    public int IsolatedFrom(int maxFailures) => metadata.Image.Level >= FeatureLevel.PoisonIsolation ? maxFailures - 1 : int.MaxValue;
 
     /// <summary>Returns whether the messages of an expired lease become suspects if the consumer held other messages.</summary>
     public bool MayIsolate(Lease lease, int maxFailures) =>
@@ -112,7 +112,7 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
 
     /// <summary>Returns whether the consumer holds or has just lost leases on other nodes. An unreachable node counts as none.</summary>
     public async Task<bool> HadLeasesElsewhereAsync(GroupId group, string consumer) =>
-        metadata.Image.Level >= FormatLevel.Three && await IsCountedElsewhereAsync(OperationKind.CountRecentLeases, group, consumer);
+        metadata.Image.Level >= FeatureLevel.RetryCounts && await IsCountedElsewhereAsync(OperationKind.CountRecentLeases, group, consumer);
 
     /// <summary>
     /// Reserves the consumer for one suspect; call <see cref="Release"/> afterwards if this succeeds. The reservation precedes the queries,

@@ -286,7 +286,7 @@ internal sealed class DeliveryLimiter(
                     Wanted = wanted,
                     Unused = unused,
                     HasOpenGrant = reserved > 0,
-                    Lanes = services.Image.Level >= FormatLevel.Three ? readyLanes() : 0,
+                    Lanes = services.Image.Level >= FeatureLevel.PermitLanes ? readyLanes() : 0,
                 };
                 (reported, unused) = (Held, 0);
                 reserved += wanted;

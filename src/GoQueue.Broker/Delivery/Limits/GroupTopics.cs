@@ -41,7 +41,7 @@ internal sealed class GroupTopics
     /// <summary>Returns null if a node that may lead partitions does not respond.</summary>
     public async Task<IReadOnlyList<TopicImage>?> FindAsync(MetadataImage image, GroupImage group)
     {
-        if (image.Level < FormatLevel.Three)
+        if (image.Level < FeatureLevel.GroupTopics)
         {
             return image.Topics;
         }

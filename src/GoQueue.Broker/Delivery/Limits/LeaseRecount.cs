@@ -151,7 +151,7 @@ internal sealed class LeaseRecount(PermitLedger ledger, IPartitionRoutes routes,
         );
         if (PermitUsageQuery.ReadReply(reply.Body.Span) is not var (usage, rateSpentFor))
         {
-            return image.Level < FormatLevel.Three && settings.Topics.Count > 0 && !group.Declares(topic.Name);
+            return image.Level < FeatureLevel.GroupTopics && settings.Topics.Count > 0 && !group.Declares(topic.Name);
         }
 
         ledger.Correct(partition, usage, settings);

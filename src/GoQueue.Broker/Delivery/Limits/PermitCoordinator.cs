@@ -97,7 +97,8 @@ internal sealed class PermitCoordinator
         LaneWeights weights = image.TryGetTopic(request.Partition.Topic, out TopicImage? topic)
             ? topic.Settings.PriorityWeights
             : LaneWeights.Default;
-        bool needsCount = settings.Concurrency is not null || (RateBucket.IsSlow(settings.Rate) && image.Level >= FormatLevel.Three);
+        bool needsCount =
+            settings.Concurrency is not null || (RateBucket.IsSlow(settings.Rate) && image.Level >= FeatureLevel.DurableRates);
         if (!needsCount || await recount.IsCompleteAsync(image, group))
         {
             return ledger.Exchange(request, settings, weights);

@@ -96,7 +96,7 @@ internal sealed class LeaderQueries(IPartitionRoutes routes, ReadinessService lo
 
     private static Result<IReadOnlyList<Readiness>> Reports(IEnumerable<Readiness> reports) => reports.ToArray();
 
-    private bool SendsHints(NodeId leader) => leader == services.Notices.Self || services.Image.Level >= FormatLevel.Three;
+    private bool SendsHints(NodeId leader) => leader == services.Notices.Self || services.Image.Level >= FeatureLevel.Dispatch;
 
     private async ValueTask<Result<ReadinessReply>> CallAsync(NodeId leader, ReadinessQuery query)
     {

@@ -89,7 +89,7 @@ internal sealed class PartitionWalker(
             throw new OperationCanceledException(cancellationToken);
         }
 
-        foreach (PolledPartition polled in sources.IsExclusive || services.Image.Level < FormatLevel.Three ? [] : result.Partitions)
+        foreach (PolledPartition polled in sources.IsExclusive || services.Image.Level < FeatureLevel.Dispatch ? [] : result.Partitions)
         {
             if (
                 polled.Leases is [var lease, ..]
@@ -133,18 +133,18 @@ internal sealed class PartitionWalker(
     {
         TopicPartition partition = visit.Entry.Partition;
         NodeId? leader = dispatch.Leaders.LeaderOf(partition);
-        bool isNew = leader == services.Notices.Self || services.Image.Level >= FormatLevel.Three;
+        bool isNew = leader == services.Notices.Self || services.Image.Level >= FeatureLevel.Dispatch;
         long delivery = poll.Sources is { Member: not 0, IsExclusive: false }
             ? services.Ids.NextFor(poll.Sources.Member)
             : services.Ids.Next();
         LeaseRequest request = poll.Sources.LeaseOf(partition, poll.Request) with
         {
             MaxMessages = Math.Min(visit.MaxMessages, poll.Request.MaxMessages - walk.Messages),
-            HasMessages = walk.Messages > 0 && services.Image.Level >= FormatLevel.Two,
+            HasMessages = walk.Messages > 0 && services.Image.Level >= FeatureLevel.PoisonIsolation,
             MaxBytes = (int)(poll.Request.MaxBytes - walk.Bytes),
             Origin = isNew ? new LeaseOrigin(services.Notices.Self, delivery, visit.Lane, visit.MayFill) : null,
-            AttemptId = leader == services.Notices.Self || services.Image.Level >= FormatLevel.Four ? poll.Request.AttemptId : 0,
-            CallAge = services.Image.Level >= FormatLevel.Four ? (Now - poll.ArrivedAt) * MinClockRatio : TimeSpan.Zero,
+            AttemptId = leader == services.Notices.Self || services.Image.Level >= FeatureLevel.ReceiveStamps ? poll.Request.AttemptId : 0,
+            CallAge = services.Image.Level >= FeatureLevel.CallAge ? (Now - poll.ArrivedAt) * MinClockRatio : TimeSpan.Zero,
         };
         Result<LeaseReply>? outcome = null;
         long[] costs = [];
@@ -245,7 +245,8 @@ internal sealed class PartitionWalker(
 
         // An older node cannot read the origin or the attempt id, so such a request must not follow a leader change.
         bool isTooNew =
-            request.Origin is not null && services.Image.Level < (request.AttemptId == 0 ? FormatLevel.Three : FormatLevel.Four);
+            request.Origin is not null
+            && services.Image.Level < (request.AttemptId == 0 ? FeatureLevel.Dispatch : FeatureLevel.ReceiveStamps);
         IPartitionRequests target = isTooNew ? routes.Local : routes;
         return error.Code == ErrorCode.None
             ? await target.OperateAsync(partition, request.ToOperation() with { Timeout = timeout }, CancellationToken.None)

@@ -81,7 +81,7 @@ internal sealed class PollDispatch
             dispatcher.Group,
             consumer,
             maxInFlight,
-            metadata.Image.Level >= FormatLevel.Three ? QueryAsync : null
+            metadata.Image.Level >= FeatureLevel.Dispatch ? QueryAsync : null
         );
         await TaskWaiting.AllAsync(unasked.Keys.ToArray().Select(QueryAsync));
         return await entering;
@@ -95,7 +95,9 @@ internal sealed class PollDispatch
     /// like a poll that never ended. Returns the consumer's in-flight limit, or null if the poll needs <see cref="SurveyAsync"/>.
     /// </summary>
     public ConsumerLeaseLimit? TryResume(RunningPoll poll, bool joinsQueue) =>
-        poll.Request.Acknowledged > 0 && metadata.Image.Level >= FormatLevel.Three && (joinsQueue || poll.Dispatcher.IsDrained(poll.Ticket))
+        poll.Request.Acknowledged > 0
+        && metadata.Image.Level >= FeatureLevel.Dispatch
+        && (joinsQueue || poll.Dispatcher.IsDrained(poll.Ticket))
             ? limits.TryResumeAfterSettling(
                 poll.Dispatcher.Group,
                 poll.Request.Consumer,

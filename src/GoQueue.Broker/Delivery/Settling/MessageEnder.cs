@@ -32,7 +32,7 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
     /// <summary>Whether retention may end the backoff of failed messages to dead-letter them.</summary>
     public bool MayRetire => !backoff.HasFailedRecently(state.Now);
 
-    private bool StoresOutcomes => services.Image.Level >= FormatLevel.Three;
+    private bool StoresOutcomes => services.Image.Level >= FeatureLevel.JobControl;
 
     private bool HasHistory => partition.Topic.JobHistoryMillis > 0;
 
@@ -257,7 +257,7 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
         }
 
         partition.Retention.CountLoss(services.NameOf(state.Group), lost);
-        if (services.Image.Level >= FormatLevel.Two)
+        if (services.Image.Level >= FeatureLevel.LossCounts)
         {
             await state.AppendAsync(CursorRecords.Lost(state.Group, lost, state.Wall));
         }

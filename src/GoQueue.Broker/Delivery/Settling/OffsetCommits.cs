@@ -58,7 +58,7 @@ internal sealed class OffsetCommits(
 
             // Below format level 3, the leader chooses the delivery ids.
             error =
-                group.Type == GroupType.Shared && member != 0 && metadata.Image.Level >= FormatLevel.Three
+                group.Type == GroupType.Shared && member != 0 && metadata.Image.Level >= FeatureLevel.Dispatch
                     ? await AcknowledgeAsync(committer, position, request.Transaction, cancellationToken)
                     : await SendAsync(
                         new PositionOperation(

@@ -54,5 +54,7 @@ public sealed record SettleRequest(
     /// Builds the request that releases messages that no consumer has started. From format level 2 on, it undoes the delivery.
     /// </summary>
     public static SettleRequest ToWithdraw(string group, IReadOnlyList<Receipt?> receipts, byte formatLevel) =>
-        formatLevel >= FormatLevel.Two ? new(group, Settlement.Withdraw, receipts) : new(group, Settlement.Extend, receipts, TimeSpan.Zero);
+        formatLevel >= FeatureLevel.Withdrawals
+            ? new(group, Settlement.Withdraw, receipts)
+            : new(group, Settlement.Extend, receipts, TimeSpan.Zero);
 }

@@ -189,7 +189,7 @@ internal sealed class BackupJobService(BrokerPorts broker)
             Problems = { status.Problems },
             Warnings = { status.Warnings },
             OmittedTopics = { monitor.OmittedTopics(status) },
-            Role = image.Level < FormatLevel.Four ? string.Empty : JsonNamingPolicy.CamelCase.ConvertName(image.Role.Mode.ToString()),
+            Role = image.Level < FeatureLevel.Standby ? string.Empty : JsonNamingPolicy.CamelCase.ConvertName(image.Role.Mode.ToString()),
             SourceUrl = image.Role.IsStandby ? image.Role.Source : string.Empty,
         };
         if (monitor.LagMillisOf(status) is { } lag)

@@ -97,7 +97,7 @@ internal sealed class PartitionStatsReader(BrokerPorts broker, IPartitionRoutes 
     }
 
     private bool MayEstimate(TopicPartition partition) =>
-        broker.Image.Level >= FormatLevel.Three
+        broker.Image.Level >= FeatureLevel.TieredEstimates
         && broker.Image.TryGetTopic(partition.Topic, out TopicImage? topic)
         && topic.Settings.Tiered;
 

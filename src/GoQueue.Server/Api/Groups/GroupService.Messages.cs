@@ -52,7 +52,7 @@ internal sealed partial class GroupService
         bool overlaps =
             request is { OverlapAcks: true, HasMember: false }
             && acks.Count is > 0 and <= PollAcknowledgements.MaxWhileWaiting
-            && broker.Image.Level >= FormatLevel.Four;
+            && broker.Image.Level >= FeatureLevel.SharedCommits;
         (Result<IReadOnlyList<SettleOutcome>> acked, Result<PollResult> found) = overlaps
             ? await pollAcks.OverlapAsync(http, poll, acks, cancellationToken)
             : await AckThenPollAsync(http, poll, acks, cancellationToken);
@@ -64,7 +64,7 @@ internal sealed partial class GroupService
             ? group.Settings?.VisibilityMillis ?? 0
             : 0;
         response.AckResults.Add(ToResults(acked.Value));
-        response.AcceptsAcks = broker.Image.Level >= FormatLevel.Three; // below that level, the next poll may reach an older node
+        response.AcceptsAcks = broker.Image.Level >= FeatureLevel.PollAcknowledgements; // below that level, the next poll may reach an older node
         return response;
     }
 

@@ -41,7 +41,7 @@ internal static class KafkaCommit
         }
 
         if (
-            (group?.Type == GroupType.Shared || broker.Image.Level < FormatLevel.Two)
+            (group?.Type == GroupType.Shared || broker.Image.Level < FeatureLevel.KafkaGroups)
             && request.Offsets.Any(static one => one.Metadata.Length > 0)
         )
         {

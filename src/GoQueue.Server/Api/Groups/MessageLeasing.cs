@@ -159,7 +159,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
 
     /// <summary>An older leader would drop a result.</summary>
     private Error? CheckLevel(SettleRequest request) =>
-        request.Result is not null && broker.Image.Level < FormatLevel.Four ? SettleRequest.NeedsHistory : null;
+        request.Result is not null && broker.Image.Level < FeatureLevel.JobHistory ? SettleRequest.NeedsHistory : null;
 
     private SettleRequest ToWithdraw(string group, IReadOnlyList<Receipt?> receipts) =>
         SettleRequest.ToWithdraw(group, receipts, broker.Image.Level);

@@ -83,7 +83,7 @@ internal sealed class ReliabilityEndpoint(RestContext rest, BrokerPorts broker)
         CancellationToken cancellationToken
     )
     {
-        if (broker.Image.Level >= FormatLevel.Two)
+        if (broker.Image.Level >= FeatureLevel.NodeStatistics)
         {
             ClusterStatistics cluster = await broker.Api.Monitoring.MeasureAsync(only?.Id, cancellationToken);
             return

@@ -30,7 +30,11 @@ internal sealed class MetadataBarrier(TimeProvider time)
     public Task WaitAsync(MetadataImage image) =>
         Task.WhenAll(
             from broker in image.Brokers
-            where peers is not null && broker.Node != peers.Self && !broker.IsFenced && peers.LevelOf(broker.Node) >= FormatLevel.Four
+            where
+                peers is not null
+                && broker.Node != peers.Self
+                && !broker.IsFenced
+                && peers.LevelOf(broker.Node) >= FeatureLevel.MetadataBarrier
             select CallAsync(broker.Node, image.Version)
         );
 

@@ -13,7 +13,7 @@ internal static partial class StartupFiles
     {
         try
         {
-            for (MetadataImage image = metadata.Image; image.Level < FormatLevel.Three; )
+            for (MetadataImage image = metadata.Image; image.Level < FeatureLevel.FileCopies; )
             {
                 image = await metadata.WaitForChangeAsync(image.Version, stopping);
             }

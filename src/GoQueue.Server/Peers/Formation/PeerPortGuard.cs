@@ -141,7 +141,7 @@ internal sealed class PeerPortGuard(ServerOptions options, TimeProvider time, IL
     private void FollowMembers(ILogDirectory directory, PeerTransport transport, RaftMetadataLog metadata)
     {
         // The level is read first: the membership that is read after it is at least as recent.
-        bool mayWriteMarker = metadata.Image is { Level: >= FormatLevel.Two, ClusterId: not null };
+        bool mayWriteMarker = metadata.Image is { Level: >= FeatureLevel.PeerAuthentication, ClusterId: not null };
         unauthenticated =
         [
             .. metadata

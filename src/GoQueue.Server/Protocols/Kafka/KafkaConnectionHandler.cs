@@ -69,7 +69,7 @@ internal sealed class KafkaConnectionHandler(
             return; // the client retries or uses another node
         }
 
-        if (mark.IsExternal && ports.Image.Level < FormatLevel.Four)
+        if (mark.IsExternal && ports.Image.Level < FeatureLevel.ExternalKafkaListener)
         {
             KafkaLog.ClientRefused(log, remote, "the external Kafka listener is available once the upgrade of all nodes is finalized");
             return;
