@@ -65,7 +65,7 @@ public static class CommandLevel
         }
 
         TopicSettings? settings = (command as CreateTopicCommand)?.Settings ?? (command as AlterTopicCommand)?.Settings;
-        if (settings is not null && TopicFields.NeedsLevelTwo(settings))
+        if (settings is not null && TopicFields.AreExtended(settings))
         {
             return FormatLevel.Two;
         }

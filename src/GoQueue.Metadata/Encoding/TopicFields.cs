@@ -18,7 +18,7 @@ internal static class TopicFields
     private const int PartitionSizeV1 = 4 + 4 + 2 + 4;
 
     /// <summary>Set in the last byte of the level 1 settings if the level 2 settings follow.</summary>
-    private const int LevelTwoFlag = 0x80;
+    private const int ExtendedFlag = 0x80;
 
     /// <summary>Set in the subject strategy byte if the <see cref="TopicLogFields"/> follow the subject.</summary>
     private const int LogFieldsFlag = 0x80;
@@ -33,8 +33,8 @@ internal static class TopicFields
     private const int JobHistoryFlag = 0x08;
 
     /// <summary>Whether the settings have a field that level 1 lacks, or a value that level 1 rejects.</summary>
-    public static bool NeedsLevelTwo(TopicSettings settings) =>
-        HasLevelTwoFields(settings)
+    public static bool AreExtended(TopicSettings settings) =>
+        HasExtendedFields(settings)
         || settings.PendingMinInSyncReplicas > 0
         || settings.CleanupPolicy is CleanupPolicy.CompactDelete or CleanupPolicy.None
         || (settings.Validate() is not null && settings.ValidateStored() is null);
@@ -77,7 +77,7 @@ internal static class TopicFields
         to.WriteByte(settings.DeadLetterExpired ? (byte)1 : (byte)0);
         to.WriteInt32(settings.Tracing.Millionths);
         to.WriteByte(settings.Tracing.IsFlagged ? (byte)1 : (byte)0);
-        int flag = HasLevelTwoFields(settings) ? LevelTwoFlag : 0;
+        int flag = HasExtendedFields(settings) ? ExtendedFlag : 0;
         to.WriteByte(checked((byte)((int)settings.SchemaValidation | ((int)settings.Partitioner << HalfByte) | flag)));
         if (flag != 0)
         {
@@ -180,9 +180,9 @@ internal static class TopicFields
         settings = settings with
         {
             SchemaValidation = (SchemaValidation)(packed & 0xF),
-            Partitioner = (Partitioner)((packed & ~LevelTwoFlag) >> HalfByte),
+            Partitioner = (Partitioner)((packed & ~ExtendedFlag) >> HalfByte),
         };
-        return (packed & LevelTwoFlag) == 0 ? settings : ReadLevelTwoSettings(ref from, settings);
+        return (packed & ExtendedFlag) == 0 ? settings : ReadExtendedSettings(ref from, settings);
     }
 
     /// <summary>Reads version 1 partitions. The caller must check them with <see cref="PartitionLayout.Validate"/>.</summary>
@@ -227,7 +227,7 @@ internal static class TopicFields
     }
 
     /// <summary>Whether a setting of format level 2 differs from its default. Otherwise, those settings are not written.</summary>
-    private static bool HasLevelTwoFields(TopicSettings settings) =>
+    private static bool HasExtendedFields(TopicSettings settings) =>
         settings.SchemaSubject != SchemaSubject.Any
         || settings.InheritsRetention
         || settings.JobHistoryMillis != 0
@@ -237,7 +237,7 @@ internal static class TopicFields
 
     private static bool HasSettledFields(TopicSettings settings) => settings.KeepUnsettled || settings.DeleteSettledAfterMillis != -1;
 
-    private static TopicSettings ReadLevelTwoSettings(ref FieldReader from, TopicSettings settings)
+    private static TopicSettings ReadExtendedSettings(ref FieldReader from, TopicSettings settings)
     {
         byte packed = from.ReadByte();
         SubjectStrategy strategy = (SubjectStrategy)(
@@ -274,7 +274,7 @@ internal static class TopicFields
             settings = TopicLogFields.Read(ref from, settings);
         }
 
-        if (!HasLevelTwoFields(settings))
+        if (!HasExtendedFields(settings))
         {
             from.Break(); // the defaults are always encoded without the flag
         }

@@ -55,7 +55,7 @@ public sealed record MemberProfile
         level switch
         {
             < FeatureLevel.KafkaGroups => null,
-            FormatLevel.Two => this with { KafkaId = null },
+            < FeatureLevel.MemberIdentities => this with { KafkaId = null },
             _ => this,
         };
 

@@ -38,14 +38,14 @@ public sealed record BackupJobRequest(BackupJobKind Kind, string Url)
     /// <summary>Whether a job other than a restore only runs its checks.</summary>
     public bool IsPreview { get; init; }
 
-    internal bool NeedsLevelFour => Kind > BackupJobKind.Delete || IsPreview;
+    internal bool HasStandbyFields => Kind > BackupJobKind.Delete || IsPreview;
 
     internal bool IsReadOnly => IsPreview || Kind is BackupJobKind.DryRun or BackupJobKind.Verify;
 
     /// <summary>The name of the restored topic.</summary>
     internal string TargetName => NewName.Length > 0 ? NewName : Topic;
 
-    internal bool NeedsLevelThree => Kind > BackupJobKind.DryRun || this != new BackupJobRequest(Kind, Url) { Backup = Backup, Job = Job };
+    internal bool HasOptions => Kind > BackupJobKind.DryRun || this != new BackupJobRequest(Kind, Url) { Backup = Backup, Job = Job };
 
     internal SharedBuffer Encode()
     {
@@ -54,14 +54,14 @@ public sealed record BackupJobRequest(BackupJobKind Kind, string Url)
         to.WriteUtf8(Url);
         to.WriteUtf8(Backup);
         to.WriteGuid(Job);
-        if (NeedsLevelThree)
+        if (HasOptions)
         {
             to.WriteInt64(At?.Value ?? -1);
             Array.ForEach([Topic, NewName], to.WriteUtf8);
             Array.ForEach([TakesOver, AllowsPartial, Pins, IsQuick], to.WriteBoolean);
         }
 
-        if (NeedsLevelFour)
+        if (HasStandbyFields)
         {
             to.WriteBoolean(IsPreview);
         }

@@ -64,7 +64,10 @@ public sealed class BackupJobs
             return rejection;
         }
 
-        if ((request.NeedsLevelThree && !services.HasLevelThree) || (request.NeedsLevelFour && !services.HasLevelFour))
+        if (
+            (request.HasOptions && services.Level < FeatureLevel.BackupOptions)
+            || (request.HasStandbyFields && services.Level < FeatureLevel.Standby)
+        )
         {
             return services.UpgradeRequired();
         }

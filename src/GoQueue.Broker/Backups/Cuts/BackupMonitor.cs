@@ -102,7 +102,8 @@ public sealed class BackupMonitor
             bool hasReported = services.IsController || others.Where((node, i) => node == controller && reports[i] is not null).Any();
             all =
                 services.Role.IsStandby ? [.. all, new BackupStatus { Problems = [Unknown] }]
-                : !hasReported && services is { HasLevelThree: true, Metadata.Image.Backup: not null, Environment.ObjectStore: not null }
+                : !hasReported
+                && services is { Level: >= FeatureLevel.BackupStatus, Metadata.Image.Backup: not null, Environment.ObjectStore: not null }
                     ? [.. all, new BackupStatus { Warnings = [Unknown] }]
                 : all;
         }
@@ -127,7 +128,7 @@ public sealed class BackupMonitor
 
     private async Task<BackupStatus?> QueryAsync(NodeId node, CancellationToken cancellationToken)
     {
-        if (services.Environment.Peers is not { } peers || !services.HasLevelThree)
+        if (services.Environment.Peers is not { } peers || services.Level < FeatureLevel.BackupStatus)
         {
             return null;
         }

@@ -48,9 +48,7 @@ internal sealed record BackupServices(
 
     public ClusterRole Role => Metadata.Image.Role;
 
-    public bool HasLevelThree => Metadata.Image.Level >= FeatureLevel.BackupOptions;
-
-    public bool HasLevelFour => Metadata.Image.Level >= FeatureLevel.Standby;
+    public byte Level => Metadata.Image.Level;
 
     public BackupLocations Locations { get; } = new(Environment);
 
@@ -59,7 +57,8 @@ internal sealed record BackupServices(
     /// <summary>The number of partitions that are copied concurrently.</summary>
     public int Concurrency => (int)Math.Clamp(Environment.Memory.MaxBytes / BudgetPerCopy, 1, Environment.Backup?.MaxConcurrency ?? 1);
 
-    public bool CoversAllTopics => Environment.Backup?.IncludesAllTopics ?? Metadata.Image.Backup?.CoversAllTopics ?? HasLevelThree;
+    public bool CoversAllTopics =>
+        Environment.Backup?.IncludesAllTopics ?? Metadata.Image.Backup?.CoversAllTopics ?? Level >= FeatureLevel.CompleteBackups;
 
     /// <summary>
     /// Stays true while the lease lapses, which a short pause can cause. It decides what the node keeps and reports. Work that changes a

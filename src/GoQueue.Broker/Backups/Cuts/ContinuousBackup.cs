@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Backups;
 
 namespace GoQueue.Broker.Backups.Cuts;
@@ -66,7 +67,7 @@ internal sealed class ContinuousBackup(BackupServices services)
                 BackupJobRequest request = new(BackupJobKind.Create, string.Empty)
                 {
                     AllowsPartial =
-                        services is { HasLevelThree: true, Environment.Backup.SkipsUnavailable: true }
+                        services is { Level: >= FeatureLevel.BackupOptions, Environment.Backup.SkipsUnavailable: true }
                         && Health is { Failure: not null } or { Outdated.Length: > 0 },
                 };
                 await BackupSteps.CatchAsync(() => BackUpAsync(request, new BackupProgress(), cancellationToken));
@@ -98,7 +99,7 @@ internal sealed class ContinuousBackup(BackupServices services)
             BackupVerifier verifier = new(services, store, cancellationToken)
             {
                 BytesPerSecond = options.VerifyBytesPerSecond,
-                Repairs = services.HasLevelThree && !services.Role.IsStandby,
+                Repairs = services.Level >= FeatureLevel.Repairs && !services.Role.IsStandby,
             };
             Result<BackupAudit> audit = await BackupSteps.CatchAsync(async () =>
                 await BackupAudit.RunAsync(verifier, store, await store.ListCutsAsync(cancellationToken), null, cancellationToken)
@@ -229,7 +230,11 @@ internal sealed class ContinuousBackup(BackupServices services)
     /// </summary>
     private async Task CheckNewRangesAsync(StoredCut cut, StoredCut? earlier, CancellationToken cancellationToken)
     {
-        BackupVerifier verifier = new(services, cut.Store, cancellationToken) { IsQuick = true, Repairs = services.HasLevelThree };
+        BackupVerifier verifier = new(services, cut.Store, cancellationToken)
+        {
+            IsQuick = true,
+            Repairs = services.Level >= FeatureLevel.Repairs,
+        };
         BackupDamage[] damage = await verifier.VerifyNewRangesAsync(cut, earlier, includesLast: !hasCheckedRanges);
         hasCheckedRanges = true;
         if (damage.Length > 0)

@@ -70,7 +70,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
             throw new BackupException(Restoring);
         }
 
-        (isPacking, role) = (services.HasLevelThree, services.Role);
+        (isPacking, role) = (services.Level >= FeatureLevel.BackupPacks, services.Role);
         generation = await RequireGenerationAsync();
         StoredCut? previous = await LoadPreviousAsync(findDamage);
         long? finalAt = previous?.Manifest is { Details.IsFinal: true, Image.Role: var frozen } ? frozen.Revision : null;
@@ -262,7 +262,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
     private async Task<CopyCall> CallAsync(CopyStep step, TopicPartition partition)
     {
         PartitionCopy copy = copies.GetOrAdd(partition, PartitionCopy.Empty);
-        if (copy.Lineage == Guid.Empty && isPacking && services.HasLevelFour)
+        if (copy.Lineage == Guid.Empty && isPacking && services.Level >= FeatureLevel.Standby)
         {
             copy = copy with { Lineage = services.Environment.NewId() };
         }

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
@@ -17,7 +18,7 @@ internal static class RestoreSpace
         CancellationToken cancellationToken
     )
     {
-        if (!services.HasLevelThree)
+        if (services.Level < FeatureLevel.BackupStatus)
         {
             return;
         }

@@ -1,4 +1,5 @@
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Backups;
 
 namespace GoQueue.Broker.Backups.Cuts;
@@ -120,7 +121,7 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
         };
         byte[] content = heartbeat.Encode(services.Metadata.Image.ClusterId);
         await (
-            services.HasLevelFour
+            services.Level >= FeatureLevel.HeartbeatObjects
                 ? new HeartbeatObjects(store, own, cancellationToken).WriteAsync(content)
                 : store.PutAsync(Generation.Root + own, content, cancellationToken)
         );
@@ -130,7 +131,10 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
     /// <summary>A controller whose options disable backups cannot know that the cluster should have them.</summary>
     private async Task CheckControllerAsync(BackupStore store, Generation own, CancellationToken cancellationToken)
     {
-        if (!services.HasLevelThree || await new HeartbeatObjects(store, own, cancellationToken).ReadAsync() is not { } heartbeat)
+        if (
+            services.Level < FeatureLevel.BackupStatus
+            || await new HeartbeatObjects(store, own, cancellationToken).ReadAsync() is not { } heartbeat
+        )
         {
             return;
         }

@@ -12,7 +12,7 @@ internal static class ScheduleRules
     private const byte CrontabMarker = 1;
 
     /// <summary>Returns true if nodes at format level 1 would run the expression at other times.</summary>
-    public static bool NeedsLevelTwo(ScheduleRule rule) => !rule.IsLegacyCron && CronSyntax.DiffersFromLegacy(rule.Cron);
+    public static bool UsesCrontabDays(ScheduleRule rule) => !rule.IsLegacyCron && CronSyntax.DiffersFromLegacy(rule.Cron);
 
     public static byte[] Write(ScheduleRule rule)
     {
@@ -21,7 +21,7 @@ internal static class ScheduleRules
         to.WriteInt64(rule.StartAt.Value);
         to.WriteName(rule.Cron);
         to.WriteName(rule.TimeZone);
-        if (NeedsLevelTwo(rule))
+        if (UsesCrontabDays(rule))
         {
             to.WriteByte(CrontabMarker);
         }

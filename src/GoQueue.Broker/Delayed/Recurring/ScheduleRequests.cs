@@ -272,7 +272,7 @@ internal sealed class ScheduleRequests(IPartitionRoutes routes, FormatGate forma
             return wrongRule;
         }
 
-        if (ScheduleRules.NeedsLevelTwo(meant) && formats.Require(FeatureLevel.CrontabDays) is { } tooEarly)
+        if (ScheduleRules.UsesCrontabDays(meant) && formats.Require(FeatureLevel.CrontabDays) is { } tooEarly)
         {
             return tooEarly with { Detail = $"the cron expression has both a day of month and a weekday; {tooEarly.Detail}" };
         }
