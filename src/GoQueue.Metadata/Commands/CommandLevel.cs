@@ -17,79 +17,13 @@ public static class CommandLevel
     /// <summary>Returns the lowest level at which all programs can read the command and apply it identically.</summary>
     public static byte Of(MetadataCommand command)
     {
-        if (command is FormClusterCommand { Level: > FormatLevel.One } later)
+        byte level = OfFields(command);
+        if (NamesIn(command).Any(static name => name?.Length > TopicName.MaxLength))
         {
-            return later.Level;
+            level = Math.Max(level, FeatureLevel.LongNames);
         }
 
-        if (command is RegisterBrokerCommand { Endpoints.KafkaExternal: not null })
-        {
-            return FormatLevel.Four;
-        }
-
-        if (command is CreateTopicCommand { Settings.JobHistoryMillis: > 0 } or AlterTopicCommand { Settings.JobHistoryMillis: > 0 })
-        {
-            return FormatLevel.Four;
-        }
-
-        if (
-            command is RecordLossCommand or ClearLossCommand or AddDeadLetterSourceCommand
-            || command is DeclareGroupCommand { Settings: { Rate.Burst: > 0 } or { KeyRate.Burst: > 0 } or { Queue: not null } }
-            || UsesKafkaLevelThree(command)
-            || (
-                command is AlterPartitionsCommand altering
-                && altering.Changes.Any(static change => change.Verification != Verification.None || change.SkipsEpochs)
-            )
-        )
-        {
-            return FormatLevel.Three;
-        }
-
-        if (UsesKafkaGroups(command))
-        {
-            return FormatLevel.Two;
-        }
-
-        if (command is RegisterSchemaCommand { BypassesIdCounter: true } or AlterJobCommand { Evicts: > 0 } or ImportCommand)
-        {
-            return FormatLevel.Two;
-        }
-
-        if (
-            command is DeclareGroupCommand
-            || IsKafkaAdministration(command)
-            || NamesIn(command).Any(static name => name?.Length > TopicName.MaxLength)
-        )
-        {
-            return FormatLevel.Two;
-        }
-
-        TopicSettings? settings = (command as CreateTopicCommand)?.Settings ?? (command as AlterTopicCommand)?.Settings;
-        if (settings is not null && TopicFields.AreExtended(settings))
-        {
-            return FormatLevel.Two;
-        }
-
-        bool isOld =
-            command.BasedOn is null
-            && command switch
-            {
-                FormClusterCommand form => form.Level == FormatLevel.First,
-                CreateTopicCommand create => create.Creator == Creator.None && IsOld(create.Settings),
-                AlterTopicCommand alter => IsOld(alter.Settings),
-                DeleteTopicCommand delete => delete.KeptUntil.IsNone,
-                AddPartitionsCommand add => add.AddedAt.IsNone,
-                RegisterBrokerCommand register => register.Endpoints.Kafka is null,
-                AllocateProducerIdsCommand
-                or AlterBrokerCommand
-                or UnregisterBrokerCommand
-                or AlterPartitionsCommand
-                or AlterInSyncCommand
-                or ReportLossCommand
-                or SetReassignmentRateCommand => true,
-                _ => false,
-            };
-        return isOld ? FormatLevel.First : FormatLevel.One;
+        return command.BasedOn is null ? level : Math.Max(level, FeatureLevel.Administration);
     }
 
     /// <summary>
@@ -153,20 +87,58 @@ public static class CommandLevel
             KafkaHints = settings.KafkaHints.With(KafkaHint.ExplicitConfigs, string.Empty),
         };
 
-    private static bool UsesKafkaLevelThree(MetadataCommand command) =>
+    /// <summary>The cases of each command type are in descending order of their levels.</summary>
+    private static byte OfFields(MetadataCommand command) =>
         command switch
         {
-            CreateTopicCommand create => create.Settings.KafkaHints.HasExplicitConfigs,
-            AlterTopicCommand alter => alter.Settings.KafkaHints.HasExplicitConfigs,
-            RebalanceGroupCommand rebalance => rebalance.Joined.Any(NeedsLevelThree),
-            UpdateMembersCommand update => update.Members.Any(static member => NeedsLevelThree(member) || member.Profile is null),
-            AlterTransactionsCommand transactions => transactions.Changes.Any(static change =>
-                change is TransactionChange.Begin { TimeoutMillis: > TransactionImage.MaxLevelTwoTimeoutMillis }
-            ),
-            _ => false,
+            FormClusterCommand form => form.Level,
+            RegisterBrokerCommand { Endpoints.KafkaExternal: not null } => FeatureLevel.ExternalKafkaListener,
+            RegisterBrokerCommand { Endpoints.Kafka: not null } => FeatureLevel.KafkaListener,
+            RegisterBrokerCommand or AlterBrokerCommand or UnregisterBrokerCommand or AllocateProducerIdsCommand => FormatLevel.First,
+
+            CreateTopicCommand create when create.Creator != Creator.None => Math.Max(Of(create.Settings), FeatureLevel.AccessControl),
+            CreateTopicCommand create => Of(create.Settings),
+            AlterTopicCommand alter => Of(alter.Settings),
+            DeleteTopicCommand { KeptUntil.IsNone: true } or AddPartitionsCommand { AddedAt.IsNone: true } => FormatLevel.First,
+            DeleteTopicCommand or RestoreTopicCommand or AddPartitionsCommand or EndSplitCommand => FeatureLevel.Administration,
+            AddDeadLetterSourceCommand => FeatureLevel.DeadLetterSources,
+
+            AlterPartitionsCommand alter when alter.Changes.Any(static one => one.Verification != Verification.None || one.SkipsEpochs) =>
+                FeatureLevel.VerifiedRestarts,
+            AlterPartitionsCommand or AlterInSyncCommand or ReportLossCommand or SetReassignmentRateCommand => FormatLevel.First,
+            RecordLossCommand or ClearLossCommand => FeatureLevel.LossEvents,
+
+            DeclareGroupCommand { Settings.Queue: not null } => FeatureLevel.SqsQueues,
+            DeclareGroupCommand { Settings: { Rate.Burst: > 0 } or { KeyRate.Burst: > 0 } } => FeatureLevel.DurableRates,
+            DeclareGroupCommand => FeatureLevel.DeclaredGroups,
+            RebalanceGroupCommand rebalance when rebalance.Joined.Any(HasIdentity) => FeatureLevel.MemberIdentities,
+            UpdateMembersCommand update when update.Members.Any(static one => HasIdentity(one) || one.Profile is null) =>
+                FeatureLevel.MemberIdentities,
+            _ when UsesKafkaGroups(command) => FeatureLevel.KafkaGroups,
+            CreateGroupCommand or AlterGroupCommand or DeleteGroupCommand or RebalanceGroupCommand => FeatureLevel.Groups,
+
+            AlterTransactionsCommand alter when alter.Changes.Any(IsLong) => FeatureLevel.LongTransactions,
+            AlterTransactionsCommand or ForgetMissedMarkersCommand => FeatureLevel.Transactions,
+            ImportCommand or RegisterSchemaCommand { BypassesIdCounter: true } => FeatureLevel.Backups,
+            RegisterSchemaCommand or DeleteSchemasCommand or SetSchemaSettingCommand => FeatureLevel.Schemas,
+            _ when IsKafkaAdministration(command) => FeatureLevel.KafkaAdministration,
+            AlterAccessCommand or AlterTenantCommand => FeatureLevel.AccessControl,
+            AlterJobCommand { Evicts: > 0 } => FeatureLevel.TargetedRedrives,
+            AlterJobCommand or AlterSettingsCommand or RaiseLevelCommand => FeatureLevel.Administration,
+            _ => throw new InvariantViolationException($"{command.GetType().Name} has no format level"),
         };
 
-    private static bool NeedsLevelThree(MemberImage member) =>
+    private static byte Of(TopicSettings settings) =>
+        settings.JobHistoryMillis > 0 ? FeatureLevel.JobHistory
+        : settings.KafkaHints.HasExplicitConfigs ? FeatureLevel.ExplicitConfigs
+        : TopicFields.AreExtended(settings) ? FeatureLevel.ExtendedSettings
+        : IsOld(settings) ? FormatLevel.First
+        : FeatureLevel.DeliverySettings;
+
+    private static bool IsLong(TransactionChange change) =>
+        change is TransactionChange.Begin { TimeoutMillis: > TransactionImage.MaxLevelTwoTimeoutMillis };
+
+    private static bool HasIdentity(MemberImage member) =>
         member.Profile?.KafkaId is not null || !member.Owner.IsNone || member.ExcludedTopics.Count > 0;
 
     private static bool IsKafkaAdministration(MetadataCommand command) =>

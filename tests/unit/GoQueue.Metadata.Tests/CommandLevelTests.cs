@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Commands;
@@ -13,6 +14,19 @@ namespace GoQueue.Metadata.Tests;
 public sealed class CommandLevelTests
 {
     public static TheoryData<int> Commands => [.. Enumerable.Range(0, EveryCommand.Count)];
+
+    [Fact]
+    public void Every_command_type_has_a_level()
+    {
+        string source = File.ReadAllText(SourceOf());
+
+        Assert.All(typeof(MetadataCommand).Assembly.GetTypes().Where(static type => type.IsSubclassOf(typeof(MetadataCommand))), type =>
+            Assert.Contains(type.Name, source, StringComparison.Ordinal)
+        );
+
+        static string SourceOf([CallerFilePath] string here = "") =>
+            Path.Combine(Path.GetDirectoryName(here)!, "../../../src/GoQueue.Metadata/Commands/CommandLevel.cs");
+    }
 
     [Theory]
     [MemberData(nameof(Commands))]
