@@ -4,10 +4,12 @@ using System.Diagnostics.CodeAnalysis;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Backups;
 using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Parts;
 using GoQueue.Storage;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Pending;
@@ -42,8 +44,8 @@ internal sealed class PartitionImport(
     private PendingFileDescription described;
     private PartitionLog? log;
 
-    /// <summary>Set while older nodes may have to read the log.</summary>
-    public bool IsBelowLevelFour { get; init; }
+    /// <summary>The cluster's format level, which the imported state must not exceed.</summary>
+    public byte Level { get; init; } = FormatLevel.Newest;
 
     /// <summary>The new names of renamed groups, without tenant prefixes. Redriven messages follow their groups.</summary>
     public Dictionary<string, string> RenamedGroups { get; } = new(StringComparer.Ordinal);
@@ -133,6 +135,7 @@ internal sealed class PartitionImport(
         Require(SavedCursor.IsValid(cursor), "the state of a group is malformed or was written by a newer release");
         if (options.Groups.TryGetValue(group, out GroupId id))
         {
+            RequireLevel(StateRecordLevel.OfCursor, cursor);
             cursors[id] = cursor.ToArray();
         }
     }
@@ -160,6 +163,7 @@ internal sealed class PartitionImport(
                 PartitionState.ReadSnapshot(state.WrittenSpan, source.StateAt).TryGet(out PartitionState? saved, out _),
                 "the state snapshot is corrupt or was written by a newer release"
             );
+            RequireLevel(StateRecordLevel.OfSnapshot, state.WrittenSpan);
             detachment = new TierDetachment(isTiered: saved.Tier.Manifest.Last is not null);
             PartitionLog.KeepIncomingState(directory, Identity, source.StateAt, state.WrittenSpan);
         }
@@ -197,10 +201,7 @@ internal sealed class PartitionImport(
             Require(header.TotalSize >= RecordBatchLayout.HeaderSize && header.TotalSize <= rest.Length, "a batch is truncated");
             Require(RecordBatchValidator.ValidateStored(rest[..(int)header.TotalSize]) is null, "a batch is corrupt");
             Require(header.BaseOffset >= next && header.BaseOffset - next < int.MaxValue, "the batches are out of order");
-            Require(
-                !IsBelowLevelFour || !RestoreRecords.NeedsLevelFour(rest[..(int)header.TotalSize]),
-                "it needs format level 4; finalize the upgrade of this cluster first"
-            );
+            RequireLevel(StateRecordLevel.Of, rest[..(int)header.TotalSize]);
             AdvanceEpoch(header.LeaderEpoch);
             if (options.Cut is { IsDetached: true } detached)
             {
@@ -319,6 +320,12 @@ internal sealed class PartitionImport(
             Array.ForEach(batches, static batch => batch.Release());
         }
     }
+
+    private void RequireLevel(Func<ReadOnlySpan<byte>, byte> levelOf, ReadOnlySpan<byte> stored) =>
+        Require(
+            Level == FormatLevel.Newest || levelOf(stored) <= Level,
+            "it needs a higher format level; finalize the upgrade of this cluster first"
+        );
 
     private static void Require([DoesNotReturnIf(false)] bool condition, string problem)
     {

@@ -152,10 +152,7 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
         }
 
         ILogDirectory own = directory.Subdirectory(partition + UploadSuffix);
-        PartitionImport import = new(partition, own, options, environment.Time, environment.Logger)
-        {
-            IsBelowLevelFour = metadata.Image.Level < FeatureLevel.JobHistory,
-        };
+        PartitionImport import = new(partition, own, options, environment.Time, environment.Logger) { Level = metadata.Image.Level };
         foreach ((string saved, GroupId id) in options.Groups)
         {
             if (options.HasPrefix && metadata.Image.TryGetGroup(id, out GroupImage? group))

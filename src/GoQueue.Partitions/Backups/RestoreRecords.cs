@@ -1,6 +1,7 @@
 using System.Buffers;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Parts;
@@ -17,21 +18,7 @@ namespace GoQueue.Partitions.Backups;
 public static class RestoreRecords
 {
     /// <summary>Returns whether replicas below format level 4 would derive a different state from a stored batch.</summary>
-    public static bool NeedsLevelFour(ReadOnlySpan<byte> batch)
-    {
-        using RecordBatchReader reader = new RecordBatchHeader(batch).IsControl
-            ? RecordBatchReader.Open(batch, RecordReadLimits.Default, out _)
-            : default;
-        foreach (Record record in reader)
-        {
-            if (ControlRecordKey.TryRead(record.Key, out ControlRecordKey key) && StateRecordTypes.IsOfLevelFour(key.Type))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    public static bool NeedsLevelFour(ReadOnlySpan<byte> batch) => StateRecordLevel.Of(batch) >= FeatureLevel.EarlySeals;
 
     /// <summary>Returns one batch per record, in a deterministic order. The caller owns the buffers.</summary>
     /// <param name="state">The state at the end of the restored log.</param>

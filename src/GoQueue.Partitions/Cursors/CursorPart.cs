@@ -16,6 +16,8 @@ namespace GoQueue.Partitions.Cursors;
 /// </summary>
 public sealed class CursorPart : IStatePart
 {
+    internal const short SectionNumber = 2;
+
     private readonly Dictionary<GroupId, GroupCursor> cursors = [];
     private readonly HiddenOffsets hidden = new();
     private volatile ImmutableSortedDictionary<GroupId, GroupCursor> purging = ImmutableSortedDictionary<GroupId, GroupCursor>.Empty;
@@ -33,7 +35,7 @@ public sealed class CursorPart : IStatePart
 
     internal int HiddenRanges => hidden.Stretches.Count;
 
-    short IStatePart.Section => 2;
+    short IStatePart.Section => SectionNumber;
 
     short IStatePart.SectionVersion => CursorSection.Version;
 

@@ -17,6 +17,8 @@ namespace GoQueue.Partitions.Lanes;
 /// </remarks>
 public sealed class LanePart : IStatePart
 {
+    internal const short SectionNumber = 6;
+
     /// <summary>Maximum number of ranges, 32 bytes each.</summary>
     public const int MaxStretches = 8192;
 
@@ -34,7 +36,7 @@ public sealed class LanePart : IStatePart
 
     internal int Ranges => stretches.Count;
 
-    short IStatePart.Section => 6;
+    short IStatePart.Section => SectionNumber;
 
     short IStatePart.SectionVersion => 1;
 

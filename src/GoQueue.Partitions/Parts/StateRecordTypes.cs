@@ -42,7 +42,4 @@ internal static class StateRecordTypes
 
     public const short HistoryMark = 170;
     public const short HistorySealed = 171;
-
-    public static bool IsOfLevelFour(short type) =>
-        type is ScheduleSealed or IdsSealed or HiddenRangesMerged or LaneRangesMerged or HistoryMark or HistorySealed;
 }

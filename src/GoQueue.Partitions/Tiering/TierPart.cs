@@ -10,6 +10,8 @@ namespace GoQueue.Partitions.Tiering;
 /// <summary>Folds the upload records into the manifest of the ranges in the object store.</summary>
 public sealed class TierPart : IStatePart
 {
+    internal const short SectionNumber = 7;
+
     private volatile TierManifest manifest = TierManifest.Empty;
 
     internal TierPart() { }
@@ -20,7 +22,7 @@ public sealed class TierPart : IStatePart
     /// <summary>The last run of consecutive upload records. The manifest is committed once the high watermark reaches its end.</summary>
     public OffsetRange LastRecords { get; private set; }
 
-    short IStatePart.Section => 7;
+    short IStatePart.Section => SectionNumber;
 
     short IStatePart.SectionVersion => 1;
 

@@ -6,6 +6,7 @@ using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.MessageIds;
 using GoQueue.Testing;
@@ -39,6 +40,26 @@ public sealed class RestoreTests
             ["a", "c"],
             (await new Worker(broker.Groups, "old-billing", "old-orders").PollAsync()).Select(static one => one.Value)
         );
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_level_3_cluster_rejects_a_log_only_if_a_lease_has_a_receive_stamp(bool hasStamp)
+    {
+        await using TestBroker source = TestBroker.Open();
+        await using TestBroker target = TestBroker.Open();
+        Ok(await target.Metadata.ProposeAsync(new FormClusterCommand("test") { Level = FormatLevel.Three }, default));
+        await source.PublishAsync(await source.CreateAsync("orders"), Batches.Of("received"));
+        await source.GroupAdmin.DeclareAsync(new GroupSettings { Topics = ["orders"], DurableLeases = true }, name: "billing");
+        Worker worker = hasStamp ? await source.DeclareQueueAsync("orders") : new Worker(source.Groups, "billing", "orders");
+        await worker.AckAsync(Assert.Single(await worker.PollAsync()));
+        TestBackup backup = await CreateAsync(source.Api);
+
+        Result<bool> restored = await backup.RestoreAsync(target.Api);
+
+        Assert.Equal(hasStamp, !restored.IsOk);
+        Assert.Equal(hasStamp, $"{restored.Error.Detail}".Contains("finalize the upgrade", StringComparison.Ordinal));
     }
 
     [Fact]
