@@ -1,10 +1,8 @@
-using System.Buffers;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
-using GoQueue.Core.Fields;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Schedule;
 
@@ -20,18 +18,21 @@ internal sealed class JobWaits(IPartitionRoutes routes, TimeProvider time)
     private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly byte[] StillPending = [1];
 
     private int atLeaders;
 
-    public static void AddOperation(OperationTable operations, TimeProvider time) => operations.Add(OperationKind.AwaitJob, call =>
-        {
-            FieldReader from = new(call.Body);
-            (GroupId group, Offset job, int millis) = (new GroupId(from.ReadGuid()), new Offset(from.ReadNumber()), from.ReadInt32());
-            return from.IsAtEnd
-                ? AwaitSettlementAsync(call.Partition, group, job, Shorter(TimeSpan.FromMilliseconds(millis), LeaderWait), time)
-                : call.RejectAsync();
-        });
+    public static void AddOperation(OperationTable operations, TimeProvider time) =>
+        operations.Add(OperationKind.AwaitJob, call =>
+            JobWaitQuery.Read(call.Body) is { } query
+                ? AwaitSettlementAsync(
+                    call.Partition,
+                    query.Group,
+                    query.Job,
+                    Shorter(TimeSpan.FromMilliseconds(query.WaitMillis), LeaderWait),
+                    time
+                )
+                : call.RejectAsync()
+        );
 
     /// <summary>Repeats a lookup until it finds no pending job, or until the time is over.</summary>
     /// <param name="asksLeader">Requires format level 4.</param>
@@ -95,7 +96,7 @@ internal sealed class JobWaits(IPartitionRoutes routes, TimeProvider time)
 
             if (waited >= wait)
             {
-                return OperationReply.Of(StillPending);
+                return JobWaitQuery.Reply(isPending: true);
             }
 
             // The pause keeps the commits of a busy partition from waking every caller that has waited for long.
@@ -103,7 +104,7 @@ internal sealed class JobWaits(IPartitionRoutes routes, TimeProvider time)
             await partition.WaitForCommitAsync(end, wait - waited, CancellationToken.None);
         }
 
-        return OperationReply.Of(default);
+        return JobWaitQuery.Reply(isPending: false);
     }
 
     /// <summary>Waits for a settlement without a lookup, which would cost quorum reads. Returns false if the leader has failed.</summary>
@@ -116,12 +117,8 @@ internal sealed class JobWaits(IPartitionRoutes routes, TimeProvider time)
             try
             {
                 await Task.Delay(holdsCall ? TimeSpan.Zero : Shorter(left, PollInterval) + MinInterval, time, cancellationToken);
-                ArrayBufferWriter<byte> to = new(32);
-                to.WriteGuid(group.Value);
-                to.WriteInt64(job.Offset.Value);
-                to.WriteInt32(holdsCall ? (int)Math.Ceiling(left.TotalMilliseconds) : 0);
-                PartitionOperation operation = new(OperationKind.AwaitJob, to.WrittenMemory) { IsIdempotent = true };
-                using OperationReply reply = await routes.OperateAsync(job.Partition, operation, cancellationToken);
+                JobWaitQuery query = new(group, job.Offset, holdsCall ? (int)Math.Ceiling(left.TotalMilliseconds) : 0);
+                using OperationReply reply = await routes.OperateAsync(job.Partition, query.ToOperation(), cancellationToken);
                 if (reply.Error.Code != ErrorCode.None || reply.Body.IsEmpty)
                 {
                     return reply.Error.Code == ErrorCode.None;

@@ -48,12 +48,10 @@ public static class TieredEstimates
             estimate = found.IsNone ? -1 : found.Value;
         }
 
-        ArrayBufferWriter<byte> reply = new(sizeof(long));
-        reply.WriteInt64(estimate);
-        return OperationReply.Of(reply.WrittenMemory);
+        return MessageDeletion.Reply(new Offset(estimate));
     }
 
-    private static (bool IsTime, long Value)? ReadQuery(ReadOnlySpan<byte> body)
+    internal static (bool IsTime, long Value)? ReadQuery(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
         (bool, long) query = (from.ReadBoolean(), from.ReadNumber());

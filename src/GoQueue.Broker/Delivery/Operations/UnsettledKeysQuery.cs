@@ -63,6 +63,11 @@ internal sealed record UnsettledKeysQuery(GroupId Group, Offset From, Offset UpT
             next = cursor.SkipSettled(read.NextOffset);
         }
 
+        return Reply(next, keys);
+    }
+
+    public static OperationReply Reply(Offset next, HashSet<uint> keys)
+    {
         ArrayBufferWriter<byte> to = new();
         to.WriteInt64(next.Value);
         to.WriteInt32(keys.Count);
