@@ -45,6 +45,7 @@ public static class FuzzTargets
         new GroupFilterTarget(),
         new PermitRequestTarget(),
         new DispatchTarget(),
+        new OperationTarget(),
         new KafkaRequestTarget(),
         new SqsRequestTarget(isJson: true),
         new SqsRequestTarget(isJson: false),
