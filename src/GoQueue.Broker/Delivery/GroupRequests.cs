@@ -65,8 +65,7 @@ internal sealed class GroupRequests : IGroupRequests
             : poller.PollAsync(request, cancellationToken);
 
     public ValueTask<Result<IReadOnlyList<SettleOutcome>>> SettleAsync(SettleRequest request, CancellationToken cancellationToken) =>
-        (CheckRedriveGroup(request) ?? (request.Settlement == Settlement.Snooze ? formats.Require(FeatureLevel.JobControl) : null))
-            is { } rejected
+        (CheckRedriveGroup(request) ?? CheckLevel(request)) is { } rejected
             ? new(rejected)
             : settlements.SettleAsync(WithinLevel(request), cancellationToken);
 
@@ -199,9 +198,20 @@ internal sealed class GroupRequests : IGroupRequests
         }
     }
 
-    /// <summary>Below format level 3 no call shows the progress, and an older leader would reject the whole extension.</summary>
+    private Error? CheckLevel(SettleRequest request) =>
+        request.Result is not null && metadata.Image.Level < FeatureLevel.JobHistory ? SettleRequest.NeedsHistory
+        : request.Settlement == Settlement.Snooze ? formats.Require(FeatureLevel.JobControl)
+        : null;
+
+    /// <summary>Drops the hints for which an older leader would reject the request. No call shows the progress at that level.</summary>
     private SettleRequest WithinLevel(SettleRequest request) =>
-        request.Progress is not null && metadata.Image.Level < FeatureLevel.JobControl ? request with { Progress = null } : request;
+        metadata.Image.Level >= FeatureLevel.SharedCommits
+            ? request
+            : request with
+            {
+                MayShareCommit = false,
+                Progress = metadata.Image.Level >= FeatureLevel.JobControl ? request.Progress : null,
+            };
 
     /// <summary>A redrive acknowledges a dead letter in the transaction that republishes it. No other request may end one.</summary>
     private Error? CheckRedriveGroup(SettleRequest request) =>

@@ -1,6 +1,5 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
-using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
@@ -121,7 +120,7 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
         SettleRequest request,
         CancellationToken cancellationToken
     ) =>
-        (Validate(request) ?? CheckLevel(request) ?? Authorize(http, ref request)) is { } error
+        (Validate(request) ?? Authorize(http, ref request)) is { } error
             ? new(error)
             : broker.Api.Groups.SettleAsync(request, cancellationToken);
 
@@ -156,10 +155,6 @@ internal sealed class MessageLeasing(BrokerPorts broker, Authorizer access, Quot
 
         return await polling;
     }
-
-    /// <summary>An older leader would drop a result.</summary>
-    private Error? CheckLevel(SettleRequest request) =>
-        request.Result is not null && broker.Image.Level < FeatureLevel.JobHistory ? SettleRequest.NeedsHistory : null;
 
     private SettleRequest ToWithdraw(string group, IReadOnlyList<Receipt?> receipts) =>
         SettleRequest.ToWithdraw(group, receipts, broker.Image.Level);
