@@ -18,10 +18,12 @@ using GoQueue.Core.ObjectStores;
 using GoQueue.Core.Peers;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
+using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Quorum;
 using GoQueue.PlantedFaults;
 using GoQueue.Replication;
 using GoQueue.Simulation.Network;
+using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.World;
 using GoQueue.Storage.Directories;
 using GoQueue.Storage.Journal;
@@ -155,6 +157,12 @@ internal sealed class ClusterBroker(NodeLaunch launch, ClusterShape shape) : INo
         ClusterJoining.Serve(launch.Peers, metadata, raftSide.Logger);
         launch.Peers.SetPeers([.. launch.Hosts.Select(host => SimulatedNetwork.AddressOf(host.Node, host.Index))]);
         await JoinAsync(raftSide.Logger);
+        while (launch.Peers.HoldsLevel(launch.Host.Node) && metadata.Image.ClusterId is null)
+        {
+            await metadata.ProposeAsync(new FormClusterCommand(shape.Genesis.ClusterId) { Level = SimulatedUpgrade.HeldLevel }, default);
+            await Task.Delay(TimeSpan.FromMilliseconds(20), launch.Process.Time);
+        }
+
         BrokerEnvironment brokerSide = new()
         {
             Committers = launch.Process.Turns,

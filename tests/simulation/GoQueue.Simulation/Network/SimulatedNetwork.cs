@@ -35,6 +35,12 @@ internal sealed class SimulatedNetwork
 
     public int HostCount => hosts.Length;
 
+    /// <summary>Whether the nodes form the cluster at the previous format level, and hold that level.</summary>
+    public bool HoldsLevel { get; set; }
+
+    /// <summary>Observes each call between two nodes.</summary>
+    public Action<PeerMessageKind, ReadOnlyMemory<byte>>? Calling { get; set; }
+
     /// <summary>While set, no fault of its own comes from the network; cuts stay until healed.</summary>
     public bool IsCalm { get; set; }
 

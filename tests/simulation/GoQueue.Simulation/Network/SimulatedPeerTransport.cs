@@ -29,6 +29,8 @@ internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, S
 
     private bool CanSend => Process.IsAlive && Process.HasDied?.Invoke() != true;
 
+    public bool HoldsLevel(NodeId node) => network.HoldsLevel;
+
     public void SetPeers(IReadOnlyList<PeerAddress> peers)
     {
         this.peers = [.. peers.Where(peer => peer.Node != Self)];
@@ -98,6 +100,7 @@ internal sealed partial class SimulatedPeerTransport(SimulatedNetwork network, S
             return ValueTask.FromCanceled<Result<SharedBuffer>>(cancellationToken);
         }
 
+        network.Calling?.Invoke(kind, payload.Memory);
         PendingCall call = new(this, host);
         pending.Add(call);
         call.Begin(timeout, cancellationToken);

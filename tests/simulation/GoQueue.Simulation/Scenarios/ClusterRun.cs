@@ -278,6 +278,11 @@ internal sealed class ClusterRun
 
     private void Work(RunOptions options)
     {
+        if (SimulatedUpgrade.IsDrawn(loop.Seed))
+        {
+            new SimulatedUpgrade(world).Start(network, hosts);
+        }
+
         hosts.ForEach(static host => host.Boot());
         clients.ForEach(static client => client.Start());
         nemesis.Begin();

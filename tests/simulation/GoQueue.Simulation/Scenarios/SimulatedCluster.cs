@@ -20,13 +20,13 @@ internal sealed class SimulatedCluster
     /// <param name="prefix">The first letter of the node names.</param>
     public SimulatedCluster(SimulationLoop loop, string prefix, FaultMix mix, bool hasTiering, Func<Genesis, ClusterShape> shapeOf)
     {
-        SimulatedNetwork network = new(loop, new NetworkOptions(), Nodes);
+        Network = new(loop, new NetworkOptions(), Nodes);
         for (int i = 0; i < Nodes; i++)
         {
-            Hosts.Add(new SimulatedHost(loop, network, i, new NodeId($"{prefix}{i}"), Launch) { Neighbours = Hosts });
+            Hosts.Add(new SimulatedHost(loop, Network, i, new NodeId($"{prefix}{i}"), Launch) { Neighbours = Hosts });
         }
 
-        Nemesis = new Nemesis(loop, network, Hosts, mix) { HasRests = true };
+        Nemesis = new Nemesis(loop, Network, Hosts, mix) { HasRests = true };
         World = new ClientWorld(loop, Hosts)
         {
             CommittedEnd = static _ => new Offset(long.MaxValue),
@@ -53,6 +53,8 @@ internal sealed class SimulatedCluster
     }
 
     public List<SimulatedHost> Hosts { get; } = [];
+
+    public SimulatedNetwork Network { get; }
 
     public ClientWorld World { get; }
 

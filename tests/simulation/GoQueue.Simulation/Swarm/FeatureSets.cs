@@ -1,3 +1,4 @@
+using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.Swarm.Ledgers;
 using GoQueue.Simulation.World;
 
@@ -40,6 +41,7 @@ internal static class FeatureSets
 
         features.UnionWith(random.Coin() ? [Feature.Bystander] : []);
         features.UnionWith(random.Below(3) > 0 ? [Feature.Faults] : []);
+        features.UnionWith(SimulatedUpgrade.IsDrawn(seed) ? [Feature.Upgrade] : []);
         return Complete(features);
     }
 

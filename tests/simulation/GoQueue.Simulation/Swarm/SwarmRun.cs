@@ -80,8 +80,20 @@ internal sealed class SwarmRun
 
     private void Work()
     {
+        SimulatedUpgrade upgrade = new(world.Cluster.World);
+        world.IsUpgrading = plan.Has(Feature.Upgrade);
+        if (world.IsUpgrading)
+        {
+            upgrade.Start(world.Cluster.Network, world.Cluster.Hosts);
+        }
+
         world.Cluster.Hosts.ForEach(static host => host.Boot());
         Await(administrator, administrator.SetUpAsync);
+        if (world.IsUpgrading)
+        {
+            administrator.Process.Start(() => administrator.CompleteUpgradeAsync(upgrade), "upgrade");
+        }
+
         StartClients();
         if (plan.Has(Feature.Faults))
         {
@@ -95,6 +107,7 @@ internal sealed class SwarmRun
         }
 
         RunFor(plan.Has(Feature.Faults) ? 2200 : 4500);
+        Liveness.Until(loop, Bound, () => !world.IsUpgrading, static () => "the upgrade is finalized");
         if (plan.Has(Feature.Promotion))
         {
             Move(Feature.Promotion, Promote);

@@ -39,6 +39,9 @@ internal sealed class SwarmWorld(SimulationLoop loop, SwarmPlan plan)
     /// <summary>The node of each request that is changing the topic or a group, even if its client has stopped waiting.</summary>
     public List<BrokerApi> Changing { get; } = [];
 
+    /// <summary>While set, the clients use no feature of the newest format level.</summary>
+    public bool IsUpgrading { get; set; }
+
     public double NextDiscardAt { get; set; }
 
     public int Actors { get; set; }

@@ -66,6 +66,8 @@ internal abstract class Actor(SwarmWorld world, string name)
 
     protected bool Has(Feature feature) => world.Plan.Has(feature);
 
+    protected bool HasHistory => Has(Feature.Unique) && !world.IsUpgrading;
+
     /// <summary>Returns true once in so many calls, if the run has the feature.</summary>
     protected bool Uses(Feature feature, int oneIn) => Random.Below(oneIn) == 0 && Has(feature) && IsWild;
 

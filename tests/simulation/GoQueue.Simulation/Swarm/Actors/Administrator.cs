@@ -7,6 +7,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Offsets;
 using GoQueue.Metadata.Topics;
+using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.Swarm.Ledgers;
 
 namespace GoQueue.Simulation.Swarm.Actors;
@@ -25,7 +26,8 @@ internal sealed class Administrator(SwarmWorld world) : Actor(world, "administra
     public async Task SetUpAsync()
     {
         string topic = $"orders{World.Plan.Suffix}";
-        World.Topic = await CreateAsync(new(topic, World.Plan.Partitions, World.Plan.Topic));
+        TopicSettingsPatch settings = World.IsUpgrading ? World.Plan.Topic with { JobHistoryMillis = null } : World.Plan.Topic;
+        World.Topic = await CreateAsync(new(topic, World.Plan.Partitions, settings));
         await CreateAsync(new($"{topic}.dlq", 1, Permanent));
         if (Has(Feature.Sqs))
         {
@@ -49,6 +51,22 @@ internal sealed class Administrator(SwarmWorld world) : Actor(world, "administra
         {
             await SubscribeAsync();
         }
+    }
+
+    /// <summary>Applies the settings that need the newest format level.</summary>
+    public async Task CompleteUpgradeAsync(SimulatedUpgrade upgrade)
+    {
+        while (!upgrade.IsDone)
+        {
+            await PauseAsync(50);
+        }
+
+        if (World.Plan.Topic.JobHistoryMillis is { } history)
+        {
+            await RetryAsync(api => api.Topics.AlterAsync(World.Topic.Name, new() { JobHistoryMillis = history }, null, default));
+        }
+
+        World.IsUpgrading = false;
     }
 
     /// <summary>Restores the topic under a new name, from a backup or after its deletion.</summary>

@@ -185,7 +185,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
         )
         {
             Reason = settlement is Settlement.Return or Settlement.Reject ? text : null,
-            Result = settlement == Settlement.Acknowledge && Has(Feature.Unique) && !IsExclusive ? text : null,
+            Result = settlement == Settlement.Acknowledge && HasHistory && !IsExclusive ? text : null,
             Transaction = transaction?.Reference.Producer,
             MayShareCommit = Random.Coin(),
         };

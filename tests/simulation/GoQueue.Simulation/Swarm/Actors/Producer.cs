@@ -41,7 +41,7 @@ internal sealed class Producer(SwarmWorld world) : Actor(world, "producer")
             Ttl = Uses(Feature.Ttl, 4) && !isSqs ? SwarmPlan.Millis(Random) / 2 : null,
             IsFiltered = key.EndsWith('7') && (!isSqs || Has(Feature.KeyOrder)),
             IsTombstone = Uses(Feature.Compaction, 4),
-            IsUnique = Uses(Feature.Unique, 2) && !isSqs && transaction is null,
+            IsUnique = Uses(Feature.Unique, 2) && HasHistory && !isSqs && transaction is null,
         };
         Ledger.Add(message);
         if (message.Due is { } due)

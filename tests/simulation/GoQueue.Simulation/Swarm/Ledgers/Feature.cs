@@ -37,4 +37,7 @@ internal enum Feature
 
     /// <summary>Machines, disks, the network and the object store fail.</summary>
     Faults,
+
+    /// <summary>The cluster starts at the previous format level.</summary>
+    Upgrade,
 }
