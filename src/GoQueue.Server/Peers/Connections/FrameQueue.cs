@@ -20,6 +20,9 @@ internal sealed class FrameQueue(PeerChannel channel)
     /// <summary>Frames added since the beginning.</summary>
     public long Added { get; private set; }
 
+    /// <summary>A failed write closes the queue before the connection ends.</summary>
+    public bool IsClosed => Volatile.Read(ref closed);
+
     /// <summary>Enqueues a frame. Returns false if the queue is full or closed; the caller then keeps ownership.</summary>
     /// <param name="mustWrite">True if the caller has become the writer and must call <see cref="TryTake"/> until it returns false.</param>
     public bool TryAdd(in OutgoingFrame frame, out bool mustWrite)

@@ -133,7 +133,7 @@ internal sealed partial class PeerConnection : IAsyncDisposable
         if (calls.TryTake(call.Correlation, out _))
         {
             return ValueTask.FromResult<Result<SharedBuffer>>(
-                endGiven != 0
+                queue.IsClosed
                     ? new Error(ErrorCode.Unreachable, $"the connection to {Peer.Node} was lost")
                     : new Error(ErrorCode.Overloaded, $"the {Channel} queue to {Peer.Node} is full")
             );
