@@ -33,15 +33,8 @@ internal sealed class DeadLetterMover(
 
     /// <summary>Returns whether a retry would fail in the same way. Transaction and lease errors clear on retry.</summary>
     public static bool IsPermanent(Error error) =>
-        error.Code
-            is not (
-                ErrorCode.None
-                or ErrorCode.InvalidProducerEpoch
-                or ErrorCode.TransactionEnded
-                or ErrorCode.UnknownTransaction
-                or ErrorCode.UnknownReceipt
-                or ErrorCode.LeaseExpired
-            )
+        error.Code is not (ErrorCode.None or ErrorCode.UnknownReceipt or ErrorCode.LeaseExpired)
+        && !OwnTransactions.IsInterrupted(error.Code)
         && !ErrorCodes.IsRetriable(error.Code)
         && !ErrorCodes.IsOutcomeUnknown(error.Code);
 

@@ -55,7 +55,7 @@ internal sealed class DeadLetterBatcher(
             tasks.Observe(MoveAllAsync(), "dead-lettering messages");
         }
 
-        return await mine.Completion.Task;
+        return OwnTransactions.ForClient(await mine.Completion.Task);
     }
 
     /// <summary>Aborts a transaction left open by the previous leader. Never throws; the transaction timeout is the fallback.</summary>

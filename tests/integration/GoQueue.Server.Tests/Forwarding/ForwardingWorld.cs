@@ -156,7 +156,8 @@ internal sealed class ForwardingNode
             new LeaderCalls(Peers, options, TimeProvider.System, metrics, new()),
             options,
             time,
-            metrics
+            metrics,
+            new()
         );
         Routes = RoutesWith(TimeProvider.System);
     }

@@ -3,6 +3,7 @@ using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Tests.Fixtures;
+using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
@@ -135,6 +136,32 @@ public sealed class DeadLetterTests
             Assert.Single(got);
             return got;
         }
+    }
+
+    [Fact]
+    public async Task A_reject_whose_internal_transaction_is_fenced_fails_with_a_retriable_error()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await broker.PublishAsync(await broker.CreateAsync("orders"), Batches.Of("dead"));
+        await broker.CreateAsync("orders.dlq");
+        Worker worker = new(broker.Groups, "billing", "orders");
+        IReadOnlyList<Delivered> leased = await worker.PollAsync();
+
+        broker.Quorum.BeforeNextProposal(broker.Turns.Hold);
+        Task<ErrorCode> rejected = RejectAsync();
+        await Eventually.TrueAsync(() => broker.Metadata.Image.Transactions.OpenCount == 1, "the move has begun");
+        BeginRequest successor = new(broker.Metadata.Image.Transactions.Open.Single().Name, null, string.Empty) { IsOwn = true };
+        Task fencing = broker.Transactions.BeginAsync(successor, default).AsTask();
+        await Eventually.TrueAsync(
+            () => fencing.IsCompleted || broker.Metadata.Image.Transactions.Open.Any(static one => one.IsEnding),
+            "the move is fenced"
+        );
+        broker.Turns.Release();
+        await broker.WhileTimePassesAsync(() => Task.WhenAll(fencing, rejected));
+
+        Assert.Equal(ErrorCode.OutcomeUnknown, await rejected);
+
+        async Task<ErrorCode> RejectAsync() => Assert.Single(await worker.SettleAsync(Settlement.Reject, leased));
     }
 
     [Fact]
