@@ -118,6 +118,8 @@ public sealed record BrokerEnvironment
 
     internal PeerLatency Latency { get; } = new();
 
+    internal StoredTime StoredTime { get; } = new();
+
     /// <summary>False until the cluster has checked this node's clock, which may have changed while the machine was off.</summary>
     internal bool IsClockVerified => Quorum is null || Agreed.IsKnown;
 
@@ -133,6 +135,15 @@ public sealed record BrokerEnvironment
 
     /// <summary>The time without a recent forward jump, or zero until the clock is verified. Use it only in comparisons.</summary>
     internal UnixMillis ExpiryTime => IsClockVerified ? UnixMillis.From(Corrected ?? Time) : new UnixMillis(0);
+
+    /// <summary>Returns the arrival time for an append to a log.</summary>
+    internal UnixMillis TakeAppendTime()
+    {
+        bool isAgreed = IsClockVerified; // before the time is read
+        UnixMillis now = UnixMillis.From(Time);
+        StoredTime.Cover(now, isAgreed);
+        return now;
+    }
 
     /// <summary>Replaces the host's clocks, so that no component of the broker reads a time that the cluster contradicts.</summary>
     internal BrokerEnvironment WithAgreedClocks() =>

@@ -110,6 +110,7 @@ public sealed class BrokerNode : IAsyncDisposable
     )
     {
         environment = environment.WithAgreedClocks();
+        environment.Agreed.BeforeRestart = environment.StoredTime.Load(data);
         long started = environment.Time.GetTimestamp();
         ILogDirectory directory = data.Subdirectory("partitions");
         data.Sync();

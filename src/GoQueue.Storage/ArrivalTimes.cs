@@ -14,4 +14,23 @@ public static class ArrivalTimes
             segment.LastArrival = new UnixMillis(segment.LastArrival.Value + millis);
         }
     }
+
+    /// <summary>Seals the active segment after a period without appends, because only a sealed segment keeps its time through a crash.</summary>
+    public static void SealIdle(PartitionLog log, UnixMillis now, long idleMillis)
+    {
+        if (log.AllSegments()[^1].LastArrival is { IsNone: false } arrival && now.Value - arrival.Value > idleMillis)
+        {
+            log.SealActive();
+        }
+    }
+
+    /// <summary>
+    /// Returns an upper bound of the last arrival. The time in the index may be too early. So may the limit, if the log comes from another
+    /// node or an earlier release; the timestamps of the messages then usually show that.
+    /// </summary>
+    internal static UnixMillis AfterCrash(Segment segment, UnixMillis? appendLimit, UnixMillis now)
+    {
+        long seen = Math.Max(segment.LastArrival.Value, segment.LargestTimestamp.Value);
+        return appendLimit is { } limit && seen <= limit.Value && limit < now ? limit : now;
+    }
 }

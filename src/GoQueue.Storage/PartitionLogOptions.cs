@@ -12,6 +12,9 @@ public sealed record PartitionLogOptions
     /// </summary>
     public int SegmentBytes { get; init; } = 64 * 1024 * 1024;
 
+    /// <summary>An upper bound of the times of all earlier appends, with which recovery dates the segments. Null uses the current time.</summary>
+    public UnixMillis? AppendLimit { get; init; }
+
     /// <summary>Age of a segment's first batch, in milliseconds, after which a new segment is begun. Default 7 days, as Kafka's.</summary>
     public long SegmentMillis { get; init; } = 7L * 24 * 60 * 60 * 1000;
 

@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using GoQueue.Broker.Registration;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
 using GoQueue.Storage.Directories;
@@ -8,12 +8,10 @@ namespace GoQueue.Broker.Health;
 /// <summary>Measures the disk with one small write and fsync a second. Only the probe's own thread waits for the disk.</summary>
 /// <remarks>
 /// The age of a probe advances with the watchdog's ticks, so a paused or starved process does not mistake its own delay for the disk's.
-/// The probe writes the agreed time and its complement, so that the node knows after a restart what time it has been.
+/// The probe renews the <see cref="StoredTime"/>.
 /// </remarks>
-internal sealed class DiskProbe(ILogDirectory data, ITurnScheduler prober, TimeProvider time, TimeSpan tick)
+internal sealed class DiskProbe(ILogDirectory data, StoredTime stored, ITurnScheduler prober, TimeProvider time, TimeSpan tick)
 {
-    public const string FileName = "disk-probe";
-
     private const string Partitions = "partitions";
 
     /// <summary>The latency of a probe that failed.</summary>
@@ -35,25 +33,9 @@ internal sealed class DiskProbe(ILogDirectory data, ITurnScheduler prober, TimeP
 
     public bool IsFailing => Sustained == Failed;
 
-    /// <summary>Returns the time that the last probe wrote, or zero if it is unreadable.</summary>
-    public static UnixMillis ReadTime(ILogDirectory directory)
-    {
-        try
-        {
-            using ILogFile? file = directory.Exists(FileName) ? directory.Open(FileName, writable: false) : null;
-            Span<byte> bytes = stackalloc byte[2 * sizeof(long)];
-            long value = file?.Read(0, bytes) == bytes.Length ? BinaryPrimitives.ReadInt64BigEndian(bytes) : 0;
-            return new UnixMillis(value > 0 && ~value == BinaryPrimitives.ReadInt64BigEndian(bytes[sizeof(long)..]) ? value : 0);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            return new UnixMillis(0); // The first probe reports the disk.
-        }
-    }
-
     /// <summary>Collects a finished probe, and starts the next one when it is due.</summary>
     /// <param name="includesPartitions">Also probes the directory of the partitions, which can be a volume of its own.</param>
-    public async ValueTask TickAsync(TimeSpan elapsed, UnixMillis agreed, bool includesPartitions)
+    public async ValueTask TickAsync(TimeSpan elapsed, UnixMillis? agreed, bool includesPartitions)
     {
         age += elapsed;
         if (running is { IsCompleted: true })
@@ -68,30 +50,20 @@ internal sealed class DiskProbe(ILogDirectory data, ITurnScheduler prober, TimeP
         {
             long started = time.GetTimestamp();
             age = TimeSpan.Zero;
-            running = prober.RunAsync(() => TryWrite(agreed.Value, includesPartitions) ? time.GetElapsedTime(started) : Failed);
+            running = prober.RunAsync(() => TryWrite(agreed, includesPartitions) ? time.GetElapsedTime(started) : Failed);
         }
     }
 
-    private static void Write(ILogDirectory directory, long value)
-    {
-        using ILogFile file = directory.Exists(FileName) ? directory.Open(FileName, writable: true) : directory.Create(FileName);
-        Span<byte> bytes = stackalloc byte[2 * sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(bytes, value);
-        BinaryPrimitives.WriteInt64BigEndian(bytes[sizeof(long)..], ~value);
-        file.Write(0, bytes);
-        file.Flush();
-    }
-
-    private bool TryWrite(long value, bool includesPartitions)
+    private bool TryWrite(UnixMillis? agreed, bool includesPartitions)
     {
         try
         {
-            Write(data, value);
+            stored.Renew(data, agreed);
             if (includesPartitions && data.Exists(Partitions))
             {
                 ILogDirectory partitions = data.Subdirectory(Partitions);
-                Write(partitions, value);
-                partitions.Delete(FileName);
+                StoredTime.Write(partitions, 0);
+                partitions.Delete(StoredTime.FileName);
             }
 
             return true;

@@ -75,12 +75,11 @@ internal sealed class NodeWatchdog
         this.quorum = quorum;
         this.peers = peers;
         this.replicas = replicas;
-        environment.Agreed.BeforeRestart = DiskProbe.ReadTime(data);
         probe =
             environment.Prober is { } prober
             && options.StallTimeout > TimeSpan.Zero
             && !options.Replica.Has(DeliberateBugs.IgnoreStalledDisk)
-                ? new DiskProbe(data, prober, environment.Time, Tick)
+                ? new DiskProbe(data, environment.StoredTime, prober, environment.Time, Tick)
                 : null;
         exchange = new ConditionExchange(peers, environment.Time, environment.Tasks);
         peers.OnLinkChange(LinkChanged);
@@ -155,9 +154,7 @@ internal sealed class NodeWatchdog
         if (isProbing)
         {
             bool storesTime = environment.Agreed.IsKnown && image.Level >= FeatureLevel.StoredTime;
-            UnixMillis time = storesTime
-                ? UnixMillis.From(new AgreedClock(environment.Time, environment.Agreed))
-                : environment.Agreed.BeforeRestart;
+            UnixMillis? time = storesTime ? UnixMillis.From(new AgreedClock(environment.Time, environment.Agreed)) : null;
             await probe!.TickAsync(elapsed, time, includesPartitions: HasSlowTurn());
             UpdateWithdrawal(probe, stuck, image);
         }

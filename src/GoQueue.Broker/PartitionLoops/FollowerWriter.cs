@@ -181,7 +181,7 @@ internal sealed class FollowerWriter(
             return;
         }
 
-        UnixMillis now = UnixMillis.From(environment.Time);
+        UnixMillis now = environment.TakeAppendTime();
         Offset before = partitionLog.EndOffset;
         try
         {
@@ -231,7 +231,7 @@ internal sealed class FollowerWriter(
             );
         }
 
-        UnixMillis now = UnixMillis.From(environment.Time);
+        UnixMillis now = environment.TakeAppendTime();
         Offset from = partitionLog.EndOffset;
         try
         {

@@ -371,7 +371,7 @@ internal sealed class GroupCommit(
         try
         {
             partitionLog.PieceBytes = environment.Writing?.RecordWrite(loop.Options.Tenant) ?? int.MaxValue;
-            UnixMillis now = UnixMillis.From(environment.Time);
+            UnixMillis now = environment.TakeAppendTime();
             flusher.BeforeAppend(bytes, now);
             partitionLog.Append(CollectionsMarshal.AsSpan(group), now);
             disk.Written();

@@ -21,6 +21,9 @@ internal sealed class PartitionHousekeeping(
     /// <summary>Exceeds the time that the recovery of one log takes.</summary>
     private const long MaxRecoveryMillis = 600_000;
 
+    /// <summary>A crash extends retention by at most this fraction of its period. A log gains at most this many segments.</summary>
+    private const int IdlePeriodsPerRetention = 8;
+
     private readonly long openedTimestamp = environment.Time.GetTimestamp();
     private UnixMillis? unverifiedOpenTime = environment.IsClockVerified ? null : UnixMillis.From(environment.Time);
 
@@ -41,6 +44,7 @@ internal sealed class PartitionHousekeeping(
         logStart.ApplyRetention(now, mayExpire);
         if (mayExpire)
         {
+            SealIdle(now);
             fold.Tier.Evict(loop.Options, loop.Status, now);
             MarkProducers(now);
             ForgetIds(now);
@@ -98,6 +102,14 @@ internal sealed class PartitionHousekeeping(
 
         bool isAnyAbsent = metadata.Image.Brokers.Any(static broker => !broker.MayLead);
         unverifiedOpenTime = isAnyAbsent ? new UnixMillis(opened.Value + now.Value - uncorrected.Value) : null;
+    }
+
+    private void SealIdle(UnixMillis now)
+    {
+        if (loop.Topic is { RetentionMillis: >= 0 and long period } topic && topic.CleanupPolicy.Deletes())
+        {
+            ArrivalTimes.SealIdle(partitionLog, now, Math.Max(Registration.StoredTime.MarginMillis, period / IdlePeriodsPerRetention));
+        }
     }
 
     /// <summary>Appends the record that expires idle producers on all replicas.</summary>

@@ -298,16 +298,11 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         BrokerReplication replication
     )
     {
-        UnixMillis now = UnixMillis.From(environment.Time);
         PartitionLog partitionLog = PartitionLog.Open(
             directory,
             LogIdentity.Of(partition),
-            options.ToLogOptions() with
-            {
-                Journal = environment.Journal!.Journal,
-                OnDamagedFile = path => DiskLog.FileDamaged(environment.Logger, path),
-            },
-            now,
+            options.ToLogOptions(environment),
+            UnixMillis.From(environment.Time),
             hasMoreToRead: true
         );
         try

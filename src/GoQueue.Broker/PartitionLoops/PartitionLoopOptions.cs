@@ -124,6 +124,14 @@ internal sealed record PartitionLoopOptions
             WriteThrough = Topic.FlushMode == TopicFlushMode.Flush,
         };
 
+    public PartitionLogOptions ToLogOptions(BrokerEnvironment environment) =>
+        ToLogOptions() with
+        {
+            Journal = environment.Journal!.Journal,
+            AppendLimit = environment.StoredTime.AppendLimit,
+            OnDamagedFile = path => DiskLog.FileDamaged(environment.Logger, path),
+        };
+
     public static int SegmentBytesOf(TopicSettings topic, int maxSegmentBytes) =>
         (int)
             Math.Min(

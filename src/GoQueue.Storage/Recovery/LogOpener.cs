@@ -230,7 +230,8 @@ internal sealed partial class LogOpener
             CutAndFlush(segments[^1], from);
         }
 
-        segments[^1].LastArrival = segments[^1].Size > 0 ? now : UnixMillis.None;
+        segments[^1].LastArrival =
+            segments[^1].Size > 0 ? ArrivalTimes.AfterCrash(segments[^1], options.AppendLimit, now) : UnixMillis.None;
         RebuildEpochsWhen(hasLostEpochs);
         epochs.TruncateTo(end);
         StateFiles.DeleteAbove(directory, end);
@@ -341,7 +342,7 @@ internal sealed partial class LogOpener
     private void SaveRebuiltIndexes(Segment segment)
     {
         segment.RebuildIndexes(options.IndexIntervalBytes);
-        segment.LastArrival = now; // An upper bound; the time in the index may be too early.
+        segment.LastArrival = ArrivalTimes.AfterCrash(segment, options.AppendLimit, now);
         foreach (SparseIndex index in new[] { segment.Offsets, segment.Times })
         {
             index.CutFile();
