@@ -9,6 +9,7 @@ using GoQueue.Metadata.Events;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Jobs;
 using GoQueue.Metadata.Offsets;
+using GoQueue.Metadata.Recovery;
 using GoQueue.Metadata.Schemas;
 using GoQueue.Metadata.Settings;
 using GoQueue.Metadata.Tenants;
@@ -39,6 +40,8 @@ public sealed record MetadataImage
     /// The level never decreases after formation.
     /// </summary>
     public byte Level { get; internal init; } = FormatLevel.Newest;
+
+    public CleanRestarts CleanRestarts { get; internal init; } = CleanRestarts.None;
 
     /// <summary>The next unallocated producer id.</summary>
     public ProducerId NextProducerId { get; internal init; } = new(0);

@@ -2,6 +2,7 @@ using GoQueue.Core;
 using GoQueue.Metadata.Brokers;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Events;
+using GoQueue.Metadata.Recovery;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Metadata;
@@ -165,7 +166,8 @@ public sealed partial class MetadataState
             registry = changed.Count == 0 ? registry : registry.Replace(topic.With(changed, version), changed);
         }
 
-        Image = Image with { Registry = registry, EventHistory = Image.EventHistory.With(events) };
+        CleanRestarts clean = CleanRestarts.AfterRestart(Image, node, how == RestartKind.AfterCleanStop && !before.IsNone);
+        Image = Image with { Registry = registry, EventHistory = Image.EventHistory.With(events), CleanRestarts = clean };
         return removedFrom;
     }
 

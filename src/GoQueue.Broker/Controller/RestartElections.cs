@@ -69,7 +69,8 @@ internal sealed class RestartElections
         SortedDictionary<TopicPartition, Candidates> due = FindDue(view, topics.Concat(waitingSince.Keys.Select(static id => id.Topic)));
         waitingSince = new(due.Keys.ToDictionary(static id => id, id => waitingSince.GetValueOrDefault(id, Now)));
         await TaskWaiting.AllAsync(
-            view.Image.Brokers.Where(broker => view.MayLead(broker.Node)).Select(broker => CollectAsync(broker, due, cancellationToken))
+            view.Image.Brokers.Where(broker => view.MayLead(broker.Node))
+                .Select(broker => CollectAsync(broker, view.Image.CleanRestarts.Nodes.Contains(broker.Node), due, cancellationToken))
         );
 
         List<PartitionChange> elections = [];
@@ -121,6 +122,7 @@ internal sealed class RestartElections
 
     private async Task CollectAsync(
         BrokerImage broker,
+        bool hasRestartedCleanly,
         SortedDictionary<TopicPartition, Candidates> due,
         CancellationToken cancellationToken
     )
@@ -138,7 +140,7 @@ internal sealed class RestartElections
 
             for (int i = 0; i < some.Length; i++)
             {
-                due[some[i]].Add(broker.Node, described.Logs[i]);
+                due[some[i]].Add(broker.Node, described.Logs[i] is { } log ? log with { HasRestartedCleanly = hasRestartedCleanly } : null);
             }
         }
     }

@@ -71,9 +71,17 @@ public static class LogComparison
             return (ComparisonOutcome.AwaitsAllEligible, null);
         }
 
+        // An orderly stop of all nodes leaves few eligible replicas. One that is provably no older copy needs only a witness.
+        bool isAttested =
+            !wait.NeedsAllReplicas
+            && reported is [var only]
+            && intact.Count == 1
+            && logs[only].HasRestartedCleanly
+            && witnesses.Any(node => logs[node].DamagedAt.IsNone && logs[node].Committed <= logs[only].End);
+
         // A sole eligible replica can only be compared with the replicas that are out of sync.
         bool haveAllReported = partition.Replicas.All(logs.ContainsKey);
-        if (isSole && !wait.IsOver && !haveAllReported)
+        if (isSole && !wait.IsOver && !haveAllReported && !isAttested)
         {
             return (ComparisonOutcome.AwaitsWitnesses, null);
         }
@@ -94,7 +102,8 @@ public static class LogComparison
         // A log of the last led epoch needs no proof: records that diverge from it were never committed.
         bool isLatest = best.LatestEpoch.Value >= partition.LeaderEpoch.Value - 1;
         bool isConclusive =
-            (isSole && haveAllReported)
+            isAttested
+            || (isSole && haveAllReported)
             || (intact.Count > 0 && reported.Count > 1 && (isLatest || intact.All(node => node == winner || best.Covers(logs[node]))));
         if (!isConclusive && !isComplete && !wait.IsOver)
         {
@@ -103,7 +112,10 @@ public static class LogComparison
 
         Invariant.Check(isUnclean != eligible.Contains(winner), "exactly the winner of an unclean election is not eligible");
         Invariant.Check(intact.Count == 0 || best.DamagedAt.IsNone, "a corrupt log never wins against an intact one");
-        Invariant.Check(isSole || reported.Count > 1 || (wait.IsOver && !isConclusive), "one of several eligible logs proves nothing");
+        Invariant.Check(
+            isSole || reported.Count > 1 || isAttested || (wait.IsOver && !isConclusive),
+            "one of several eligible logs proves nothing"
+        );
         PartitionChange election = new()
         {
             Partition = new TopicPartition(topic.Id, partition.Index),

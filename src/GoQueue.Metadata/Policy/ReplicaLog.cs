@@ -19,6 +19,9 @@ public sealed record ReplicaLog(Offset End, Offset Committed, Offset DamagedAt, 
     /// <summary>The offset after the last record that is not known to be corrupt.</summary>
     public Offset ReadableEnd { get; init; } = End;
 
+    /// <summary>Whether the node is in <see cref="Recovery.CleanRestarts.Nodes"/>. The controller sets this property.</summary>
+    public bool HasRestartedCleanly { get; init; }
+
     /// <summary>The newest epoch that the replica has led or has records of.</summary>
     public LeaderEpoch LatestEpoch => Epochs.Count > 0 ? Epochs[^1].Epoch : LeaderEpoch.None;
 

@@ -47,6 +47,7 @@ public static class LostIds
         return image with
         {
             Version = version,
+            CleanRestarts = CleanRestarts.BeforeUnconfirmed(image),
             NextProducerId = new ProducerId(long.CreateSaturating((Int128)image.NextProducerId.Value + ProducerIdGap)),
             Schemas = schemas.With(schemas.Compatibility, schemas.Mode, int.CreateSaturating((long)schemas.NextId + SchemaIdGap)),
         };

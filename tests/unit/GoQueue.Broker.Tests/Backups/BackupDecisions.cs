@@ -50,7 +50,7 @@ internal static class BackupDecisions
             "Registry GroupRegistry Settings Access Tenants Quotas Schemas NextProducerId ReassignmentBytesPerSecond"
         ),
         ("MetadataImage", BackupOmissions.Identity, "Version ClusterId Level Backup Role"),
-        ("MetadataImage", BackupOmissions.Nodes, "BrokerRegistry"),
+        ("MetadataImage", BackupOmissions.Nodes, "BrokerRegistry CleanRestarts"),
         ("MetadataImage", BackupOmissions.Producers, "Transactions"),
         ("MetadataImage", BackupOmissions.DeletedTopics, "DeletedTopics"),
         ("MetadataImage", BackupOmissions.Jobs, "Jobs"),

@@ -41,6 +41,8 @@ internal sealed class TestCluster
 
     public MetadataOutcome Apply(MetadataCommand command) => State.Apply(command, position++);
 
+    public void SkipIds() => State.SkipIds(position++);
+
     public T Apply<T>(MetadataCommand command)
         where T : MetadataOutcome
     {
@@ -217,7 +219,7 @@ internal sealed class TestCluster
             partition,
             partition
                 .Replicas.Where(node => LogComparison.NeedsLogOf(partition, node) && View.MayLead(node))
-                .ToDictionary(node => node, LogOf),
+                .ToDictionary(node => node, node => LogOf(node) with { HasRestartedCleanly = Image.CleanRestarts.Nodes.Contains(node) }),
             Wait
         )
         where election is not null
