@@ -1,5 +1,6 @@
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Health;
 using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Registration;
@@ -119,6 +120,8 @@ public sealed record BrokerEnvironment
     internal PeerLatency Latency { get; } = new();
 
     internal StoredTime StoredTime { get; } = new();
+
+    internal RestartWait RestartWait { get; } = new();
 
     /// <summary>False until the cluster has checked this node's clock, which may have changed while the machine was off.</summary>
     internal bool IsClockVerified => Quorum is null || Agreed.IsKnown;

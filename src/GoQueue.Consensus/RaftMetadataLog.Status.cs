@@ -17,6 +17,7 @@ public sealed partial class RaftMetadataLog
             RunningTurn = Volatile.Read(ref runningTurn),
             HasFailed = Volatile.Read(ref isFailed),
             IsUnconfirmed = restartGate.IsUnconfirmed,
+            VoterWait = restartGate.Wait,
             MustSkipEpochs = restartGate.MustSkipEpochs,
             MissedUnconfirmedStart = restartGate.WasAbsent,
             Engine = core is IRaftEngine ? MetadataEngine.DotNext : MetadataEngine.Builtin,

@@ -3,6 +3,7 @@ using GoQueue.Consensus.State;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
+using GoQueue.Metadata.Quorum;
 
 namespace GoQueue.Consensus;
 
@@ -38,6 +39,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
         && options.RestartWait > TimeSpan.Zero
         && (environment.IsRestart || start.Entries.Count > 0 || start.Snapshot is not null);
     private volatile bool isEstablished;
+    private volatile VoterWait? wait;
     private volatile bool wasAbsent = environment.QuorumAtStart.HasStartedWithout(start.LastEntry.Term);
     private volatile NodeId[] complete = []; // the voters whose logs have every committed entry
     private volatile NodeId[] missing = []; // the voters without which the quorum has started; written under the gate
@@ -48,10 +50,13 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
 
     public bool IsClosed => isClosed;
 
-    /// <inheritdoc cref="Metadata.Quorum.QuorumStatus.IsUnconfirmed"/>
+    /// <inheritdoc cref="QuorumStatus.VoterWait"/>
+    public VoterWait? Wait => isClosed && !isEstablished ? wait : null;
+
+    /// <inheritdoc cref="QuorumStatus.IsUnconfirmed"/>
     public bool IsUnconfirmed => missing.Length > 0;
 
-    /// <inheritdoc cref="Metadata.Quorum.QuorumStatus.MustSkipEpochs"/>
+    /// <inheritdoc cref="QuorumStatus.MustSkipEpochs"/>
     public bool MustSkipEpochs
     {
         get
@@ -243,7 +248,8 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
 
             int majority = ((others.Length + 1) / 2) + 1;
             NodeId[] emptied = FindEmptied(states);
-            if (states.Count - emptied.Length < majority || emptied.Contains(environment.Node))
+            bool hasMajority = states.Count - emptied.Length >= majority && !emptied.Contains(environment.Node);
+            if (!hasMajority)
             {
                 majoritySince = environment.Time.GetTimestamp();
                 if (!hasLoggedEmptied && states.Count >= majority && absent.Length > 0)
@@ -254,6 +260,7 @@ internal sealed class RestartGate(RaftStart start, RaftOptions options, RaftEnvi
             }
 
             TimeSpan waited = environment.Time.GetElapsedTime(majoritySince);
+            wait = hasMajority && absent.Length > 0 ? new VoterWait(NodeList.From(absent.Distinct()), options.RestartWait - waited) : null;
             if (waited >= options.RestartWait && !absent.Any(IsOpeningLog))
             {
                 // A voter with the most recent log that fails to become the leader must also report what it truncates.

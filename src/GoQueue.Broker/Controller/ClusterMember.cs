@@ -78,6 +78,9 @@ public sealed class ClusterMember
     /// <summary>Why this node cannot serve clients although it is running. Empty if it can.</summary>
     public IReadOnlyList<string> Unavailability => watchdog.Unavailability;
 
+    /// <summary>Names the absent node that the restarted cluster waits for, and the remaining time; otherwise empty.</summary>
+    public IReadOnlyList<string> RestartWait => watchdog.RestartWait;
+
     /// <summary>True while this node has given up its partitions because its disk is stalled.</summary>
     public bool IsWithdrawn => watchdog.IsWithdrawn;
 

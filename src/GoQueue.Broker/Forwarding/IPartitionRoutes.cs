@@ -18,6 +18,9 @@ public interface IPartitionRoutes : IPartitionRequests
 
     /// <summary>Returns the redirect target for a NotLeader error, or null if no leader is known.</summary>
     LeaderHint? LeaderOf(TopicPartition partition);
+
+    /// <summary>Adds the absent node that a restarted cluster waits for to an error of <see cref="Local"/>; null if there is none.</summary>
+    Error? Explain(Error cause) => null;
 }
 
 /// <summary>A partition's leader and its gRPC endpoint.</summary>

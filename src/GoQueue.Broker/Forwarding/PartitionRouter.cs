@@ -1,3 +1,4 @@
+using GoQueue.Broker.Health;
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -19,7 +20,8 @@ internal sealed class PartitionRouter(
     LeaderCalls calls,
     ForwardingOptions options,
     TimeProvider time,
-    ForwardingMetrics metrics
+    ForwardingMetrics metrics,
+    RestartWait restart
 ) : IPartitionRoutes
 {
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(25);
@@ -50,7 +52,8 @@ internal sealed class PartitionRouter(
             new LeaderCalls(peers, options.Forwarding, environment.Time, metrics, environment.Latency),
             options.Forwarding,
             environment.Time,
-            metrics
+            metrics,
+            environment.RestartWait
         );
     }
 
@@ -61,6 +64,8 @@ internal sealed class PartitionRouter(
 
     public bool LeadsHere(TopicPartition partition) =>
         IsAlone || (metadata.Image.TryGetPartition(partition, out PartitionImage? image) && image.Leader == self);
+
+    public Error? Explain(Error cause) => restart.Explain(cause);
 
     public LeaderHint? LeaderOf(TopicPartition partition)
     {
@@ -236,7 +241,7 @@ internal sealed class PartitionRouter(
                     || (!isCounted && !(isCounted = inFlight.TryEnter(size)))
                 )
                 {
-                    return result;
+                    return restart.Explain(errorOf(result)) is { } explained ? refuse(explained) : result;
                 }
 
                 if (!await WaitForOtherLeaderAsync(id, image, partition!, pause, cancellationToken))

@@ -98,6 +98,9 @@ internal sealed class NodeWatchdog
     /// <summary>Why this node is not ready.</summary>
     public IReadOnlyList<string> Unavailability => [.. exchange.Own.Unavailability(peers.Self), .. Isolation];
 
+    /// <inheritdoc cref="Health.RestartWait.Description"/>
+    public IReadOnlyList<string> RestartWait => environment.RestartWait.Description is { } wait ? [wait] : [];
+
     private IEnumerable<string> Isolation =>
         isIsolated
             ?
@@ -112,6 +115,7 @@ internal sealed class NodeWatchdog
     public IReadOnlyList<string> Problems() =>
         [
             .. exchange.Own.Problems(peers.Self),
+            .. RestartWait,
             .. quorum.Status.Leader is null ? [] : Isolation, // a missing controller is reported by itself
             .. exchange.Peers().SelectMany(static peer => peer.Value.Problems(peer.Key)),
         ];
@@ -145,6 +149,7 @@ internal sealed class NodeWatchdog
     private async ValueTask CheckAsync(TimeSpan elapsed)
     {
         MetadataImage image = metadata.Image;
+        environment.RestartWait.Update(image, quorum.Status, NodeList.From(linksDownAt.Keys), options, environment.Time.GetElapsedTime(0));
         bool isProbing = probe is not null && image.Level >= FeatureLevel.NodeConditions;
         TimeSpan stuck = Enumerable.Max([
             MeasureStall(quorum.Status.RunningTurn, ref metadataTurn, ReportAfter),

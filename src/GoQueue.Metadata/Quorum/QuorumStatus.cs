@@ -37,6 +37,9 @@ public sealed record QuorumStatus
     /// </summary>
     public bool IsUnconfirmed { get; init; }
 
+    /// <summary>The absent voters that a restarted majority still waits for, and the remaining time; otherwise null.</summary>
+    public VoterWait? VoterWait { get; init; }
+
     /// <summary>True if the quorum is unconfirmed, or has recently started so. The return of a voter does not restore lost entries.</summary>
     public bool MustSkipEpochs { get; init; }
 

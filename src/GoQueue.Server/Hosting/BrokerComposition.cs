@@ -133,6 +133,7 @@ internal static class BrokerComposition
                 services
             );
             closing.Push(() => CloseAsync(node, member, state));
+            state.RestartWait = () => member.RestartWait;
             OpenConnections connections = services.GetRequiredService<OpenConnections>();
             ClusterComposition.StartLoop(
                 stopping =>

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Net;
+using GoQueue.Broker.Health;
 using GoQueue.Consensus;
 using GoQueue.Consensus.DotNext;
 using GoQueue.Consensus.Formation;
@@ -94,6 +95,7 @@ internal sealed class ClusterComposition(
         closing.Push(metadata.DisposeAsync);
         StartLoop(stopping => RestartIfDivergedAsync(metadata, state, stopping), closing);
         state.StartupStep = NodeState.WaitingForQuorum;
+        state.RestartWait = () => RestartWait.DescribeQuorum(metadata.Status, options.Controller) is { } wait ? [wait] : [];
         StartLoop(stopping => guard.WatchAsync(claim.Directory, transport, metadata, stopping), closing);
         ClusterJoining.Serve(transport, metadata, logging.CreateLogger("GoQueue.Formation"));
 

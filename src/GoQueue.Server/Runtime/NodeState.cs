@@ -20,9 +20,16 @@ internal sealed class NodeState : IDisposable
     /// <summary>What a starting node is doing, as a sentence for clients and operators.</summary>
     public string StartupStep
     {
-        get => Volatile.Read(ref field);
+        get => string.Join("; ", [Volatile.Read(ref field), .. RestartWait()]);
         set => Volatile.Write(ref field, value);
     } = Recovering;
+
+    /// <summary>Returns the absent node that the restarted cluster waits for, and the remaining time.</summary>
+    public Func<IReadOnlyList<string>> RestartWait
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = static () => [];
 
     /// <summary>Cancelled when draining begins. Long polls must then respond immediately.</summary>
     public CancellationToken Draining => draining.Token;

@@ -59,6 +59,7 @@ internal sealed class HealthEndpoints(
         ];
         string[] warnings =
         [
+            .. node.RestartWait(),
             .. peerPort.Warnings(),
             .. shortages.Warnings(),
             .. access.OfNode(),

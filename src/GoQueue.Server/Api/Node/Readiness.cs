@@ -42,7 +42,7 @@ internal sealed class Readiness(NodeState node, BrokerPorts broker, NodeShortage
 
         if (!running.HasReachedQuorum())
         {
-            return [NodeState.WaitingForQuorum];
+            return [NodeState.WaitingForQuorum, .. node.RestartWait()];
         }
 
         if (running.Unavailability() is { Count: > 0 } reasons)

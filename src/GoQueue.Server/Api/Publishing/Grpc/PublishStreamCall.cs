@@ -259,6 +259,15 @@ internal sealed class PublishStreamCall(
         {
             bytes += batch.Bytes;
             batch.Leader = batch.Receipt.Error.Code == ErrorCode.NotLeader ? partitions.LeaderOf(batch.Partition) : null;
+            if (
+                batch.Receipt.Error.Code == ErrorCode.NotLeader
+                && forwarder is null
+                && partitions.Explain(batch.Receipt.Error) is { } explained
+            )
+            {
+                batch.Receipt = PublishReceipt.Refused(explained.Code, explained.Detail);
+            }
+
             responses.Write(batch); // also returns the batch to its pool
         }
 
