@@ -254,6 +254,9 @@ internal static class FeatureLevel
     // A broker registers a second Kafka endpoint.
     public const byte ExternalKafkaListener = FormatLevel.Four;
 
+    // A native commit can have Kafka's semantics, for an import.
+    public const byte ImportedOffsets = FormatLevel.Four;
+
     // A node confirms that it has a metadata version.
     public const byte MetadataBarrier = FormatLevel.Four;
 

@@ -37,7 +37,7 @@ const unavailable = 14;
 export function errorOfStatus(status: number, reason: unknown, detail: string): GoQueueError {
   if (reason) return new GoQueueError(String(reason), detail);
   if (status === deadlineExceeded) return new GoQueueError('TIMEOUT', detail);
-  if (status === unimplemented && detail.includes('no such method')) return new GoQueueError('INTERNAL', `gRPC status ${status}: ${detail}`);
+  if (status === unimplemented && detail.includes('no such method')) return new GoQueueError('INTERNAL', `gRPC status ${status}: ${detail}; this call needs GoQueue 0.2.0 or later`);
   // The broker names all its other errors. This status comes from a proxy, or grpc-js has derived it from a proxy's error page.
   return new GoQueueError('UNREACHABLE', status === unavailable ? detail : `gRPC status ${status}: ${detail}`, true);
 }

@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import * as loader from '@grpc/proto-loader';
 import type { CallHooks, Channel } from './channel';
+import { ClusterLevel } from './cluster-level';
 import { expandConnectionString } from './connection-string';
 import { GoQueueError } from './errors';
 import { GrpcJsChannel } from './grpc-js-channel';
@@ -11,12 +12,13 @@ import { Http2Channel } from './http2-channel';
 import type { ClientOptions, TlsOptions } from './options';
 import { abortable, within } from './time';
 
-type Service = 'GoQueue' | 'Groups' | 'Delayed' | 'Transactions' | 'Schedules' | 'Redrives' | 'Jobs';
+export type Service = 'GoQueue' | 'Groups' | 'Delayed' | 'Transactions' | 'Schedules' | 'Redrives' | 'Jobs' | 'Cluster';
 
-const definition = loader.loadSync(
-  ['goqueue', 'groups', 'delayed', 'transactions', 'schedules', 'redrives', 'jobs'].map((name) => `goqueue/v1/${name}.proto`),
+const load = (names: string[]): loader.PackageDefinition => loader.loadSync(
+  names.map((name) => `goqueue/v1/${name}.proto`),
   { includeDirs: [join(__dirname, '..', 'proto')], longs: String, enums: String, defaults: true, oneofs: true },
 );
+const definition = load(['goqueue', 'groups', 'delayed', 'transactions', 'schedules', 'redrives', 'jobs']);
 
 const firstPause = 50;
 const longestPause = 2000;
@@ -38,6 +40,7 @@ export class Connection {
   readonly #nodes: Channel[];
   readonly #options: ClientOptions;
   readonly #requestTimeout: number;
+  readonly #level = new ClusterLevel(this);
   #current = 0;
   #outage: string | undefined;
 
@@ -57,6 +60,8 @@ export class Connection {
   /** The answer of a method of the protocol; fails with a {@link GoQueueError}, or with the reason of the signal. */
   async call<T>(service: Service, method: string, request: object, options: CallOptions<T>): Promise<T> {
     const end = Date.now() + (options.timeout ?? this.#requestTimeout + (options.wait ?? 0));
+    const checking = this.#level.check(request);
+    if (checking) await this.#awaitConnection(checking, end, options.signal);
     for (let wait = firstPause, failures = 1; ; wait = Math.min(wait * 2, longestPause), failures++) {
       options.signal?.throwIfAborted();
       const node = this.#nodes[this.#current]!;
@@ -112,6 +117,7 @@ export class Connection {
   }
 
   async #once<T>(node: Channel, service: Service, method: string, request: object, timeout: number, { onEarlyResponse, ...hooks }: CallHooks<T>): Promise<T> {
+    if (service === 'Cluster') definition['goqueue.v1.Cluster'] ??= load(['cluster'])['goqueue.v1.Cluster']!; // only older brokers need it
     const { path, requestSerialize, responseDeserialize } = (definition[`goqueue.v1.${service}`] as loader.ServiceDefinition)[method]!;
     const { apiKey } = this.#options;
     const authorization = apiKey ? `Bearer ${typeof apiKey === 'function' ? checked(apiKey()) : apiKey}` : undefined;

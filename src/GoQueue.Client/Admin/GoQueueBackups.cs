@@ -288,18 +288,6 @@ public sealed class GoQueueBackups
     )
         where TResponse : IMessage<TResponse>
     {
-        // An earlier release would ignore these fields, and delete or restore.
-        if (
-            requestOf(id) is BackupsDeleteRequest { DryRun: true } or BackupsRestoreRequest { Follow: true }
-            && await GetStatusAsync(cancellationToken).ConfigureAwait(false) is { Role: "" }
-        )
-        {
-            throw new GoQueueException(
-                ErrorCode.PreconditionFailed,
-                "this option needs format level 4; upgrade the cluster and finalize the upgrade"
-            );
-        }
-
         for (int retries = 0; ; )
         {
             try

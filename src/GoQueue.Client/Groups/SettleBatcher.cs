@@ -204,7 +204,15 @@ internal sealed class SettleBatcher(GroupContext context, Uri leader)
             try
             {
                 IList<SettleResult> results = await SettleRequest
-                    .SendAsync(context.ChannelTo(address), context.Options.Group, batch.Operation, some, AttemptTimeout, context.Closing)
+                    .SendAsync(
+                        context.ChannelTo(address),
+                        context.Caller.Level,
+                        context.Options.Group,
+                        batch.Operation,
+                        some,
+                        AttemptTimeout,
+                        context.Closing
+                    )
                     .ConfigureAwait(false);
                 context.Caller.Nodes.Responded(address);
                 for (int i = 0; i < some.Length; i++)

@@ -14,6 +14,7 @@ internal static class SettleRequest
     /// <exception cref="GoQueueException">The call was rejected, timed out or could not connect.</exception>
     public static async Task<IList<SettleResult>> SendAsync(
         GrpcChannel channel,
+        ClusterLevel level,
         string group,
         SettlementOperation operation,
         LeasePart[] parts,
@@ -22,6 +23,7 @@ internal static class SettleRequest
     )
     {
         (string method, IMessage request) = Of(group, operation, Leases(parts));
+        await level.RequireAsync(request, cancellationToken).ConfigureAwait(false);
         RepeatedField<SettleResult> results = await channel
             .CallAsync(
                 "/goqueue.v1.Groups/" + method,

@@ -1,5 +1,6 @@
 using System.Text;
 using GoQueue.Client.Topics;
+using GoQueue.Client.Transport;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 
@@ -16,6 +17,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
     private volatile Destination? destination;
     private volatile int waitingCount;
     private Task? loading;
+    private Task? awaitedLookup;
     private GoQueueException? closed;
     private IDisposable? watch;
     private int sticky;
@@ -215,7 +217,7 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
     )
     {
         PartitionQueue partition = Choose(target, message);
-        if ((partition.Hold is { IsClosed: true } hold && hold != left) || !context.Memory.TryReserve(size))
+        if ((partition.Hold is { IsClosed: true } hold && hold != left) || !IsSupported(message) || !context.Memory.TryReserve(size))
         {
             return false;
         }
@@ -240,6 +242,31 @@ internal sealed partial class TopicRoute(string topic, ProducerContext context, 
         }
 
         return false; // the send is queued and routed again later
+    }
+
+    /// <summary>Returns false while the cluster's level is unknown. Throws if an older broker would ignore a part of the message.</summary>
+    private bool IsSupported(in ProducerMessage message)
+    {
+        ClusterLevel level = context.Catalog.Level;
+        if (level.IsCurrent || ClusterFeature.OfMessage(message) is not { } feature || level.Supports(feature))
+        {
+            return true;
+        }
+
+        Task lookup = level.LookUpAsync();
+        if (!lookup.IsCompleted)
+        {
+            if (Interlocked.Exchange(ref awaitedLookup, lookup) != lookup)
+            {
+                lookup.ConfigureAwait(false).GetAwaiter().OnCompleted(Pump);
+            }
+
+            return false;
+        }
+
+        // After a transient failure, the timer that expires the waiting sends repeats the lookup.
+        GoQueueException? failure = level.LastFailure;
+        return level.Supports(feature) || (failure is { IsRetriable: true } ? false : throw failure?.Copy() ?? feature.Unsupported());
     }
 
     private PartitionQueue Choose(Destination target, in ProducerMessage message)

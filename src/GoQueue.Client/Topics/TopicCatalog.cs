@@ -33,6 +33,8 @@ internal sealed class TopicCatalog : IAsyncDisposable
         probe = new AdvertisedAddressProbe(options, caller);
     }
 
+    public ClusterLevel Level => caller.Level;
+
     public bool IsAged(TopicLayout layout) => clock.Ticks - layout.FetchedAt > options.MetadataMaxAge.Ticks;
 
     /// <summary>Returns the cached layout, or fetches it if it is missing or expired.</summary>
@@ -135,6 +137,7 @@ internal sealed class TopicCatalog : IAsyncDisposable
             GetMetadataResponse said = await caller
                 .CallAsync("GetMetadata", request, GetMetadataResponse.Parser, isRepeatable: true, CancellationToken.None)
                 .ConfigureAwait(false);
+            Level.Learn(said.FormatLevel);
             await LearnNodesAsync(said).ConfigureAwait(false);
             if (said.Topics.Count == 0)
             {

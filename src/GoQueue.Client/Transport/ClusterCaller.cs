@@ -14,6 +14,8 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
 
     public ClusterNodes Nodes => nodes;
 
+    public ClusterLevel Level => field ??= new ClusterLevel(this, options.Time);
+
     /// <param name="method">Name of the method.</param>
     /// <param name="request">The request.</param>
     /// <param name="parser">The response parser.</param>
@@ -29,6 +31,7 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
     )
         where TResponse : IMessage<TResponse>
     {
+        await Level.RequireAsync(request, cancellationToken).ConfigureAwait(false);
         for (int tries = 1; ; tries++)
         {
             Uri address = nodes.Any;
@@ -54,6 +57,14 @@ internal sealed class ClusterCaller(GoQueueClientOptions options, ClusterNodes n
             catch (GoQueueException failure) when (failure.Code == ErrorCode.MetadataUnavailable && tries < nodes.Count)
             {
                 nodes.Demote(address); // the call had no effect, and another node may reach the quorum
+            }
+            catch (GoQueueException failure) when (ClusterLevel.IsUnknownMethod(failure))
+            {
+                throw new GoQueueException(
+                    failure.Code,
+                    $"{failure.Detail}; {ClusterFeature.OfUnknownMethod(request).Unsupported().Detail}",
+                    failure
+                );
             }
         }
     }

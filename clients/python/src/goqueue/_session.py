@@ -18,6 +18,7 @@ import httpx
 
 from ._connection_string import parse_connection_string
 from ._errors import GoQueueError, parse_error
+from ._features import NEWEST_LEVEL, Feature, feature_of, level_of_version
 from ._time import Duration, seconds
 
 T = TypeVar("T")
@@ -33,6 +34,7 @@ _AVOID_SECONDS = 30.0
 _PROBE_SECONDS = 0.7
 _MAX_PROBES = 4
 _MAX_BACKOFF_SECONDS = 2.0
+_LEVEL_LOOKUP_SECONDS = 1.0
 _NEVER_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 
 
@@ -79,6 +81,8 @@ class Session:
         self._current = 0
         self._silent_until = [0.0] * len(self._urls)
         self._outage: str | None = None
+        self._level = 0
+        self._level_valid_until = 0.0
 
     def call(
         self,
@@ -94,6 +98,8 @@ class Session:
         on_headers: Callable[[httpx.Headers], None] | None = None,
     ) -> Operation[Any]:
         """Returns the parsed response. `wait` is the time for which the broker may hold a long poll."""
+        if self._level < NEWEST_LEVEL and (feature := feature_of(route, body)):
+            yield from self._require(feature, retry)
         content = None if body is None else json.dumps(body, ensure_ascii=False).encode()
         deadline = time.monotonic() + self.timeout + wait
         backoff = 0.05
@@ -126,6 +132,21 @@ class Session:
                 self._outage = None
                 log.info("The broker at %s accepts requests again", self._urls[node])
             return result
+
+    def _require(self, feature: Feature, retry: bool) -> Operation[None]:
+        """The cluster's format level never falls, so only an insufficient one is looked up again."""
+        if self._level < feature.level and time.monotonic() >= self._level_valid_until:
+            try:
+                node = yield from self.call("GET", path("session"), retry=retry)
+                if "formatLevel" not in node and "describe" in node["cluster"]:  # release 0.3.0 or earlier
+                    node |= yield from self.call("GET", path("admin", "cluster"), retry=retry)
+            except GoQueueError as error:
+                error.outcome_unknown = False  # The request itself was not sent.
+                raise
+            self._level = max(self._level, node.get("formatLevel", level_of_version(node["version"])))
+            self._level_valid_until = time.monotonic() + _LEVEL_LOOKUP_SECONDS
+        if self._level < feature.level:
+            raise feature.unsupported()
 
     def _find_live_connection(self, deadline: float) -> Operation[None]:
         """A load balancer can route further connections to a frozen node. Short requests discard those until one gets a response."""

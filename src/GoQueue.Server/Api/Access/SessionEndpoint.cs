@@ -11,7 +11,7 @@ using GoQueue.Server.Security;
 namespace GoQueue.Server.Api.Access;
 
 /// <summary><c>GET /v1/session</c>: the caller's identity and permissions, so that the console offers only allowed actions.</summary>
-internal sealed class SessionEndpoint(Authorizer authorizer, ServerOptions options)
+internal sealed class SessionEndpoint(Authorizer authorizer, ServerOptions options, BrokerPorts broker)
 {
     public Task HandleAsync(HttpContext context)
     {
@@ -20,6 +20,7 @@ internal sealed class SessionEndpoint(Authorizer authorizer, ServerOptions optio
         {
             Node = options.NodeId.Value,
             Version = Product.Version,
+            FormatLevel = broker.IfOpen?.Metadata.Image.Level,
             Authentication = authorizer.IsOn,
             User = caller.User.Length == 0 ? null : caller.User,
             Tenant = caller.Tenant == TenantName.Default ? null : caller.Tenant,
@@ -47,6 +48,9 @@ internal sealed record SessionAnswer
     public required string Node { get; init; }
 
     public required string Version { get; init; }
+
+    [Description("The cluster's format level, which decides the features that clients can use. Absent in older releases.")]
+    public int? FormatLevel { get; init; }
 
     [Description("True if authentication is enabled; otherwise every caller has all permissions.")]
     public required bool Authentication { get; init; }

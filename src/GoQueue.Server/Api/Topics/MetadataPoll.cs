@@ -101,6 +101,7 @@ internal sealed class MetadataPoll(IMetadataView metadata, StaleMetadataGuard st
         {
             ClusterId = image.ClusterId ?? string.Empty,
             Node = metadata.Self.Value,
+            FormatLevel = image.Level,
             Version = image.Version,
         };
         foreach (BrokerImage broker in image.Brokers)

@@ -9,6 +9,9 @@ namespace GoQueue.Client.Tests.Fixtures;
 /// </summary>
 internal sealed class ScriptedMetadata
 {
+    /// <summary>Zero stands for a release that does not report its level here.</summary>
+    public int FormatLevel { get; set; } = Core.Peers.FormatLevel.Newest;
+
     private readonly Lock gate = new();
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -86,6 +89,7 @@ internal sealed class ScriptedMetadata
                 ClusterId = "scripted",
                 Node = node,
                 Version = Version,
+                FormatLevel = FormatLevel,
             };
             response.Nodes.AddRange(
                 Nodes.Select(pair => new Node

@@ -218,7 +218,7 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
         ErrorCode refused = OnCall(method);
         if (refused != ErrorCode.None)
         {
-            Fail(context, refused, $"scripted refusal of {method}");
+            Fail(context, refused, refused == ErrorCode.MalformedRequest ? "there is no such method" : $"scripted refusal of {method}");
             return;
         }
 
@@ -259,6 +259,8 @@ internal sealed partial class ScriptedServer : IAsyncDisposable
                 return topics.TryGetValue(GetTopicRequest.Parser.ParseFrom(request).Name, out var found)
                     ? new GetTopicResponse { Topic = found.Topic }
                     : null;
+            case "GetCluster":
+                return new GetClusterResponse { FormatLevel = Core.Peers.FormatLevel.Three };
             case "InitProducer":
                 return new InitProducerResponse { ProducerId = Interlocked.Increment(ref nextProducer), ProducerEpoch = 0 };
             case "Begin":
