@@ -29,20 +29,6 @@ internal static partial class Log
     )]
     public static partial void StateSnapshotUnreadable(ILogger logger, TopicPartition partition, Offset at, string detail);
 
-    [LoggerMessage(
-        2005,
-        LogLevel.Information,
-        "Opened partition {Partition}: offsets {Start} to {End}, {Producers} producers, recovery {Recovery}"
-    )]
-    public static partial void PartitionOpened(
-        ILogger logger,
-        TopicPartition partition,
-        Offset start,
-        Offset end,
-        int producers,
-        string recovery
-    );
-
     [LoggerMessage(2006, LogLevel.Information, "Topic {Name} ({Topic}) was deleted; removing its partitions")]
     public static partial void TopicDeleted(ILogger logger, string name, TopicId topic);
 

@@ -141,8 +141,6 @@ public sealed record TracedMessage
 internal readonly record struct TraceRange(TraceLogId Log, long First, long Count)
 {
     public bool Contains(long offset) => offset >= First && offset < First + Count;
-
-    public bool Touches(TraceRange other) => Log == other.Log && First < other.First + other.Count && other.First < First + Count;
 }
 
 [JsonSourceGenerationOptions(

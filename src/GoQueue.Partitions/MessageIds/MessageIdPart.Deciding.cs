@@ -87,9 +87,6 @@ public sealed partial class MessageIdPart
     /// <summary>Records a new id for the message about to be appended at the offset.</summary>
     public void Add(IdHash id, Offset offset) => newest.Add(IdKeys.Of(number, id), offset, UnixMillis.None);
 
-    /// <summary>Removes the most recently added ids when their messages will not be appended.</summary>
-    public void RemoveLast(int count) => newest.TruncateTo(newest.Count - count);
-
     private SharedBuffer WriteMark(UnixMillis now, int firstKept, long windowMillis)
     {
         ArrayBufferWriter<byte> value = new(sizeof(int) + sizeof(int) + sizeof(long));
