@@ -4,7 +4,7 @@ using GoQueue.Core.ObjectStores;
 namespace GoQueue.Storage.Directories;
 
 /// <summary>An in-memory object store for tests and the simulator. Its faults are off by default and are determined by the seed.</summary>
-public sealed class FaultyObjectStore(TimeProvider time, int seed) : IObjectStore
+internal sealed class FaultyObjectStore(TimeProvider time, int seed) : IObjectStore
 {
     private static readonly Error Failure = new(ErrorCode.ObjectStoreUnavailable, "the simulated object store failed");
 
