@@ -78,7 +78,7 @@ internal static class BackupCommands
                         TakeOver = session.Get(takeOver),
                     };
                     BackupJob job = await client.Backups.CreateAsync(request, BackupOutput.Progress(session), session.Cancel);
-                    BackupOutput.Say(session, "note", request.Pin ? [$"backup {job.BackupId} is kept until you delete it"] : []);
+                    BackupOutput.WriteNotices(session, "note", request.Pin ? [$"backup {job.BackupId} is kept until you delete it"] : []);
                     return BackupOutput.Write(session, job, ExitCode.PartlyDone);
                 })
         );
@@ -230,16 +230,20 @@ internal static class BackupCommands
         }
 
         session.Results.Write(new CommandResult(ClusterResult.Document(status), facts));
-        BackupOutput.Say(
+        BackupOutput.WriteNotices(
             session,
             "problem",
             status.IntervalMs == 0 ? ["continuous backups are off; set tiering.url and backup.interval"] : []
         );
-        BackupOutput.Say(session, "problem", status.Problems);
-        BackupOutput.Say(session, "warning", status.Warnings);
+        BackupOutput.WriteNotices(session, "problem", status.Problems);
+        BackupOutput.WriteNotices(session, "warning", status.Warnings);
         // A failed backup is tolerable only while an earlier one protects the cluster.
         bool hasOnlyFailed = status is { LastCompleteMs: 0, Warnings.Count: > 0 };
-        BackupOutput.Say(session, hasOnlyFailed ? "problem" : "warning", status.LastCompleteMs == 0 ? ["no complete backup is known"] : []);
+        BackupOutput.WriteNotices(
+            session,
+            hasOnlyFailed ? "problem" : "warning",
+            status.LastCompleteMs == 0 ? ["no complete backup is known"] : []
+        );
         return status is { IntervalMs: > 0, Problems.Count: 0 } && !hasOnlyFailed ? ExitCode.Ok : ExitCode.Unhealthy;
     }
 

@@ -68,7 +68,7 @@ internal static class BackupDownloadCommand
         ParallelOptions options = new() { MaxDegreeOfParallelism = ConcurrentObjects, CancellationToken = session.Cancel };
         await Parallel.ForEachAsync(keys.SkipLast(1), options, (key, cancel) => CopyAsync(client, request.Url, key, folder, cancel));
         await CopyAsync(client, request.Url, keys[^1], folder, session.Cancel);
-        BackupOutput.Say(session, "warning", job.Warnings);
+        BackupOutput.WriteNotices(session, "warning", job.Warnings);
         if (archive is not null)
         {
             await DirectoryArchive.WriteAsync(staging!.List(), archive, session.Cancel);

@@ -29,8 +29,8 @@ internal static class BackupOutput
             .Add("groups", $"{job.Groups}")
             .Add("bytes outside tiered ranges", $"{job.LocalBytes}");
         session.Results.Write(new CommandResult(ClusterResult.Document(job), facts));
-        Say(session, "warning", job.Warnings);
-        Say(session, "problem", job.Damage);
+        WriteNotices(session, "warning", job.Warnings);
+        WriteNotices(session, "problem", job.Damage);
         return job.Damage.Count > 0 ? whenDamaged : ExitCode.Ok;
     }
 
@@ -39,11 +39,11 @@ internal static class BackupOutput
     {
         ResultTable facts = new ResultTable("PROPERTY", "VALUE").Add("url", job.Url).Add(property, value);
         session.Results.Write(new CommandResult(ClusterResult.Document(job), facts));
-        Say(session, "warning", job.Warnings);
+        WriteNotices(session, "warning", job.Warnings);
         return ExitCode.Ok;
     }
 
-    public static void Say(Session session, string label, IEnumerable<string> texts)
+    public static void WriteNotices(Session session, string label, IEnumerable<string> texts)
     {
         foreach (string text in texts)
         {

@@ -119,23 +119,23 @@ internal sealed class CertificateCommands
             string[] reached = HostsWith(names);
             files.Issue(isNode: false, "server", reached, [CertificateUse.Server], validity);
             files.Issue(isNode: true, "node", reached, [CertificateUse.Server, CertificateUse.Client], validity);
-            Say("ca.pem", "CA certificate for clients");
-            Say("server.pem", $"server certificate for {string.Join(", ", reached)}");
-            Say("nodes-ca.pem", "CA certificate for peer connections");
-            Say("node.pem", "node certificate for peer connections");
+            Report("ca.pem", "CA certificate for clients");
+            Report("server.pem", $"server certificate for {string.Join(", ", reached)}");
+            Report("nodes-ca.pem", "CA certificate for peer connections");
+            Report("node.pem", "node certificate for peer connections");
         }
 
         foreach (string name in people)
         {
             files.Issue(isNode: false, name, [], [CertificateUse.Client], validity);
-            Say($"{name}.pem", $"the client {name}");
+            Report($"{name}.pem", $"the client {name}");
         }
 
         session.Results.Write(new CommandResult(new JsonObject { ["folder"] = files.Path, ["files"] = document }, table));
         PrintNextSteps(session, files, people);
         return Task.FromResult(ExitCode.Ok);
 
-        void Say(string file, string purpose)
+        void Report(string file, string purpose)
         {
             table.Add(files.File(file), purpose);
             document.Add(

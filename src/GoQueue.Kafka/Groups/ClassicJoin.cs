@@ -27,24 +27,24 @@ internal sealed class ClassicJoin(IKafkaBroker broker, ClientNames names, IKafka
     }
 
     /// <summary>Authorizes the use of the member ID, and the replacement of another member that has the instance ID.</summary>
-    public async ValueTask<KafkaError> AuthorizeAsync(CancellationToken gone)
+    public async ValueTask<KafkaError> AuthorizeAsync(CancellationToken cancellationToken)
     {
-        KafkaError error = await names.AuthorizeMemberAsync(group, request.MemberId, MemberUse.Act, gone);
+        KafkaError error = await names.AuthorizeMemberAsync(group, request.MemberId, MemberUse.Act, cancellationToken);
         return error == KafkaError.None && request.InstanceId != Group?.FindMember(request.MemberId, MemberUse.Act)?.InstanceId
-            ? await names.AuthorizeMemberAsync(group, request.InstanceId, MemberUse.Replace, gone)
+            ? await names.AuthorizeMemberAsync(group, request.InstanceId, MemberUse.Replace, cancellationToken)
             : error;
     }
 
     /// <summary>Returns the member ID, which is the requested one on error.</summary>
-    public async ValueTask<(KafkaError Error, string Member)> RegisterAsync(CancellationToken gone)
+    public async ValueTask<(KafkaError Error, string Member)> RegisterAsync(CancellationToken cancellationToken)
     {
         string id = request.MemberId;
         bool isNew = id.Length == 0 || id.StartsWith(PendingMemberPrefix, StringComparison.Ordinal);
 
         // Both calls bring the local metadata up to date.
         Error error = isNew
-            ? await names.Latest.CatchUpAsync(gone)
-            : (await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, id, 0, null), gone)).Error;
+            ? await names.Latest.CatchUpAsync(cancellationToken)
+            : (await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, id, 0, null), cancellationToken)).Error;
         MemberImage? known = Group?.FindMember(id) is { IsOk: true } found ? found.Value : null;
         KafkaError rejection = Build(out JoinRequest join);
         rejection =
@@ -66,7 +66,10 @@ internal sealed class ClassicJoin(IKafkaBroker broker, ClientNames names, IKafka
         }
 
         // A member that joined below format level 2 cannot be updated.
-        if (known is { JoinsRounds: false } && await broker.Groups.LeaveAsync(group, id, gone) is { Code: not ErrorCode.None } failed)
+        if (
+            known is { JoinsRounds: false }
+            && await broker.Groups.LeaveAsync(group, id, cancellationToken) is { Code: not ErrorCode.None } failed
+        )
         {
             return (failed.Code.ToMemberError(), id);
         }
@@ -76,7 +79,7 @@ internal sealed class ClassicJoin(IKafkaBroker broker, ClientNames names, IKafka
             {
                 Updates = known is { JoinsRounds: true } ? known.Id : null,
             },
-            gone
+            cancellationToken
         );
         return joined.IsOk ? (KafkaError.None, joined.Value.Member) : (joined.Error.Code.ToMemberError(), id);
     }

@@ -20,7 +20,7 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
         string group,
         string member,
         ResponseWriter to,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         // A static member keeps its membership for its whole session, even if it misses a rebalance.
@@ -31,7 +31,7 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
             Array.ConvertAll(request.Offers, static one => new RoundPart(one.Name, one.Metadata)),
             TimeSpan.FromMilliseconds(Math.Max(request.RebalanceMillis, usesSession ? request.SessionMillis : 0))
         );
-        (KafkaError error, AssignmentRoundResponse? response) = await RunStepAsync(group, member, offer, gone);
+        (KafkaError error, AssignmentRoundResponse? response) = await RunStepAsync(group, member, offer, cancellationToken);
         if (response is null)
         {
             return error;
@@ -59,7 +59,13 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
         return KafkaError.None;
     }
 
-    public async ValueTask SyncAsync(SyncGroupRequest request, string group, ResponseWriter to, ClientNames names, CancellationToken gone)
+    public async ValueTask SyncAsync(
+        SyncGroupRequest request,
+        string group,
+        ResponseWriter to,
+        ClientNames names,
+        CancellationToken cancellationToken
+    )
     {
         RoundPart[] shares = Array.ConvertAll(request.Assignments, one => new RoundPart(
             MemberId.WithoutClientId(one.MemberId),
@@ -72,7 +78,7 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
             group,
             request.MemberId,
             new RoundStep.Sync(request.Generation, shares),
-            gone
+            cancellationToken
         );
         error =
             response is { Protocol.Length: > 0 } && (request.Protocol ?? response.Protocol) != response.Protocol
@@ -87,8 +93,12 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
         }.Write(to);
     }
 
-    public async ValueTask<KafkaError> CheckAsync(string group, string member, int generation, CancellationToken gone) =>
-        OrIllegalGeneration((await RunStepAsync(group, member, new RoundStep.Check(generation), gone)).Error, group, generation);
+    public async ValueTask<KafkaError> CheckAsync(string group, string member, int generation, CancellationToken cancellationToken) =>
+        OrIllegalGeneration(
+            (await RunStepAsync(group, member, new RoundStep.Check(generation), cancellationToken)).Error,
+            group,
+            generation
+        );
 
     private KafkaError OrIllegalGeneration(KafkaError error, string group, int generation) =>
         error == KafkaError.RebalanceInProgress
@@ -103,12 +113,17 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
         string group,
         string member,
         RoundStep step,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         while (!broker.Stopping.IsCancellationRequested)
         {
-            if (!(await broker.Groups.StepAsync(group, member, step, gone)).TryGet(out AssignmentRoundResponse? response, out Error error))
+            if (
+                !(await broker.Groups.StepAsync(group, member, step, cancellationToken)).TryGet(
+                    out AssignmentRoundResponse? response,
+                    out Error error
+                )
+            )
             {
                 return (error.Code.ToMemberError(), null);
             }
@@ -118,7 +133,7 @@ internal sealed class ClientAssignmentApi(IKafkaBroker broker)
                 return response.Outcome == RoundOutcome.Done ? (KafkaError.None, response) : (KafkaError.RebalanceInProgress, null);
             }
 
-            gone.ThrowIfCancellationRequested();
+            cancellationToken.ThrowIfCancellationRequested();
         }
 
         return (KafkaError.NotCoordinator, null);

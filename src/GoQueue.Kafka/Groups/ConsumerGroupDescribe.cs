@@ -12,12 +12,17 @@ namespace GoQueue.Kafka.Groups;
 /// </summary>
 internal sealed partial class ConsumerGroupDescribeRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
     {
         ConsumerGroupDescribeResponse.Group[] groups = new ConsumerGroupDescribeResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
         {
-            (KafkaError error, GroupDescription? known) = await DescribeGroupsRequest.FindAsync(Groups[i], broker, names, gone);
+            (KafkaError error, GroupDescription? known) = await DescribeGroupsRequest.FindAsync(
+                Groups[i],
+                broker,
+                names,
+                cancellationToken
+            );
             groups[i] =
                 known is not { Type: GroupType.Exclusive } || IsClassic(known.Group, broker)
                     ? new ConsumerGroupDescribeResponse.Group

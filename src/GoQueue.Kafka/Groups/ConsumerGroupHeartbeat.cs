@@ -12,7 +12,7 @@ internal sealed partial class ConsumerGroupHeartbeatRequest
         ClientNames names,
         IKafkaClient client,
         HeartbeatSession session,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         // In version 0 the broker generates the member ID. From version 1 the client does (KIP-1082).
@@ -32,7 +32,12 @@ internal sealed partial class ConsumerGroupHeartbeatRequest
                     ),
                 ],
         };
-        MemberHeartbeatResult result = await (beat with { Owned = session.OwnedBy(beat) }).ProcessAsync(broker, names, client, gone);
+        MemberHeartbeatResult result = await (beat with { Owned = session.OwnedBy(beat) }).ProcessAsync(
+            broker,
+            names,
+            client,
+            cancellationToken
+        );
         session.Record(beat, result);
         new ConsumerGroupHeartbeatResponse
         {

@@ -14,25 +14,32 @@ internal sealed partial class DeleteGroupsRequest
     /// <summary>The coordinator checks sessions periodically, so it needs this long to remove a member that has just expired.</summary>
     private static readonly TimeSpan EvictionWait = TimeSpan.FromMilliseconds(500);
 
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, TimeProvider time, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        IKafkaBroker broker,
+        ClientNames names,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
     {
         DeleteGroupsResponse.Group[] groups = new DeleteGroupsResponse.Group[Groups.Length];
         bool hasWaited = false;
         for (int i = 0; i < groups.Length; i++)
         {
             KafkaError error = names.Group(Groups[i], AccessActions.Delete, out string group);
-            error = error == KafkaError.None ? await names.AuthorizeTopicsOfAsync(group, gone) : error;
-            ErrorCode outcome = error == KafkaError.None ? (await names.Latest.FindGroupAsync(group, gone)).Error.Code : ErrorCode.None;
+            error = error == KafkaError.None ? await names.AuthorizeTopicsOfAsync(group, cancellationToken) : error;
+            ErrorCode outcome =
+                error == KafkaError.None ? (await names.Latest.FindGroupAsync(group, cancellationToken)).Error.Code : ErrorCode.None;
             if (error == KafkaError.None && outcome == ErrorCode.None)
             {
-                outcome = await DeleteAsync(group, broker, time, gone);
+                outcome = await DeleteAsync(group, broker, time, cancellationToken);
             }
 
             if (outcome == ErrorCode.GroupNotEmpty && !hasWaited)
             {
                 hasWaited = true;
-                await Task.Delay(EvictionWait, time, gone);
-                outcome = await DeleteAsync(group, broker, time, gone);
+                await Task.Delay(EvictionWait, time, cancellationToken);
+                outcome = await DeleteAsync(group, broker, time, cancellationToken);
             }
 
             groups[i] = new DeleteGroupsResponse.Group
@@ -53,14 +60,19 @@ internal sealed partial class DeleteGroupsRequest
     /// After the deletion is committed, the broker searches all partitions for the group's cursors. That cleanup has no visible effect, so
     /// the response waits only briefly for it.
     /// </summary>
-    private static async ValueTask<ErrorCode> DeleteAsync(string name, IKafkaBroker broker, TimeProvider time, CancellationToken gone)
+    private static async ValueTask<ErrorCode> DeleteAsync(
+        string name,
+        IKafkaBroker broker,
+        TimeProvider time,
+        CancellationToken cancellationToken
+    )
     {
         broker.Image.TryGetGroup(name, out GroupImage? group);
         Task<Error> deleting = broker.Groups.DeleteAsync(name, CancellationToken.None).AsTask();
         do
         {
-            await TaskWaiting.EitherAsync(deleting, Task.Delay(CleanupWait, time, gone));
-            gone.ThrowIfCancellationRequested();
+            await TaskWaiting.EitherAsync(deleting, Task.Delay(CleanupWait, time, cancellationToken));
+            cancellationToken.ThrowIfCancellationRequested();
         } while (!deleting.IsCompleted && (group is null || broker.Image.TryGetGroup(group.Id, out _)));
 
         return deleting.IsCompleted ? (await deleting).Code : ErrorCode.None;

@@ -12,16 +12,16 @@ internal sealed partial class DescribeGroupsRequest
     /// <summary>The first version that returns an error for an unknown group. Earlier versions report the group as Dead.</summary>
     private const short FirstWithMissing = 6;
 
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
     {
         DescribeGroupsResponse.Group[] groups = new DescribeGroupsResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
         {
-            (KafkaError error, GroupDescription? known) = await FindAsync(Groups[i], broker, names, gone);
+            (KafkaError error, GroupDescription? known) = await FindAsync(Groups[i], broker, names, cancellationToken);
             GroupImage? image = known is not null && broker.Image.TryGetGroup(known.Group, out GroupImage? found) ? found : null;
             (string state, ILookup<string, byte[]>? exchanged) = image is null
                 ? ("Dead", null)
-                : await DescribeRoundAsync(image, broker, names, gone);
+                : await DescribeRoundAsync(image, broker, names, cancellationToken);
             groups[i] = new DescribeGroupsResponse.Group
             {
                 Error = error == KafkaError.GroupIdNotFound && to.Version < FirstWithMissing ? KafkaError.None : error,
@@ -55,7 +55,7 @@ internal sealed partial class DescribeGroupsRequest
         string name,
         IKafkaBroker broker,
         ClientNames names,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         KafkaError error = names.Group(name, AccessActions.Describe, out string group);
@@ -65,8 +65,8 @@ internal sealed partial class DescribeGroupsRequest
         }
 
         return
-            (await names.Latest.FindGroupAsync(group, gone)).TryGet(out _, out Error refused)
-            && (await broker.Groups.DescribeMembersAsync(group, gone)).TryGet(out GroupDescription? known, out refused)
+            (await names.Latest.FindGroupAsync(group, cancellationToken)).TryGet(out _, out Error refused)
+            && (await broker.Groups.DescribeMembersAsync(group, cancellationToken)).TryGet(out GroupDescription? known, out refused)
             ? (KafkaError.None, known)
             : (refused.Code == ErrorCode.UnknownGroup ? KafkaError.GroupIdNotFound : refused.Code.ToGroupError(), null);
     }
@@ -79,12 +79,12 @@ internal sealed partial class DescribeGroupsRequest
         GroupImage group,
         IKafkaBroker broker,
         ClientNames names,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         if (
             group is not { Protocol.Phase: RebalancePhase.Stable, Members: [{ } any, ..] }
-            || !(await broker.Groups.StepAsync(group.Name, any.Id.ToString(), new RoundStep.Describe(), gone)).TryGet(
+            || !(await broker.Groups.StepAsync(group.Name, any.Id.ToString(), new RoundStep.Describe(), cancellationToken)).TryGet(
                 out AssignmentRoundResponse? round,
                 out _
             )

@@ -39,23 +39,23 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         ResponseWriter to,
         ClientNames names,
         IKafkaClient client,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
         ClassicJoin join = new(broker, names, client, request, group);
         error = error == KafkaError.None ? join.Validate() : error;
-        error = error == KafkaError.None ? await join.AuthorizeAsync(gone) : error;
+        error = error == KafkaError.None ? await join.AuthorizeAsync(cancellationToken) : error;
         if (error == KafkaError.None && request is { MemberId.Length: 0, InstanceId: null } && to.Version >= FirstWithMemberIds)
         {
             request.Write(to, KafkaError.MemberIdRequired, -1, $"{ClassicJoin.PendingMemberPrefix}{Guid.NewGuid():N}");
             return;
         }
 
-        (error, string member) = error == KafkaError.None ? await join.RegisterAsync(gone) : (error, request.MemberId);
+        (error, string member) = error == KafkaError.None ? await join.RegisterAsync(cancellationToken) : (error, request.MemberId);
         if (error == KafkaError.None && rounds.Handles(group))
         {
-            error = await rounds.JoinAsync(request, group, member, to, gone);
+            error = await rounds.JoinAsync(request, group, member, to, cancellationToken);
             if (error == KafkaError.None)
             {
                 return;
@@ -64,24 +64,28 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
             error = error == KafkaError.RebalanceInProgress ? KafkaError.None : error; // the broker has taken over the assignment
         }
 
-        error = error == KafkaError.None ? await RejoinAsync(member, request.ReadSubscription()?.Owned ?? [], group, names, gone) : error;
-        int generation = error == KafkaError.None ? await WaitForRebalanceAsync(group, member, gone) : -1;
+        error =
+            error == KafkaError.None
+                ? await RejoinAsync(member, request.ReadSubscription()?.Owned ?? [], group, names, cancellationToken)
+                : error;
+        int generation = error == KafkaError.None ? await WaitForRebalanceAsync(group, member, cancellationToken) : -1;
         member = broker.Image.TryGetGroup(group, out GroupImage? joined) ? MemberProfiles.IdOf(member, joined) : member;
         request.Write(to, error.OrFencedInstance(broker.Image, group, member, request.InstanceId), generation, member);
     }
 
-    public async ValueTask SyncAsync(SyncGroupRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
+    public async ValueTask SyncAsync(SyncGroupRequest request, ResponseWriter to, ClientNames names, CancellationToken cancellationToken)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
-        error = error == KafkaError.None ? await names.AuthorizeMemberAsync(group, request.MemberId, MemberUse.Act, gone) : error;
+        error =
+            error == KafkaError.None ? await names.AuthorizeMemberAsync(group, request.MemberId, MemberUse.Act, cancellationToken) : error;
         bool hasLeader = rounds.Handles(group);
         error =
             error == KafkaError.None && !hasLeader
-                ? await SendHeartbeatAsync(group, request.MemberId, request.Generation, null, gone)
+                ? await SendHeartbeatAsync(group, request.MemberId, request.Generation, null, cancellationToken)
                 : error;
         if (error == KafkaError.None && (hasLeader || rounds.Handles(group)))
         {
-            await rounds.SyncAsync(request, group, to, names, gone);
+            await rounds.SyncAsync(request, group, to, names, cancellationToken);
             return;
         }
 
@@ -98,18 +102,24 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         }.Write(to);
     }
 
-    public async ValueTask HeartbeatAsync(HeartbeatRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
+    public async ValueTask HeartbeatAsync(
+        HeartbeatRequest request,
+        ResponseWriter to,
+        ClientNames names,
+        CancellationToken cancellationToken
+    )
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
-        error = error == KafkaError.None ? await names.AuthorizeMemberAsync(group, request.MemberId, MemberUse.Act, gone) : error;
+        error =
+            error == KafkaError.None ? await names.AuthorizeMemberAsync(group, request.MemberId, MemberUse.Act, cancellationToken) : error;
         bool hasLeader = rounds.Handles(group);
         error =
             error == KafkaError.None && !hasLeader
-                ? await SendHeartbeatAsync(group, request.MemberId, request.Generation, null, gone)
+                ? await SendHeartbeatAsync(group, request.MemberId, request.Generation, null, cancellationToken)
                 : error;
         if (error == KafkaError.None && (hasLeader || rounds.Handles(group)))
         {
-            error = await rounds.CheckAsync(group, request.MemberId, request.Generation, gone);
+            error = await rounds.CheckAsync(group, request.MemberId, request.Generation, cancellationToken);
         }
         else if (error == KafkaError.None && TryFind(group, request.MemberId, out GroupImage? image, out MemberImage? member))
         {
@@ -127,12 +137,12 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         Subscription.Topic[] stillOwned,
         string group,
         ClientNames names,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         if (!TryFind(group, id, out GroupImage? image, out MemberImage? member))
         {
-            return await SendHeartbeatAsync(group, id, 0, null, gone); // checks with the quorum before reporting an unknown member
+            return await SendHeartbeatAsync(group, id, 0, null, cancellationToken); // checks with the quorum before reporting an unknown member
         }
 
         HashSet<TopicPartition> kept = [];
@@ -145,7 +155,7 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         }
 
         MemberPartitions has = image.PartitionsOf(member.Id.Number);
-        return await SendHeartbeatAsync(group, id, image.Epoch, [.. has.Assigned, .. has.Revoked.Where(kept.Contains)], gone);
+        return await SendHeartbeatAsync(group, id, image.Epoch, [.. has.Assigned, .. has.Revoked.Where(kept.Contains)], cancellationToken);
     }
 
     private async ValueTask<KafkaError> SendHeartbeatAsync(
@@ -153,16 +163,19 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
         string member,
         int epoch,
         IReadOnlyList<TopicPartition>? owned,
-        CancellationToken gone
+        CancellationToken cancellationToken
     ) =>
         (
-            await broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, member, Math.Max(0, epoch), owned), gone)
+            await broker.Groups.HeartbeatAsync(
+                new Broker.Groups.HeartbeatRequest(group, member, Math.Max(0, epoch), owned),
+                cancellationToken
+            )
         ).Error.Code.ToMemberError();
 
     /// <summary>
     /// Waits for the rebalance to finish, unless this member has partitions to release. Returns the generation for the response.
     /// </summary>
-    private async ValueTask<int> WaitForRebalanceAsync(string group, string member, CancellationToken gone)
+    private async ValueTask<int> WaitForRebalanceAsync(string group, string member, CancellationToken cancellationToken)
     {
         long began = time.GetTimestamp();
         while (true)
@@ -178,24 +191,28 @@ internal sealed class GroupApi(IKafkaBroker broker, TimeProvider time)
                 return now?.Epoch ?? 0;
             }
 
-            if (!await WaitForChangeAsync(image, left < HeartbeatInterval ? left : HeartbeatInterval, gone))
+            if (!await WaitForChangeAsync(image, left < HeartbeatInterval ? left : HeartbeatInterval, cancellationToken))
             {
-                await SendHeartbeatAsync(group, member, now!.Epoch, null, gone);
+                await SendHeartbeatAsync(group, member, now!.Epoch, null, cancellationToken);
             }
         }
     }
 
     /// <summary>Waits for a metadata change. Returns false on timeout.</summary>
-    private async ValueTask<bool> WaitForChangeAsync(MetadataImage seen, TimeSpan atMost, CancellationToken gone)
+    private async ValueTask<bool> WaitForChangeAsync(MetadataImage seen, TimeSpan atMost, CancellationToken cancellationToken)
     {
         using CancellationTokenSource timeout = new(atMost, time);
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, gone, broker.Stopping);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(
+            timeout.Token,
+            cancellationToken,
+            broker.Stopping
+        );
         try
         {
             await broker.WaitForChangeAsync(seen.Version, either.Token);
             return true;
         }
-        catch (OperationCanceledException) when (!gone.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return false;
         }

@@ -24,10 +24,10 @@ internal static class GroupConfigApi
         broker.Image.TryGetGroup(group, out GroupImage? image) ? image.Settings : null;
 
     /// <summary>Creates a missing group with Kafka's defaults. Below format level 2, the first join creates it with the native defaults.</summary>
-    public static async ValueTask<Error> CreateShareGroupAsync(IKafkaBroker broker, string group, CancellationToken gone) =>
+    public static async ValueTask<Error> CreateShareGroupAsync(IKafkaBroker broker, string group, CancellationToken cancellationToken) =>
         broker.Image.Level < FeatureLevel.DeclaredGroups
             ? default
-            : await CreateAsync(broker, group, GroupType.Shared, GroupConfig.ShareDefaults, gone);
+            : await CreateAsync(broker, group, GroupType.Shared, GroupConfig.ShareDefaults, cancellationToken);
 
     public static DescribeConfigsResponse.Resource Describe(
         DescribeConfigsRequest.Resource requested,
@@ -72,7 +72,7 @@ internal static class GroupConfigApi
         bool isDryRun,
         IKafkaBroker broker,
         ClientNames names,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         if (name.Length == 0 || changes.DistinctBy(static change => change.Name, StringComparer.Ordinal).Count() < changes.Length)
@@ -81,7 +81,7 @@ internal static class GroupConfigApi
         }
 
         KafkaError denied = names.Group(name, AccessActions.Alter, AclOperation.AlterConfigs, out string group);
-        denied = denied == KafkaError.None ? await names.AuthorizeTopicsOfAsync(group, gone) : denied;
+        denied = denied == KafkaError.None ? await names.AuthorizeTopicsOfAsync(group, cancellationToken) : denied;
         if (denied != KafkaError.None)
         {
             return (denied, null);
@@ -101,9 +101,9 @@ internal static class GroupConfigApi
         {
             error =
                 set.Length > 0
-                    ? await CreateAsync(broker, group, type, changed, gone)
-                    : (await names.Latest.FindGroupAsync(group, gone)).Error;
-            error = error.Code == ErrorCode.None ? await StoreAsync(broker, group, changes, gone) : error;
+                    ? await CreateAsync(broker, group, type, changed, cancellationToken)
+                    : (await names.Latest.FindGroupAsync(group, cancellationToken)).Error;
+            error = error.Code == ErrorCode.None ? await StoreAsync(broker, group, changes, cancellationToken) : error;
         }
 
         return error.Code == ErrorCode.None || (error.Code == ErrorCode.UnknownGroup && set.Length == 0)
@@ -111,9 +111,14 @@ internal static class GroupConfigApi
             : (error.Code.ToAdminError(), error.WithoutPaths().Detail);
     }
 
-    private static async ValueTask<Error> StoreAsync(IKafkaBroker broker, string group, ConfigChange[] changes, CancellationToken gone)
+    private static async ValueTask<Error> StoreAsync(
+        IKafkaBroker broker,
+        string group,
+        ConfigChange[] changes,
+        CancellationToken cancellationToken
+    )
     {
-        if (!(await broker.Groups.DescribeMembersAsync(group, gone)).TryGet(out GroupDescription? known, out Error error))
+        if (!(await broker.Groups.DescribeMembersAsync(group, cancellationToken)).TryGet(out GroupDescription? known, out Error error))
         {
             return error;
         }
@@ -125,7 +130,7 @@ internal static class GroupConfigApi
         {
             Type = known.Type,
         };
-        return await broker.GroupAdmin.DeclareAsync(request, gone) is { IsOk: false } failed ? failed.Error : invalid;
+        return await broker.GroupAdmin.DeclareAsync(request, cancellationToken) is { IsOk: false } failed ? failed.Error : invalid;
     }
 
     private static async ValueTask<Error> CreateAsync(
@@ -133,7 +138,7 @@ internal static class GroupConfigApi
         string group,
         GroupType type,
         GroupSettings settings,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         if (broker.Image.TryGetGroup(group, out _))
@@ -146,7 +151,7 @@ internal static class GroupConfigApi
             Type = type,
             Start = GroupConfig.LookBack(settings) == TimeSpan.Zero ? GroupStart.Latest : GroupStart.Earliest,
         };
-        Error error = (await broker.GroupAdmin.DeclareAsync(request, gone)).Error;
+        Error error = (await broker.GroupAdmin.DeclareAsync(request, cancellationToken)).Error;
         return error.Code == ErrorCode.GroupAlreadyExists ? default : error;
     }
 

@@ -12,13 +12,13 @@ internal sealed partial class LeaveGroupRequest
     /// <summary>The coordinator combines concurrent removals into one rebalance.</summary>
     private const int MaxConcurrentRemovals = 64;
 
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
     {
         KafkaError error = names.Group(Group, AccessActions.Consume, out string group);
         Member[] members = to.Version <= 2 ? [new Member { Id = MemberId }] : Members;
         if (error == KafkaError.None)
         {
-            error = (await names.Latest.CatchUpAsync(gone)).Code.ToGroupError(); // members are resolved locally
+            error = (await names.Latest.CatchUpAsync(cancellationToken)).Code.ToGroupError(); // members are resolved locally
         }
 
         KafkaError[] outcomes = new KafkaError[members.Length];
@@ -30,7 +30,7 @@ internal sealed partial class LeaveGroupRequest
             outcomes[i] = error == KafkaError.None ? found.Error.Code.ToMemberError() : error;
             if (outcomes[i] == KafkaError.None)
             {
-                outcomes[i] = await names.AuthorizeMemberAsync(group, id, MemberUse.Remove, gone);
+                outcomes[i] = await names.AuthorizeMemberAsync(group, id, MemberUse.Remove, cancellationToken);
             }
 
             if (outcomes[i] == KafkaError.None)
@@ -53,7 +53,7 @@ internal sealed partial class LeaveGroupRequest
 
         async Task RemoveAsync(IGrouping<string, int> entries)
         {
-            Error removed = await broker.Groups.RemoveMemberAsync(group, entries.Key, gone);
+            Error removed = await broker.Groups.RemoveMemberAsync(group, entries.Key, cancellationToken);
             foreach (int i in entries)
             {
                 outcomes[i] = removed.Code.ToMemberError();

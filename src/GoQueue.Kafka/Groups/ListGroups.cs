@@ -15,10 +15,10 @@ internal sealed partial class ListGroupsRequest
         IKafkaBroker broker,
         ClientNames names,
         ClusterNodes nodes,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
-        Error? stale = await broker.Offsets.CatchUpAsync(gone);
+        Error? stale = await broker.Offsets.CatchUpAsync(cancellationToken);
         IEnumerable<ListGroupsResponse.Group> groups = broker
             .Image.Groups.Where(group =>
                 IsMine(group.Name, nodes) && names.IsGroupVisible(group.Name) && !RedriveGroups.IsHidden(broker.Image, group.Name)

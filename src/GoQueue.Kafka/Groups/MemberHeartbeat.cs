@@ -42,12 +42,12 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         IKafkaBroker broker,
         ClientNames names,
         IKafkaClient client,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         KafkaError error = names.Group(Group, AccessActions.Consume, out string group);
         return error == KafkaError.None
-            ? await ProcessAsync(group, broker, names, client, gone) with
+            ? await ProcessAsync(group, broker, names, client, cancellationToken) with
             {
                 IntervalMillis = GroupConfig.HeartbeatMillis(GroupConfigApi.SettingsOf(broker, group), Type),
             }
@@ -59,7 +59,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         IKafkaBroker broker,
         ClientNames names,
         IKafkaClient client,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         if (MemberId.Length is 0 or > JoinId.MaxLength)
@@ -67,14 +67,19 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
             return Reject(KafkaError.InvalidRequest, $"the member ID must have 1 to {JoinId.MaxLength} characters");
         }
 
-        KafkaError denial = await names.AuthorizeMemberAsync(group, MemberId, Epoch > 0 ? MemberUse.Act : MemberUse.Remove, gone);
+        KafkaError denial = await names.AuthorizeMemberAsync(
+            group,
+            MemberId,
+            Epoch > 0 ? MemberUse.Act : MemberUse.Remove,
+            cancellationToken
+        );
         if (
             denial == KafkaError.None
             && Epoch >= 0
             && !(TryFind(group, broker, out _, out MemberImage? self) && self.InstanceId == InstanceId)
         )
         {
-            denial = await names.AuthorizeMemberAsync(group, InstanceId, MemberUse.Replace, gone);
+            denial = await names.AuthorizeMemberAsync(group, InstanceId, MemberUse.Replace, cancellationToken);
         }
 
         if (denial != KafkaError.None)
@@ -89,8 +94,8 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         {
             Error left =
                 Epoch == TemporaryLeave
-                    ? await broker.Groups.LeaveAsync(group, MemberId, gone)
-                    : await broker.Groups.RemoveMemberAsync(group, MemberId, gone);
+                    ? await broker.Groups.LeaveAsync(group, MemberId, cancellationToken)
+                    : await broker.Groups.RemoveMemberAsync(group, MemberId, cancellationToken);
             return new MemberHeartbeatResult(IsEvicted(left) ? KafkaError.None : left.Code.ToGroupError(), null, Epoch, null);
         }
 
@@ -98,7 +103,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         MemberHeartbeatResult unchanged = default;
         if (Epoch > 0)
         {
-            if (!(await SendAsync(group, Epoch, Owned, broker, gone)).TryGet(out HeartbeatResult? current, out Error lost))
+            if (!(await SendAsync(group, Epoch, Owned, broker, cancellationToken)).TryGet(out HeartbeatResult? current, out Error lost))
             {
                 return Reject(
                     IsEvicted(lost)
@@ -118,7 +123,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         return !TryBuildJoin(group, known, broker.Image, names, client, out JoinRequest? join, out MemberHeartbeatResult rejection)
                 ? rejection
             : known is not null && known.HasSubscription(join.Topics, join.Profile) ? unchanged
-            : await JoinAsync(join, broker, gone);
+            : await JoinAsync(join, broker, cancellationToken);
     }
 
     /// <summary>Combines the fields of this heartbeat with the stored member, and resolves the subscription.</summary>
@@ -183,7 +188,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
     }
 
     /// <summary>Joins the group, or changes the subscription of a member.</summary>
-    private async ValueTask<MemberHeartbeatResult> JoinAsync(JoinRequest join, IKafkaBroker broker, CancellationToken gone)
+    private async ValueTask<MemberHeartbeatResult> JoinAsync(JoinRequest join, IKafkaBroker broker, CancellationToken cancellationToken)
     {
         if (Epoch == 0 && Topics is null && Pattern is null)
         {
@@ -197,13 +202,13 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
 
         if (
             Type == GroupType.Shared
-            && await GroupConfigApi.CreateShareGroupAsync(broker, join.Group, gone) is { Code: not ErrorCode.None } failed
+            && await GroupConfigApi.CreateShareGroupAsync(broker, join.Group, cancellationToken) is { Code: not ErrorCode.None } failed
         )
         {
             return Reject(failed.Code.ToGroupError(), failed.WithoutPaths().Detail);
         }
 
-        if (!(await broker.Groups.JoinAsync(join, gone)).TryGet(out Membership? joined, out Error error))
+        if (!(await broker.Groups.JoinAsync(join, cancellationToken)).TryGet(out Membership? joined, out Error error))
         {
             KafkaError code = error.Code switch
             {
@@ -221,7 +226,7 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         )
         {
             // Release revocations that an existing member never received: a joining member owns no partitions.
-            await SendAsync(join.Group, joined.Epoch, joined.Assignment, broker, gone);
+            await SendAsync(join.Group, joined.Epoch, joined.Assignment, broker, cancellationToken);
         }
 
         return new MemberHeartbeatResult(KafkaError.None, null, joined.Epoch, joined.Assignment);
@@ -232,8 +237,8 @@ internal sealed record MemberHeartbeat(string Group, string MemberId, int Epoch,
         int epoch,
         IReadOnlyList<TopicPartition>? owned,
         IKafkaBroker broker,
-        CancellationToken gone
-    ) => broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, MemberId, epoch, owned), gone);
+        CancellationToken cancellationToken
+    ) => broker.Groups.HeartbeatAsync(new Broker.Groups.HeartbeatRequest(group, MemberId, epoch, owned), cancellationToken);
 
     private bool TryFind(
         string group,

@@ -17,11 +17,11 @@ internal sealed partial class OffsetCommitRequest
         IKafkaBroker broker,
         IKafkaClient client,
         ClientNames names,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         KafkaError denial = names.Group(Group, AccessActions.Consume, out string group);
-        denial = denial == KafkaError.None ? await names.AuthorizeMemberAsync(group, MemberId, MemberUse.Act, gone) : denial;
+        denial = denial == KafkaError.None ? await names.AuthorizeMemberAsync(group, MemberId, MemberUse.Act, cancellationToken) : denial;
         CommitBatch batch = new(names, denial);
         foreach (Topic topic in Topics)
         {
@@ -35,7 +35,7 @@ internal sealed partial class OffsetCommitRequest
                 InstanceId = InstanceId,
                 MayReset = () => names.Group(Group, AccessActions.Alter, out _) == KafkaError.None,
             };
-            batch.Outcome = (await broker.Offsets.CommitAsync(commit, gone)).Code switch
+            batch.Outcome = (await broker.Offsets.CommitAsync(commit, cancellationToken)).Code switch
             {
                 ErrorCode.UnknownGroup when to.Version >= FirstWithMemberEpoch => KafkaError.GroupIdNotFound,
                 ErrorCode.FencedMember when to.Version >= FirstWithMemberEpoch && UsesConsumerProtocol(broker, group) =>

@@ -8,7 +8,7 @@ namespace GoQueue.Kafka.Groups;
 
 internal sealed partial class OffsetDeleteRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
     {
         KafkaError denial = names.Group(Group, AccessActions.Alter, AclOperation.Delete, out string group);
         if (denial != KafkaError.None)
@@ -22,7 +22,7 @@ internal sealed partial class OffsetDeleteRequest
         [
             .. found.SelectMany(static topic => topic).Where(static one => one.Error == KafkaError.None).Select(static one => one.Id),
         ];
-        Result<IReadOnlySet<TopicId>> subscribed = await broker.Offsets.DeleteAsync(group, valid, gone);
+        Result<IReadOnlySet<TopicId>> subscribed = await broker.Offsets.DeleteAsync(group, valid, cancellationToken);
         new OffsetDeleteResponse
         {
             Error = subscribed.Error.Code == ErrorCode.UnknownGroup ? KafkaError.GroupIdNotFound : subscribed.Error.Code.ToGroupError(),

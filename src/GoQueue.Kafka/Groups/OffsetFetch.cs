@@ -14,11 +14,16 @@ internal sealed partial class OffsetFetchRequest
     private const short FirstWithGroupError = 2;
     private const short FirstWithGroups = 8;
 
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
     {
         if (to.Version < FirstWithGroups)
         {
-            OffsetFetchResponse.Group only = await FetchAsync(new GroupTopics { Name = Group, Topics = Topics }, broker, names, gone);
+            OffsetFetchResponse.Group only = await FetchAsync(
+                new GroupTopics { Name = Group, Topics = Topics },
+                broker,
+                names,
+                cancellationToken
+            );
             OffsetFetchResponse.Topic[] topics =
                 only.Error == KafkaError.None || to.Version >= FirstWithGroupError
                     ? only.Topics
@@ -34,7 +39,7 @@ internal sealed partial class OffsetFetchRequest
         OffsetFetchResponse.Group[] groups = new OffsetFetchResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
         {
-            groups[i] = await FetchAsync(Groups[i], broker, names, gone);
+            groups[i] = await FetchAsync(Groups[i], broker, names, cancellationToken);
         }
 
         new OffsetFetchResponse { Groups = groups }.Write(to);
@@ -44,7 +49,7 @@ internal sealed partial class OffsetFetchRequest
         GroupTopics asked,
         IKafkaBroker broker,
         ClientNames names,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         KafkaError error = names.Group(asked.Name, AccessActions.Describe, out string group);
@@ -65,8 +70,10 @@ internal sealed partial class OffsetFetchRequest
             .Select(static one => one.Id)
             .Distinct()
             .ToArray();
-        Result<GroupImage> known = await names.Latest.FindGroupAsync(group, gone);
-        Result<IReadOnlyList<FetchedOffset>> fetched = known.IsOk ? await broker.Offsets.FetchAsync(group, valid, gone) : known.Error;
+        Result<GroupImage> known = await names.Latest.FindGroupAsync(group, cancellationToken);
+        Result<IReadOnlyList<FetchedOffset>> fetched = known.IsOk
+            ? await broker.Offsets.FetchAsync(group, valid, cancellationToken)
+            : known.Error;
         error = fetched.Error.Code is ErrorCode.None or ErrorCode.UnknownGroup or ErrorCode.InvalidGroupName
             ? CheckMember(asked, broker, group)
             : fetched.Error.Code.ToGroupError();

@@ -12,7 +12,7 @@ internal sealed partial class DeleteRecordsRequest
 {
     private const long Everything = -1;
 
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
     {
         DeleteRecordsResponse.Topic[] responses = new DeleteRecordsResponse.Topic[Topics.Length];
         for (int i = 0; i < responses.Length; i++)
@@ -33,7 +33,7 @@ internal sealed partial class DeleteRecordsRequest
                                 broker.Partitions,
                                 new TopicPartition(topic!.Id, new PartitionIndex(one.Index)),
                                 one.Before,
-                                gone
+                                cancellationToken
                             )
                     )
                 );
@@ -49,13 +49,13 @@ internal sealed partial class DeleteRecordsRequest
         IPartitionRequests partitions,
         TopicPartition partition,
         long before,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         Result<Offset> start =
             before < Everything
                 ? new Error(ErrorCode.OffsetOutOfRange, "the offset must be 0 or more")
-                : await partitions.DeleteMessagesAsync(partition, new Offset(before), gone);
+                : await partitions.DeleteMessagesAsync(partition, new Offset(before), cancellationToken);
         return start.TryGet(out Offset first, out Error error)
             ? new DeleteRecordsResponse.Partition { Index = partition.Partition.Value, LogStart = first.Value }
             : new DeleteRecordsResponse.Partition

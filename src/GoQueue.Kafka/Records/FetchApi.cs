@@ -50,7 +50,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
 
     private const int BytesPerWaitingRead = 1 << 10;
 
-    public async ValueTask HandleAsync(FetchRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(FetchRequest request, ResponseWriter to, ClientNames names, CancellationToken cancellationToken)
     {
         if (request.SessionEpoch > 0)
         {
@@ -64,9 +64,9 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
         int maxWaitMillis = client.TryHoldRequest(bytes, out IDisposable? hold) ? LongestWaitMillis : ShortestWaitMillis;
         try
         {
-            await ReadAsync(request, reads, Math.Min(request.WaitMillis, maxWaitMillis), gone);
+            await ReadAsync(request, reads, Math.Min(request.WaitMillis, maxWaitMillis), cancellationToken);
             await ahead.BeginAsync(reads.Select(static read => read.PredictNextFetch()).OfType<Broker.Operations.FetchRequest>(), to.Sent);
-            to.Throttled = await client.CountAsync(QuotaResource.ReadRate, reads.Sum(static read => (long)read.Length), gone);
+            to.Throttled = await client.CountAsync(QuotaResource.ReadRate, reads.Sum(static read => (long)read.Length), cancellationToken);
             AuthorizeAgain(topics, names, reads);
             Write(topics, to, reads);
         }
@@ -77,7 +77,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
         }
     }
 
-    private async ValueTask ReadAsync(FetchRequest request, PartitionRead[] reads, int waitMillis, CancellationToken gone)
+    private async ValueTask ReadAsync(FetchRequest request, PartitionRead[] reads, int waitMillis, CancellationToken cancellationToken)
     {
         long began = time.GetTimestamp();
         int maxBytes = Math.Clamp(request.MaxBytes, 0, Math.Min(MaxResponseBytes, client.MaxFetchBytes));
@@ -88,7 +88,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
             foreach (PartitionRead read in reads)
             {
                 int before = read.Length;
-                await read.ReadAsync(ahead, maxBytes - length, isResponseEmpty: length == 0, gone);
+                await read.ReadAsync(ahead, maxBytes - length, isResponseEmpty: length == 0, cancellationToken);
                 length += read.Length - before;
                 available += read.Available;
             }
@@ -104,7 +104,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
                 return;
             }
 
-            await WaitAsync(Array.FindAll(reads, static read => !read.IsFull), request.IsReadCommitted, left, gone);
+            await WaitAsync(Array.FindAll(reads, static read => !read.IsFull), request.IsReadCommitted, left, cancellationToken);
         }
     }
 
@@ -178,9 +178,9 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
     }
 
     /// <summary>Waits until any of the partitions may have new messages.</summary>
-    private async ValueTask WaitAsync(PartitionRead[] reads, bool isReadCommitted, TimeSpan atMost, CancellationToken gone)
+    private async ValueTask WaitAsync(PartitionRead[] reads, bool isReadCommitted, TimeSpan atMost, CancellationToken cancellationToken)
     {
-        using CancellationTokenSource found = CancellationTokenSource.CreateLinkedTokenSource(gone, broker.Stopping);
+        using CancellationTokenSource found = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, broker.Stopping);
         Task[] waits =
             reads.Length == 0
                 ? [Task.Delay(atMost, time, found.Token)]
@@ -192,7 +192,7 @@ internal sealed class FetchApi(IKafkaBroker broker, IKafkaClient client, Cluster
         await Task.WhenAny(waits);
         await found.CancelAsync();
         await Task.WhenAll(waits).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        gone.ThrowIfCancellationRequested();
+        cancellationToken.ThrowIfCancellationRequested();
     }
 
     private static void Write(FetchRequest.Topic[] requested, ResponseWriter to, PartitionRead[] reads)

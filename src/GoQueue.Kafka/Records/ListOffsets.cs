@@ -19,7 +19,7 @@ internal sealed class ListOffsetsApi(IKafkaBroker broker, ClientNames names)
     private const long LatestTiered = -5;
     private const long EarliestPendingUpload = -6;
 
-    public async ValueTask HandleAsync(ListOffsetsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask HandleAsync(ListOffsetsRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
         Dictionary<(string, int), int> counts = request
             .Topics.SelectMany(static topic => topic.Partitions.Select(one => (topic.Name, one.Index)))
@@ -39,7 +39,8 @@ internal sealed class ListOffsetsApi(IKafkaBroker broker, ClientNames names)
                     : counts[(asked.Name, one.Index)] > 1 ? KafkaError.InvalidRequest
                     : Validate(topic, one, to.Version);
                 TopicPartition partition = new(topic?.Id ?? default, new PartitionIndex(one.Index));
-                Found found = error == KafkaError.None ? await FindAsync(partition, one.Time, request.Isolation == 1, gone) : new(error);
+                Found found =
+                    error == KafkaError.None ? await FindAsync(partition, one.Time, request.Isolation == 1, cancellationToken) : new(error);
                 partitions[j] = new ListOffsetsResponse.Partition
                 {
                     Index = one.Index,
@@ -83,12 +84,12 @@ internal sealed class ListOffsetsApi(IKafkaBroker broker, ClientNames names)
             : KafkaError.UnknownLeaderEpoch;
     }
 
-    private async ValueTask<Found> FindAsync(TopicPartition partition, long time, bool isReadCommitted, CancellationToken gone)
+    private async ValueTask<Found> FindAsync(TopicPartition partition, long time, bool isReadCommitted, CancellationToken cancellationToken)
     {
         Result<PartitionOffsets> offsets =
             time == Latest
-                ? await broker.Partitions.MessageRangeAsync(partition, gone)
-                : await broker.Partitions.OffsetsAsync(partition, gone);
+                ? await broker.Partitions.MessageRangeAsync(partition, cancellationToken)
+                : await broker.Partitions.OffsetsAsync(partition, cancellationToken);
         if (!offsets.TryGet(out PartitionOffsets range, out Error error))
         {
             return new(error.Code.ToKafka());
@@ -102,8 +103,8 @@ internal sealed class ListOffsetsApi(IKafkaBroker broker, ClientNames names)
                 FindTierBoundary(partition, time),
             Earliest or EarliestLocal => new(KafkaError.None, range.LogStart),
             LatestTiered or EarliestPendingUpload => new(KafkaError.None), // as in Kafka without tiered storage
-            MaxTimestamp => await FindMaxTimestampAsync(partition, end, gone),
-            _ => await FindTimestampAsync(partition, time, end, gone),
+            MaxTimestamp => await FindMaxTimestampAsync(partition, end, cancellationToken),
+            _ => await FindTimestampAsync(partition, time, end, cancellationToken),
         };
     }
 
@@ -114,23 +115,23 @@ internal sealed class ListOffsetsApi(IKafkaBroker broker, ClientNames names)
         : new(KafkaError.None, Offset.Max(tier.LogStart, tier.TieredEnd));
 
     /// <summary>Bisects over timestamps. The maximum of the time index is not usable, because it includes state records.</summary>
-    private async ValueTask<Found> FindMaxTimestampAsync(TopicPartition partition, Offset end, CancellationToken gone)
+    private async ValueTask<Found> FindMaxTimestampAsync(TopicPartition partition, Offset end, CancellationToken cancellationToken)
     {
-        Found best = await FindTimestampAsync(partition, 0, end, gone);
+        Found best = await FindTimestampAsync(partition, 0, end, cancellationToken);
         long highest = long.MaxValue;
         while (!best.Offset.IsNone && best.Time < highest)
         {
             long middle = highest - ((highest - best.Time) / 2);
-            Found later = await FindTimestampAsync(partition, middle, end, gone);
+            Found later = await FindTimestampAsync(partition, middle, end, cancellationToken);
             (best, highest) = later is { Error: KafkaError.None, Offset.IsNone: true } ? (best, middle - 1) : (later, highest);
         }
 
         return best;
     }
 
-    private async ValueTask<Found> FindTimestampAsync(TopicPartition partition, long time, Offset end, CancellationToken gone)
+    private async ValueTask<Found> FindTimestampAsync(TopicPartition partition, long time, Offset end, CancellationToken cancellationToken)
     {
-        Result<Offset> found = await broker.Partitions.OffsetForTimeAsync(partition, new UnixMillis(time), gone);
+        Result<Offset> found = await broker.Partitions.OffsetForTimeAsync(partition, new UnixMillis(time), cancellationToken);
         if (!found.TryGet(out Offset offset, out Error error) || offset.IsNone || offset >= end)
         {
             return new(error.Code.ToKafka());
@@ -138,7 +139,7 @@ internal sealed class ListOffsetsApi(IKafkaBroker broker, ClientNames names)
 
         using FetchResult read = await broker.Partitions.FetchAsync(
             new Broker.Operations.FetchRequest(partition, offset, 1, TimeSpan.Zero) { MayReadUncommitted = true },
-            gone
+            cancellationToken
         );
         long timestamp = read.Slices.Count == 0 ? -1 : TimeIn(read.Slices[0].Span, offset);
         return timestamp >= time ? new(KafkaError.None, offset, timestamp) : new(KafkaError.OffsetNotAvailable); // removed meanwhile

@@ -9,7 +9,7 @@ namespace GoQueue.Kafka.Records;
 
 internal sealed partial class OffsetForLeaderEpochRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
     {
         OffsetForLeaderEpochResponse.Topic[] topics = new OffsetForLeaderEpochResponse.Topic[Topics.Length];
         for (int i = 0; i < topics.Length; i++)
@@ -21,7 +21,7 @@ internal sealed partial class OffsetForLeaderEpochRequest
             {
                 partitions[j] =
                     error == KafkaError.None
-                        ? await FindAsync(broker, topic!.Id, asked.Partitions[j], gone)
+                        ? await FindAsync(broker, topic!.Id, asked.Partitions[j], cancellationToken)
                         : new OffsetForLeaderEpochResponse.Partition { Error = error, Index = asked.Partitions[j].Index };
             }
 
@@ -39,7 +39,7 @@ internal sealed partial class OffsetForLeaderEpochRequest
         IKafkaBroker broker,
         TopicId topic,
         Partition asked,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         Broker.Operations.FetchRequest beyond = new(
@@ -52,7 +52,7 @@ internal sealed partial class OffsetForLeaderEpochRequest
             KnownEpoch = asked.KnownEpoch < 0 ? null : new LeaderEpoch(asked.KnownEpoch),
             LastEpoch = new LeaderEpoch(Math.Max(0, asked.Epoch)),
         };
-        using FetchResult response = await broker.Partitions.FetchAsync(beyond, gone);
+        using FetchResult response = await broker.Partitions.FetchAsync(beyond, cancellationToken);
 
         // A Kafka partition starts in epoch 0, so applications commit that epoch. Here it precedes the partition and proves no truncation.
         bool predatesLog =

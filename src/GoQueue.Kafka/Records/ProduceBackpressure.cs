@@ -14,7 +14,7 @@ internal sealed class ProduceBackpressure(IKafkaBroker broker, IKafkaClient clie
     private const int MaxWaitMillis = 10_000;
 
     /// <summary>Does not throw on a disconnect, because a request with acks=0 must still be stored.</summary>
-    public async ValueTask WaitAsync(ProduceRequest request, CancellationToken gone)
+    public async ValueTask WaitAsync(ProduceRequest request, CancellationToken cancellationToken)
     {
         long started = time.GetTimestamp();
         TimeSpan limit = TimeSpan.FromMilliseconds(Math.Clamp(request.TimeoutMillis, 0, MaxWaitMillis));
@@ -41,7 +41,7 @@ internal sealed class ProduceBackpressure(IKafkaBroker broker, IKafkaClient clie
                     partition,
                     batch.Records.Length,
                     limit - time.GetElapsedTime(started),
-                    gone
+                    cancellationToken
                 );
             }
         }

@@ -12,7 +12,7 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
     /// <summary>Maximum attempts for a deletion that conflicts with concurrent deletions.</summary>
     private const int MaxAttempts = 5;
 
-    public async ValueTask DescribeAsync(DescribeAclsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask DescribeAsync(DescribeAclsRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
         AclFilter filter = new(
             request.Kind,
@@ -23,7 +23,7 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
             request.Operation,
             request.Permission
         );
-        AdminOutcome outcome = await SecurityRequests.BeginAsync(broker, client, AclOperation.Describe, gone);
+        AdminOutcome outcome = await SecurityRequests.BeginAsync(broker, client, AclOperation.Describe, cancellationToken);
         outcome = outcome.IsOk ? filter.Validate() : outcome;
         IEnumerable<AclBinding> found = outcome.IsOk ? Stored().Select(static one => one.Binding).Where(filter.Matches).Distinct() : [];
         IEnumerable<DescribeAclsResponse.Resource> resources = found.GroupBy(
@@ -52,9 +52,9 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
         }.Write(to);
     }
 
-    public async ValueTask CreateAsync(CreateAclsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask CreateAsync(CreateAclsRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
-        AdminOutcome access = await BeginChangeAsync(request.Acls.Length, gone);
+        AdminOutcome access = await BeginChangeAsync(request.Acls.Length, cancellationToken);
         AdminOutcome[] outcomes = [.. Enumerable.Repeat(access, request.Acls.Length)];
         List<(int Index, AccessRule Rule)> valid = [];
         for (int i = 0; access.IsOk && i < outcomes.Length; i++)
@@ -82,7 +82,7 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
         foreach ((int Index, AccessRule Rule)[] chunk in valid.Chunk(AlterAccessCommand.MaxChanges))
         {
             AdminOutcome outcome = AdminOutcome.Of(
-                await ApplyAsync([.. chunk.Select(static one => new AccessChange.AddRule(one.Rule))], gone)
+                await ApplyAsync([.. chunk.Select(static one => new AccessChange.AddRule(one.Rule))], cancellationToken)
             );
             Array.ForEach(chunk, one => outcomes[one.Index] = outcome);
         }
@@ -93,9 +93,9 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
         }.Write(to);
     }
 
-    public async ValueTask DeleteAsync(DeleteAclsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask DeleteAsync(DeleteAclsRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
-        AdminOutcome access = await BeginChangeAsync(request.Filters.Length, gone);
+        AdminOutcome access = await BeginChangeAsync(request.Filters.Length, cancellationToken);
         AclBinding[] before = access.IsOk ? [.. Stored().Select(static one => one.Binding).Distinct()] : [];
         List<(AdminOutcome Outcome, AclBinding[] Matches)> results = [];
         int room = BodyReader.MaxEntries;
@@ -114,7 +114,7 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
         Error error = default;
         for (int attempt = 0; deleted.Count > 0 && attempt < MaxAttempts; attempt++)
         {
-            error = await RemoveAsync(deleted, gone);
+            error = await RemoveAsync(deleted, cancellationToken);
             if (error.Code != ErrorCode.PreconditionFailed)
             {
                 break;
@@ -147,13 +147,13 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
             }),
         };
 
-    private ValueTask<AdminOutcome> BeginChangeAsync(int entries, CancellationToken gone) =>
+    private ValueTask<AdminOutcome> BeginChangeAsync(int entries, CancellationToken cancellationToken) =>
         entries > AccessRegistry.MaxRules
             ? new(AdminOutcome.Invalid($"a request can have at most {AccessRegistry.MaxRules} entries"))
-            : SecurityRequests.BeginAsync(broker, client, AclOperation.Alter, gone);
+            : SecurityRequests.BeginAsync(broker, client, AclOperation.Alter, cancellationToken);
 
     /// <summary>Removes the bindings. A native ACL is replaced atomically by one with its remaining actions.</summary>
-    private async ValueTask<Error> RemoveAsync(HashSet<AclBinding> deleted, CancellationToken gone)
+    private async ValueTask<Error> RemoveAsync(HashSet<AclBinding> deleted, CancellationToken cancellationToken)
     {
         ILookup<AccessRule, AccessActions> removed = Stored()
             .Where(one => deleted.Contains(one.Binding))
@@ -171,7 +171,7 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
                 }
             }
 
-            if (await ApplyAsync(changes, gone) is { Code: not ErrorCode.None } error)
+            if (await ApplyAsync(changes, cancellationToken) is { Code: not ErrorCode.None } error)
             {
                 return error;
             }
@@ -180,10 +180,10 @@ internal sealed class AclApi(IKafkaBroker broker, IKafkaClient client)
         return default;
     }
 
-    private async ValueTask<Error> ApplyAsync(List<AccessChange> changes, CancellationToken gone)
+    private async ValueTask<Error> ApplyAsync(List<AccessChange> changes, CancellationToken cancellationToken)
     {
         AccessRegistry before = broker.Image.Access;
-        Result<AccessRegistry> applied = await broker.Cluster.AlterAccessAsync(new(changes, MayLeaveNoAdmin: false), gone);
+        Result<AccessRegistry> applied = await broker.Cluster.AlterAccessAsync(new(changes, MayLeaveNoAdmin: false), cancellationToken);
         foreach (AccessChange change in applied.IsOk ? changes : [])
         {
             if (change is AccessChange.AddRule added)

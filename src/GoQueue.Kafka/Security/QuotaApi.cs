@@ -24,9 +24,9 @@ internal sealed class QuotaApi(IKafkaBroker broker, IKafkaClient client)
         ["consumer_byte_rate"] = QuotaResource.ReadRate,
     };
 
-    public async ValueTask DescribeAsync(DescribeClientQuotasRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask DescribeAsync(DescribeClientQuotasRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
-        AdminOutcome outcome = await SecurityRequests.BeginAsync(broker, client, AclOperation.DescribeConfigs, gone);
+        AdminOutcome outcome = await SecurityRequests.BeginAsync(broker, client, AclOperation.DescribeConfigs, cancellationToken);
         outcome = outcome.IsOk ? Validate(request.Components) : outcome;
         new DescribeClientQuotasResponse
         {
@@ -36,16 +36,16 @@ internal sealed class QuotaApi(IKafkaBroker broker, IKafkaClient client)
         }.Write(to);
     }
 
-    public async ValueTask AlterAsync(AlterClientQuotasRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask AlterAsync(AlterClientQuotasRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
-        AdminOutcome access = await SecurityRequests.BeginAsync(broker, client, AclOperation.AlterConfigs, gone);
+        AdminOutcome access = await SecurityRequests.BeginAsync(broker, client, AclOperation.AlterConfigs, cancellationToken);
         List<AlterClientQuotasResponse.Entry> results = [];
         foreach (AlterClientQuotasRequest.Entry entry in request.Entries)
         {
             AdminOutcome outcome =
                 !access.IsOk ? access
                 : FaultOf(entry) is { } fault ? AdminOutcome.Invalid(fault)
-                : await ApplyAsync(entry, request.IsDryRun, gone);
+                : await ApplyAsync(entry, request.IsDryRun, cancellationToken);
             results.Add(
                 new()
                 {
@@ -123,7 +123,11 @@ internal sealed class QuotaApi(IKafkaBroker broker, IKafkaClient client)
     private static string? NameOf(AlterClientQuotasRequest.Entry entry, string type) =>
         entry.Entity.Where(one => one.Type == type).Select(static one => one.Name ?? string.Empty).FirstOrDefault();
 
-    private async ValueTask<AdminOutcome> ApplyAsync(AlterClientQuotasRequest.Entry entry, bool isDryRun, CancellationToken gone)
+    private async ValueTask<AdminOutcome> ApplyAsync(
+        AlterClientQuotasRequest.Entry entry,
+        bool isDryRun,
+        CancellationToken cancellationToken
+    )
     {
         QuotaEntity entity = new(NameOf(entry, User), NameOf(entry, ClientId));
         QuotaSubject subject = entity.ToSubject();
@@ -148,10 +152,10 @@ internal sealed class QuotaApi(IKafkaBroker broker, IKafkaClient client)
                     Quota quota = limits.Aggregate(services.Image.Quotas.Of(subject), static (before, one) =>
                         before.With(one.Rate, one.Limit)
                     );
-                    return services.Cluster.AlterTenantAsync(new(new TenantChange.SetQuota(subject, quota)), gone);
+                    return services.Cluster.AlterTenantAsync(new(new TenantChange.SetQuota(subject, quota)), cancellationToken);
                 },
                 static _ => null,
-                gone
+                cancellationToken
             )
         );
         if (outcome.IsOk)

@@ -14,9 +14,13 @@ internal sealed class ScramApi(IKafkaBroker broker, IKafkaClient client)
     private const byte Sha256 = 1;
     private const byte Sha512 = 2;
 
-    public async ValueTask DescribeAsync(DescribeUserScramCredentialsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask DescribeAsync(
+        DescribeUserScramCredentialsRequest request,
+        ResponseWriter to,
+        CancellationToken cancellationToken
+    )
     {
-        AdminOutcome access = await SecurityRequests.BeginAsync(broker, client, AclOperation.Describe, gone);
+        AdminOutcome access = await SecurityRequests.BeginAsync(broker, client, AclOperation.Describe, cancellationToken);
         ILookup<string, ScramPassword> passwords = broker
             .Image.Access.Keys.Where(static key => key.Password is not null)
             .ToLookup(static key => key.User, static key => key.Password!);
@@ -32,9 +36,14 @@ internal sealed class ScramApi(IKafkaBroker broker, IKafkaClient client)
         }.Write(to);
     }
 
-    public async ValueTask AlterAsync(AlterUserScramCredentialsRequest request, ResponseWriter to, UnixMillis now, CancellationToken gone)
+    public async ValueTask AlterAsync(
+        AlterUserScramCredentialsRequest request,
+        ResponseWriter to,
+        UnixMillis now,
+        CancellationToken cancellationToken
+    )
     {
-        AdminOutcome access = await SecurityRequests.BeginAsync(broker, client, AclOperation.Alter, gone);
+        AdminOutcome access = await SecurityRequests.BeginAsync(broker, client, AclOperation.Alter, cancellationToken);
         IEnumerable<Change> changes = request
             .Deletions.Select(static one => new Change(one.Name, one.Mechanism, null))
             .Concat(request.Upsertions.Select(static one => new Change(one.Name, one.Mechanism, one)));
@@ -44,7 +53,7 @@ internal sealed class ScramApi(IKafkaBroker broker, IKafkaClient client)
             AdminOutcome outcome =
                 !access.IsOk ? access
                 : user.Skip(1).Any() ? new(KafkaError.DuplicateResource, "a request can change only one credential of a user")
-                : await ApplyAsync(user.First(), now, gone);
+                : await ApplyAsync(user.First(), now, cancellationToken);
             results.Add(
                 new()
                 {
@@ -80,7 +89,7 @@ internal sealed class ScramApi(IKafkaBroker broker, IKafkaClient client)
         };
     }
 
-    private async ValueTask<AdminOutcome> ApplyAsync(Change change, UnixMillis now, CancellationToken gone)
+    private async ValueTask<AdminOutcome> ApplyAsync(Change change, UnixMillis now, CancellationToken cancellationToken)
     {
         if (Validate(change) is { IsOk: false } invalid)
         {
@@ -133,7 +142,7 @@ internal sealed class ScramApi(IKafkaBroker broker, IKafkaClient client)
             return new(KafkaError.ResourceNotFound, "the user has no password for this mechanism");
         }
 
-        Result<AccessRegistry> applied = await broker.Cluster.AlterAccessAsync(new(changes, MayLeaveNoAdmin: false), gone);
+        Result<AccessRegistry> applied = await broker.Cluster.AlterAccessAsync(new(changes, MayLeaveNoAdmin: false), cancellationToken);
         if (applied.IsOk)
         {
             client.AuditChange($"{(change.Upsertion is null ? "deleted" : "set")} SCRAM password {id} of user {change.User}");

@@ -16,17 +16,22 @@ internal static class SecurityRequests
         IKafkaBroker broker,
         IKafkaClient client,
         TimeProvider time,
-        CancellationToken gone
+        CancellationToken cancellationToken
     ) =>
         request switch
         {
-            DescribeAclsRequest describe => new AclApi(broker, client).DescribeAsync(describe, to, gone),
-            CreateAclsRequest create => new AclApi(broker, client).CreateAsync(create, to, gone),
-            DeleteAclsRequest delete => new AclApi(broker, client).DeleteAsync(delete, to, gone),
-            DescribeClientQuotasRequest describe => new QuotaApi(broker, client).DescribeAsync(describe, to, gone),
-            AlterClientQuotasRequest alter => new QuotaApi(broker, client).AlterAsync(alter, to, gone),
-            DescribeUserScramCredentialsRequest describe => new ScramApi(broker, client).DescribeAsync(describe, to, gone),
-            AlterUserScramCredentialsRequest alter => new ScramApi(broker, client).AlterAsync(alter, to, UnixMillis.From(time), gone),
+            DescribeAclsRequest describe => new AclApi(broker, client).DescribeAsync(describe, to, cancellationToken),
+            CreateAclsRequest create => new AclApi(broker, client).CreateAsync(create, to, cancellationToken),
+            DeleteAclsRequest delete => new AclApi(broker, client).DeleteAsync(delete, to, cancellationToken),
+            DescribeClientQuotasRequest describe => new QuotaApi(broker, client).DescribeAsync(describe, to, cancellationToken),
+            AlterClientQuotasRequest alter => new QuotaApi(broker, client).AlterAsync(alter, to, cancellationToken),
+            DescribeUserScramCredentialsRequest describe => new ScramApi(broker, client).DescribeAsync(describe, to, cancellationToken),
+            AlterUserScramCredentialsRequest alter => new ScramApi(broker, client).AlterAsync(
+                alter,
+                to,
+                UnixMillis.From(time),
+                cancellationToken
+            ),
             _ => throw new InvariantViolationException($"request {request.GetType().Name} has no handler"),
         };
 
@@ -35,10 +40,10 @@ internal static class SecurityRequests
         IKafkaBroker broker,
         IKafkaClient client,
         AclOperation operation,
-        CancellationToken gone
+        CancellationToken cancellationToken
     ) =>
         client.AuthorizeSecurityAdmin(operation) is null
-            ? AdminOutcome.Of(await broker.Planner.CatchUpAsync(gone))
+            ? AdminOutcome.Of(await broker.Planner.CatchUpAsync(cancellationToken))
             : new(
                 KafkaError.ClusterAuthorizationFailed,
                 $"this request needs the admin role, or a Kafka ACL for {operation} on the cluster"

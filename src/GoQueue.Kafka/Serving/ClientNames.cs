@@ -139,19 +139,22 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     /// Authorizes the effect of a change to a whole group. Kafka requires no permission on the group's topics, so only a deny ACL counts.
     /// </summary>
     /// <param name="group">The internal name.</param>
-    public async ValueTask<KafkaError> AuthorizeTopicsOfAsync(string group, CancellationToken gone)
+    public async ValueTask<KafkaError> AuthorizeTopicsOfAsync(string group, CancellationToken cancellationToken)
     {
         if (!client.IsTopicDenied(client.ToInternal("*")))
         {
             return KafkaError.None;
         }
 
-        if (await Latest.FindGroupAsync(group, gone) is { IsOk: false, Error.Code: var missing })
+        if (await Latest.FindGroupAsync(group, cancellationToken) is { IsOk: false, Error.Code: var missing })
         {
             return missing == ErrorCode.MetadataUnavailable ? missing.ToGroupError() : KafkaError.None;
         }
 
-        return !(await GroupTopics.FindAsync(broker.Groups, () => broker.Image, group, gone)).TryGet(out string[]? topics, out Error error)
+        return !(await GroupTopics.FindAsync(broker.Groups, () => broker.Image, group, cancellationToken)).TryGet(
+                out string[]? topics,
+                out Error error
+            )
                 ? error.Code.ToGroupError()
             : client.RejectsByDenyRule(AccessActions.Describe, topics) ? KafkaError.GroupAuthorizationFailed
             : KafkaError.None;
@@ -160,7 +163,7 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
     /// <summary>Authorizes a request that names a member. The member need not exist.</summary>
     /// <param name="group">The internal name.</param>
     /// <param name="id">Null or empty if the request names no member.</param>
-    public async ValueTask<KafkaError> AuthorizeMemberAsync(string group, string? id, MemberUse use, CancellationToken gone)
+    public async ValueTask<KafkaError> AuthorizeMemberAsync(string group, string? id, MemberUse use, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(id) || client.MemberOwner.IsNone)
         {
@@ -169,7 +172,7 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
 
         // The broker would find a member that has just joined through another node, so the authorization must find it too.
         bool isKnown = broker.Image.TryGetGroup(group, out GroupImage? image) && image.FindMember(id, use) is not null;
-        if (!isKnown && await Latest.CatchUpAsync(gone) is { Code: not ErrorCode.None } unavailable)
+        if (!isKnown && await Latest.CatchUpAsync(cancellationToken) is { Code: not ErrorCode.None } unavailable)
         {
             return unavailable.Code.ToGroupError();
         }

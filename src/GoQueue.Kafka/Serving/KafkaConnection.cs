@@ -33,7 +33,10 @@ internal sealed class KafkaConnection(
     private readonly KeptTransactions transactions = new(listener.Broker.Transactions, () => listener.Broker.Image);
     private readonly ShareSessions shares = new(listener.Broker, listener.ShareSessions);
     private readonly HeartbeatSession heartbeats = new();
-    private readonly ReadAhead ahead = new((request, gone) => listener.Broker.Partitions.FetchAsync(request, gone), time);
+    private readonly ReadAhead ahead = new(
+        (request, cancellationToken) => listener.Broker.Partitions.FetchAsync(request, cancellationToken),
+        time
+    );
     private readonly ProduceBackpressure backpressure = new(listener.Broker, client, time);
     private readonly SaslSession logins = new(client);
     private readonly CancellationTokenSource ended = new();
@@ -41,12 +44,12 @@ internal sealed class KafkaConnection(
         new BoundedChannelOptions(limits.MaxPublishes) { SingleReader = true, SingleWriter = true }
     );
 
-    public async Task RunAsync(CancellationToken gone)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         Task sending = SendAsync();
         try
         {
-            await using CancellationTokenRegistration closing = gone.UnsafeRegister(
+            await using CancellationTokenRegistration closing = cancellationToken.UnsafeRegister(
                 static ended => ((CancellationTokenSource)ended!).Cancel(),
                 ended
             );
@@ -71,7 +74,7 @@ internal sealed class KafkaConnection(
         }
     }
 
-    private async Task ReceiveAsync(CancellationToken gone)
+    private async Task ReceiveAsync(CancellationToken cancellationToken)
     {
         while (await requests.NextAsync() is { } received)
         {
@@ -85,21 +88,21 @@ internal sealed class KafkaConnection(
             string? rejection = frame.RejectionReason
                 ?? RequestLists.CheckLimits(frame.Request!)
                 ?? CheckAuthenticated(frame)
-                ?? await OverQuotaAsync(frame, gone);
+                ?? await OverQuotaAsync(frame, cancellationToken);
             TimeSpan throttled =
-                rejection is null && frame.Request is ProduceRequest produce ? await PaceAsync(produce, gone) : TimeSpan.Zero;
+                rejection is null && frame.Request is ProduceRequest produce ? await PaceAsync(produce, cancellationToken) : TimeSpan.Zero;
 
             while (rejection is null && frame.Api!.IsAudited && client.AuditDebt is { Ticks: > 0 } debt)
             {
-                await Task.Delay(debt + TimeSpan.FromMilliseconds(1), time, gone);
+                await Task.Delay(debt + TimeSpan.FromMilliseconds(1), time, cancellationToken);
             }
 
             while (rejection is null && frame.Request is FetchRequest or ShareFetchRequest && !client.HasRoomForResponse())
             {
-                await Task.Delay(RoomCheckInterval, time, gone);
+                await Task.Delay(RoomCheckInterval, time, cancellationToken);
             }
 
-            rejection ??= frame.Api!.IsAudited ? (await client.ConfirmSessionAsync(gone))?.Detail : null;
+            rejection ??= frame.Api!.IsAudited ? (await client.ConfirmSessionAsync(cancellationToken))?.Detail : null;
 
             // The session is checked after the quotas, which can delay a request. An expired session can still re-authenticate.
             rejection ??= frame.Request is SaslHandshakeRequest or SaslAuthenticateRequest ? null : client.CheckSession()?.Detail;
@@ -120,7 +123,7 @@ internal sealed class KafkaConnection(
                 );
             }
 
-            PendingResponse next = Begin(frame, throttled, gone);
+            PendingResponse next = Begin(frame, throttled, cancellationToken);
             if (frame.Request is not ProduceRequest)
             {
                 await next.Done.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // SendAsync handles a failure
@@ -140,12 +143,12 @@ internal sealed class KafkaConnection(
 
             if (frame.Request is ProduceRequest)
             {
-                await client.Share.WaitAsync(gone);
+                await client.Share.WaitAsync(cancellationToken);
             }
 
             if (throttled > TimeSpan.Zero)
             {
-                await Task.Delay(throttled, time, gone); // enforced even if the client ignores throttle_time_ms
+                await Task.Delay(throttled, time, cancellationToken); // enforced even if the client ignores throttle_time_ms
             }
         }
 
@@ -174,19 +177,19 @@ internal sealed class KafkaConnection(
         return writer;
     }
 
-    private async ValueTask<string?> OverQuotaAsync(Frame frame, CancellationToken gone) =>
+    private async ValueTask<string?> OverQuotaAsync(Frame frame, CancellationToken cancellationToken) =>
         client.MustLogIn
         || frame.Api!.Key is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate
-        || await client.AdmitAsync(frame.Header.ClientId, gone) is not { } exceeded
+        || await client.AdmitAsync(frame.Header.ClientId, cancellationToken) is not { } exceeded
             ? null
             : exceeded.Detail;
 
-    private async ValueTask<TimeSpan> PaceAsync(ProduceRequest produce, CancellationToken gone)
+    private async ValueTask<TimeSpan> PaceAsync(ProduceRequest produce, CancellationToken cancellationToken)
     {
         try
         {
-            TimeSpan throttled = await client.CountAsync(QuotaResource.PublishRate, produce.Bytes, gone);
-            await backpressure.WaitAsync(produce, gone);
+            TimeSpan throttled = await client.CountAsync(QuotaResource.PublishRate, produce.Bytes, cancellationToken);
+            await backpressure.WaitAsync(produce, cancellationToken);
             return throttled;
         }
         catch (OperationCanceledException)
@@ -196,7 +199,7 @@ internal sealed class KafkaConnection(
         }
     }
 
-    private PendingResponse Begin(in Frame frame, TimeSpan throttled, CancellationToken gone)
+    private PendingResponse Begin(in Frame frame, TimeSpan throttled, CancellationToken cancellationToken)
     {
         Api api = frame.Api!;
         short version = frame.Header.Version;
@@ -204,11 +207,14 @@ internal sealed class KafkaConnection(
             ? new ResponseWriter()
             : new ResponseWriter(frame.Header.Correlation, version, api.IsFlexible(version), hasPlainHeader: api.Key == ApiKey.ApiVersions);
         writer.Throttled = throttled;
-        return new PendingResponse(writer, ServeAsync(api, frame, writer, gone)) { IsSilent = frame.Request is ProduceRequest { Acks: 0 } };
+        return new PendingResponse(writer, ServeAsync(api, frame, writer, cancellationToken))
+        {
+            IsSilent = frame.Request is ProduceRequest { Acks: 0 },
+        };
     }
 
     /// <summary>Handles a request. Runs synchronously up to the first await, which keeps Produce requests in order.</summary>
-    private async Task ServeAsync(Api api, Frame frame, ResponseWriter writer, CancellationToken gone)
+    private async Task ServeAsync(Api api, Frame frame, ResponseWriter writer, CancellationToken cancellationToken)
     {
         bool isAlone = frame.Request is not ProduceRequest; // Produce requests overlap and are not tracked individually
         if (isAlone)
@@ -223,8 +229,18 @@ internal sealed class KafkaConnection(
         {
             await (
                 frame.Request is SaslHandshakeRequest or SaslAuthenticateRequest
-                    ? logins.HandleAsync(frame.Request, writer, gone)
-                    : listener.HandleAsync(frame.Request!, writer, names, client, transactions, shares, heartbeats, ahead, gone)
+                    ? logins.HandleAsync(frame.Request, writer, cancellationToken)
+                    : listener.HandleAsync(
+                        frame.Request!,
+                        writer,
+                        names,
+                        client,
+                        transactions,
+                        shares,
+                        heartbeats,
+                        ahead,
+                        cancellationToken
+                    )
             );
             result = api.IsAudited ? AuditResult.Of(frame.Request!, writer) : result;
         }

@@ -45,7 +45,7 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
         ShareSessions shares,
         HeartbeatSession heartbeats,
         ReadAhead ahead,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         names.Latest.BeginRequest();
@@ -63,92 +63,92 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             case ProduceRequest produce:
                 return new ProduceApi(broker, sequenceGaps, time).HandleAsync(produce, to, names);
             case InitProducerIdRequest init:
-                return init.HandleAsync(to, broker, names, client, transactions, gone);
+                return init.HandleAsync(to, broker, names, client, transactions, cancellationToken);
             case AddPartitionsToTxnRequest partitions:
-                return partitions.HandleAsync(to, names, transactions, gone);
+                return partitions.HandleAsync(to, names, transactions, cancellationToken);
             case AddOffsetsToTxnRequest group:
-                return group.HandleAsync(to, names, transactions, gone);
+                return group.HandleAsync(to, names, transactions, cancellationToken);
             case EndTxnRequest end:
-                return end.HandleAsync(to, broker, names, transactions, gone);
+                return end.HandleAsync(to, broker, names, transactions, cancellationToken);
             case TxnOffsetCommitRequest commit:
-                return commit.HandleAsync(to, broker, names, gone);
+                return commit.HandleAsync(to, broker, names, cancellationToken);
             case FetchRequest fetch:
-                return new FetchApi(broker, client, nodes, ahead, time).HandleAsync(fetch, to, names, gone);
+                return new FetchApi(broker, client, nodes, ahead, time).HandleAsync(fetch, to, names, cancellationToken);
             case ListOffsetsRequest offsets:
-                return new ListOffsetsApi(broker, names).HandleAsync(offsets, to, gone);
+                return new ListOffsetsApi(broker, names).HandleAsync(offsets, to, cancellationToken);
             case DescribeProducersRequest producers:
                 return new DescribeProducersApi(broker, names).HandleAsync(producers, to);
             case OffsetForLeaderEpochRequest epochs:
-                return epochs.HandleAsync(to, broker, names, gone);
+                return epochs.HandleAsync(to, broker, names, cancellationToken);
             case FindCoordinatorRequest find:
                 find.Write(to, nodes);
                 return default;
             case JoinGroupRequest join:
-                return new GroupApi(broker, time).JoinAsync(join, to, names, client, gone);
+                return new GroupApi(broker, time).JoinAsync(join, to, names, client, cancellationToken);
             case SyncGroupRequest sync:
-                return new GroupApi(broker, time).SyncAsync(sync, to, names, gone);
+                return new GroupApi(broker, time).SyncAsync(sync, to, names, cancellationToken);
             case HeartbeatRequest beat:
-                return new GroupApi(broker, time).HeartbeatAsync(beat, to, names, gone);
+                return new GroupApi(broker, time).HeartbeatAsync(beat, to, names, cancellationToken);
             case ConsumerGroupHeartbeatRequest beat:
-                return beat.HandleAsync(to, broker, names, client, heartbeats, gone);
+                return beat.HandleAsync(to, broker, names, client, heartbeats, cancellationToken);
             case ConsumerGroupDescribeRequest describe:
-                return describe.HandleAsync(to, broker, names, gone);
+                return describe.HandleAsync(to, broker, names, cancellationToken);
             case ShareGroupHeartbeatRequest beat:
-                return beat.HandleAsync(to, broker, names, client, gone);
+                return beat.HandleAsync(to, broker, names, client, cancellationToken);
             case ShareGroupDescribeRequest describe:
-                return describe.HandleAsync(to, broker, names, gone);
+                return describe.HandleAsync(to, broker, names, cancellationToken);
             case DescribeShareGroupOffsetsRequest offsets:
-                return new ShareOffsetsApi(broker, names).DescribeAsync(offsets, to, gone);
+                return new ShareOffsetsApi(broker, names).DescribeAsync(offsets, to, cancellationToken);
             case AlterShareGroupOffsetsRequest offsets:
-                return new ShareOffsetsApi(broker, names).AlterAsync(offsets, to, gone);
+                return new ShareOffsetsApi(broker, names).AlterAsync(offsets, to, cancellationToken);
             case DeleteShareGroupOffsetsRequest offsets:
-                return new ShareOffsetsApi(broker, names).DeleteAsync(offsets, to, gone);
+                return new ShareOffsetsApi(broker, names).DeleteAsync(offsets, to, cancellationToken);
             case ShareFetchRequest fetch:
-                return new ShareApi(broker, client, shares).HandleAsync(fetch.Normalized, to, names, gone);
+                return new ShareApi(broker, client, shares).HandleAsync(fetch.Normalized, to, names, cancellationToken);
             case ShareAcknowledgeRequest acknowledge:
-                return new ShareApi(broker, client, shares).HandleAsync(acknowledge.Normalized, to, names, gone);
+                return new ShareApi(broker, client, shares).HandleAsync(acknowledge.Normalized, to, names, cancellationToken);
             case LeaveGroupRequest leave:
-                return leave.HandleAsync(to, broker, names, gone);
+                return leave.HandleAsync(to, broker, names, cancellationToken);
             case OffsetCommitRequest commit:
-                return commit.HandleAsync(to, broker, client, names, gone);
+                return commit.HandleAsync(to, broker, client, names, cancellationToken);
             case OffsetFetchRequest positions:
-                return positions.HandleAsync(to, broker, names, gone);
+                return positions.HandleAsync(to, broker, names, cancellationToken);
             case OffsetDeleteRequest delete:
-                return delete.HandleAsync(to, broker, names, gone);
+                return delete.HandleAsync(to, broker, names, cancellationToken);
             case ListGroupsRequest list:
-                return list.HandleAsync(to, broker, names, nodes, gone);
+                return list.HandleAsync(to, broker, names, nodes, cancellationToken);
             case DescribeGroupsRequest describe:
-                return describe.HandleAsync(to, broker, names, gone);
+                return describe.HandleAsync(to, broker, names, cancellationToken);
             case DeleteGroupsRequest delete:
-                return delete.HandleAsync(to, broker, names, time, gone);
+                return delete.HandleAsync(to, broker, names, time, cancellationToken);
             case CreateTopicsRequest create:
-                return create.HandleAsync(to, broker, names, nodes, gone);
+                return create.HandleAsync(to, broker, names, nodes, cancellationToken);
             case DeleteTopicsRequest delete:
-                return delete.HandleAsync(to, broker, names, gone);
+                return delete.HandleAsync(to, broker, names, cancellationToken);
             case DeleteRecordsRequest delete:
-                return delete.HandleAsync(to, broker, names, gone);
+                return delete.HandleAsync(to, broker, names, cancellationToken);
             case DescribeLogDirsRequest sizes:
                 sizes.Write(to, broker, names, client);
                 return default;
             case CreatePartitionsRequest add:
-                return add.HandleAsync(to, broker, names, nodes, gone);
+                return add.HandleAsync(to, broker, names, nodes, cancellationToken);
             case DescribeConfigsRequest configs:
                 configs.Write(to, broker, names, client, nodes);
                 return default;
             case AlterConfigsRequest alter:
-                return alter.HandleAsync(to, broker, names, new DynamicBrokerConfigs(broker, client, nodes), gone);
+                return alter.HandleAsync(to, broker, names, new DynamicBrokerConfigs(broker, client, nodes), cancellationToken);
             case IncrementalAlterConfigsRequest alter:
-                return alter.HandleAsync(to, broker, names, new DynamicBrokerConfigs(broker, client, nodes), gone);
+                return alter.HandleAsync(to, broker, names, new DynamicBrokerConfigs(broker, client, nodes), cancellationToken);
             case ElectLeadersRequest elect:
-                return new ElectLeadersApi(broker, client, names).HandleAsync(elect, to, gone);
+                return new ElectLeadersApi(broker, client, names).HandleAsync(elect, to, cancellationToken);
             case AlterPartitionReassignmentsRequest alter:
-                return new ReassignmentApi(broker, client, names, nodes).AlterAsync(alter, to, gone);
+                return new ReassignmentApi(broker, client, names, nodes).AlterAsync(alter, to, cancellationToken);
             case ListPartitionReassignmentsRequest list:
-                return new ReassignmentApi(broker, client, names, nodes).ListAsync(list, to, gone);
+                return new ReassignmentApi(broker, client, names, nodes).ListAsync(list, to, cancellationToken);
             case ListTransactionsRequest list:
-                return new TransactionAdminApi(broker, client, names, time).ListAsync(list, to, nodes, gone);
+                return new TransactionAdminApi(broker, client, names, time).ListAsync(list, to, nodes, cancellationToken);
             case DescribeTransactionsRequest describe:
-                return new TransactionAdminApi(broker, client, names, time).DescribeAsync(describe, to, gone);
+                return new TransactionAdminApi(broker, client, names, time).DescribeAsync(describe, to, cancellationToken);
             case DescribeAclsRequest
             or CreateAclsRequest
             or DeleteAclsRequest
@@ -156,11 +156,11 @@ public sealed class KafkaListener(IKafkaBroker broker, KafkaLimits limits, IMete
             or AlterClientQuotasRequest
             or DescribeUserScramCredentialsRequest
             or AlterUserScramCredentialsRequest:
-                return SecurityRequests.HandleAsync(request, to, broker, client, time, gone);
+                return SecurityRequests.HandleAsync(request, to, broker, client, time, cancellationToken);
             case WriteTxnMarkersRequest markers:
-                return markers.HandleAsync(to, broker, names, client, gone);
+                return markers.HandleAsync(to, broker, names, client, cancellationToken);
             case AlterReplicaLogDirsRequest directories:
-                return directories.HandleAsync(to, broker, names, client, gone);
+                return directories.HandleAsync(to, broker, names, client, cancellationToken);
             case DescribeTopicPartitionsRequest describe:
                 describe.Write(to, names, nodes);
                 return default;

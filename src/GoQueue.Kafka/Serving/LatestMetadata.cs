@@ -14,12 +14,12 @@ internal sealed class LatestMetadata(IKafkaBroker broker)
     public void BeginRequest() => outcome = null;
 
     /// <summary>Waits until this node knows all changes from before the request. Errors: MetadataUnavailable.</summary>
-    public async ValueTask<Error> CatchUpAsync(CancellationToken gone) =>
-        outcome ??= await broker.Offsets.CatchUpAsync(gone) ?? default(Error);
+    public async ValueTask<Error> CatchUpAsync(CancellationToken cancellationToken) =>
+        outcome ??= await broker.Offsets.CatchUpAsync(cancellationToken) ?? default(Error);
 
     /// <summary>Errors: InvalidGroupName, UnknownGroup, MetadataUnavailable.</summary>
     /// <param name="group">The internal name.</param>
-    public async ValueTask<Result<GroupImage>> FindGroupAsync(string group, CancellationToken gone)
+    public async ValueTask<Result<GroupImage>> FindGroupAsync(string group, CancellationToken cancellationToken)
     {
         Result<GroupImage> known = broker.Image.FindGroup(group);
         if (known.Error.Code != ErrorCode.UnknownGroup)
@@ -27,7 +27,7 @@ internal sealed class LatestMetadata(IKafkaBroker broker)
             return known;
         }
 
-        Error error = await CatchUpAsync(gone);
+        Error error = await CatchUpAsync(cancellationToken);
         return error.Code == ErrorCode.None ? broker.Image.FindGroup(group) : error;
     }
 }

@@ -40,7 +40,7 @@ internal sealed class SaslSession(IKafkaClient client)
     /// <summary>Whether authentication failed. The client gets the error, and no further requests are accepted.</summary>
     public bool HasFailed { get; private set; }
 
-    public async ValueTask HandleAsync(KafkaRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask HandleAsync(KafkaRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
         if (request is SaslHandshakeRequest handshake)
         {
@@ -61,7 +61,7 @@ internal sealed class SaslSession(IKafkaClient client)
             return;
         }
 
-        Result<string> response = await ContinueAsync(Encoding.UTF8.GetString(login.Token), gone);
+        Result<string> response = await ContinueAsync(Encoding.UTF8.GetString(login.Token), cancellationToken);
         isHalfway = mechanism is ScramSha256 or ScramSha512 && response.IsOk && !isHalfway;
         IsTokenNext = login.IsBare && isHalfway;
         HasFailed = !response.IsOk;
@@ -99,7 +99,7 @@ internal sealed class SaslSession(IKafkaClient client)
         }.Write(to);
     }
 
-    private async ValueTask<Result<string>> ContinueAsync(string message, CancellationToken gone)
+    private async ValueTask<Result<string>> ContinueAsync(string message, CancellationToken cancellationToken)
     {
         if (sessionMechanism is not null && sessionMechanism != mechanism)
         {
@@ -110,8 +110,8 @@ internal sealed class SaslSession(IKafkaClient client)
         }
 
         return mechanism is ScramSha256 or ScramSha512
-            ? await client.ContinueScramAsync(mechanism == ScramSha512, message, gone)
-            : await LogInAsync(message, gone);
+            ? await client.ContinueScramAsync(mechanism == ScramSha512, message, cancellationToken)
+            : await LogInAsync(message, cancellationToken);
     }
 
     private void Begin(string wanted, ResponseWriter to)
@@ -130,15 +130,15 @@ internal sealed class SaslSession(IKafkaClient client)
     /// NUL. OAUTHBEARER has an ignored header and fields terminated by 0x01; <c>auth</c> holds the token. Both exchanges end with an empty
     /// message.
     /// </summary>
-    private async ValueTask<Result<string>> LogInAsync(string credential, CancellationToken gone)
+    private async ValueTask<Result<string>> LogInAsync(string credential, CancellationToken cancellationToken)
     {
         string[] parts = credential.Split('\0');
         string? token = Array.Find(credential.Split(FieldEnd), static field =>
             field.StartsWith(TokenField, StringComparison.OrdinalIgnoreCase)
         );
         Error? rejection =
-            mechanism != OAuthBearer && parts.Length == 3 ? await client.LogInAsync(parts[1], parts[2], gone)
-            : mechanism != Plain && token is not null ? await client.LogInAsync(token[TokenField.Length..], gone)
+            mechanism != OAuthBearer && parts.Length == 3 ? await client.LogInAsync(parts[1], parts[2], cancellationToken)
+            : mechanism != Plain && token is not null ? await client.LogInAsync(token[TokenField.Length..], cancellationToken)
             : new Error(ErrorCode.Unauthenticated, "malformed SASL message: PLAIN needs a user and a password, OAUTHBEARER a bearer token");
         return rejection is { } failed ? failed : string.Empty;
     }

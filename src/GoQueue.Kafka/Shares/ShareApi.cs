@@ -18,7 +18,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
     private readonly SortedDictionary<(Guid Topic, int Partition), Outcome> outcomes = []; // grouped by topic
     private TimeSpan lease = TimeSpan.FromSeconds(30);
 
-    public async ValueTask HandleAsync(ShareRequest request, ResponseWriter to, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ShareRequest request, ResponseWriter to, ClientNames names, CancellationToken cancellationToken)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
         (error, ShareSession? session) =
@@ -32,14 +32,14 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
                 List<string> topics = Find(session, request, names);
                 GroupSettings? settings = GroupConfigApi.SettingsOf(broker, group);
                 lease = settings?.VisibilityMillis is { } millis ? TimeSpan.FromMilliseconds(millis) : lease;
-                await SettleAsync(session, request, GroupConfig.AllowsRenewal(settings), names, gone);
+                await SettleAsync(session, request, GroupConfig.AllowsRenewal(settings), names, cancellationToken);
                 if (request is { Fetch: { } fetch, Epoch: not -1 } && session.Partitions.Length > 0)
                 {
-                    (polled, error, reason) = await PollAsync(session, fetch, topics, gone);
+                    (polled, error, reason) = await PollAsync(session, fetch, topics, cancellationToken);
                     to.Throttled = await client.CountAsync(
                         QuotaResource.ReadRate,
                         polled?.Partitions.Sum(static one => one.Slices.Sum(static slice => (long)slice.Length)) ?? 0,
-                        gone
+                        cancellationToken
                     );
                     error =
                         error == KafkaError.None && polled is not null
@@ -114,7 +114,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         ShareRequest request,
         bool allowsRenewal,
         ClientNames names,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         List<(TopicPartition, IReadOnlyList<Acknowledgement>)> all = [];
@@ -132,7 +132,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
             }
         }
 
-        foreach ((TopicPartition partition, KafkaError error) in await session.SettleAsync(all, lease, gone))
+        foreach ((TopicPartition partition, KafkaError error) in await session.SettleAsync(all, lease, cancellationToken))
         {
             Of(partition).Settled = error;
         }
@@ -142,7 +142,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
         ShareSession session,
         ShareFetch fetch,
         List<string> topics,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         (string group, string member, _) = session.Key;
@@ -151,7 +151,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
             Partitions = session.Partitions,
             Consumer = member,
         };
-        using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(gone, broker.Stopping);
+        using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, broker.Stopping);
         try
         {
             Error error = session.HasNewPartitions
@@ -183,7 +183,7 @@ internal sealed class ShareApi(IKafkaBroker broker, IKafkaClient client, ShareSe
 
             return (found, KafkaError.None, null);
         }
-        catch (OperationCanceledException) when (!gone.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return default; // the node is shutting down
         }

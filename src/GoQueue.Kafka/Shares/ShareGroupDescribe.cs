@@ -10,12 +10,17 @@ namespace GoQueue.Kafka.Shares;
 /// <summary>Describes queue groups as Kafka share groups.</summary>
 internal sealed partial class ShareGroupDescribeRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
     {
         ShareGroupDescribeResponse.Group[] groups = new ShareGroupDescribeResponse.Group[Groups.Length];
         for (int i = 0; i < groups.Length; i++)
         {
-            (KafkaError error, GroupDescription? known) = await DescribeGroupsRequest.FindAsync(Groups[i], broker, names, gone);
+            (KafkaError error, GroupDescription? known) = await DescribeGroupsRequest.FindAsync(
+                Groups[i],
+                broker,
+                names,
+                cancellationToken
+            );
             groups[i] = known is not { Type: GroupType.Shared }
                 ? new ShareGroupDescribeResponse.Group
                 {

@@ -13,13 +13,13 @@ internal sealed partial class ShareGroupHeartbeatRequest
         IKafkaBroker broker,
         ClientNames names,
         IKafkaClient client,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         MemberHeartbeatResult result = await new MemberHeartbeat(Group, MemberId, Epoch, null, Topics)
         {
             Type = GroupType.Shared,
-        }.ProcessAsync(broker, names, client, gone);
+        }.ProcessAsync(broker, names, client, cancellationToken);
         new ShareGroupHeartbeatResponse
         {
             Error = result.Error,

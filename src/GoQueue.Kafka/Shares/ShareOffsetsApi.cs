@@ -13,7 +13,7 @@ namespace GoQueue.Kafka.Shares;
 /// <summary>Describes, resets and deletes the start offsets of share groups.</summary>
 internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
 {
-    public async ValueTask DescribeAsync(DescribeShareGroupOffsetsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask DescribeAsync(DescribeShareGroupOffsetsRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
         List<Described.Group> groups = [];
         foreach (DescribeShareGroupOffsetsRequest.Group requested in request.Groups)
@@ -23,8 +23,8 @@ internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
             if (error == KafkaError.None)
             {
                 // As in Kafka, an unknown group has no offsets.
-                Result<GroupImage> known = await names.Latest.FindGroupAsync(group, gone);
-                Result<GroupDescription> found = known.IsOk ? await broker.Groups.DescribeAsync(group, gone) : known.Error;
+                Result<GroupImage> known = await names.Latest.FindGroupAsync(group, cancellationToken);
+                Result<GroupDescription> found = known.IsOk ? await broker.Groups.DescribeAsync(group, cancellationToken) : known.Error;
                 offsets = found is { IsOk: true, Value.Type: GroupType.Shared }
                     ? [.. found.Value.Partitions.Where(one => !names.HidesLag(group, one.Topic))]
                     : [];
@@ -44,7 +44,7 @@ internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
         new Described { Groups = [.. groups] }.Write(to);
     }
 
-    public async ValueTask AlterAsync(AlterShareGroupOffsetsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask AlterAsync(AlterShareGroupOffsetsRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Consume, out string group);
         if (
@@ -52,8 +52,8 @@ internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
             && Array.Exists(request.Topics, topic => names.Find(topic.Name, AccessActions.Consume, out _) == KafkaError.None)
         )
         {
-            error = (await GroupConfigApi.CreateShareGroupAsync(broker, group, gone)).Code.ToGroupError();
-            error = error == KafkaError.None ? await CheckEmptyAsync(group, gone) : error;
+            error = (await GroupConfigApi.CreateShareGroupAsync(broker, group, cancellationToken)).Code.ToGroupError();
+            error = error == KafkaError.None ? await CheckEmptyAsync(group, cancellationToken) : error;
         }
 
         List<AlterShareGroupOffsetsResponse.Topic> topics = [];
@@ -66,7 +66,7 @@ internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
                 (KafkaError code, string? reason) =
                     topicError != KafkaError.None ? (topicError, null)
                     : (uint)partition.Index >= topic!.Partitions.Count ? (KafkaError.UnknownTopicOrPartition, null)
-                    : await ResetAsync(group, topic.Name, new PartitionIndex(partition.Index), partition.Offset, gone);
+                    : await ResetAsync(group, topic.Name, new PartitionIndex(partition.Index), partition.Offset, cancellationToken);
                 partitions.Add(
                     new()
                     {
@@ -90,16 +90,16 @@ internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
         new AlterShareGroupOffsetsResponse { Error = error, Topics = [.. topics] }.Write(to);
     }
 
-    public async ValueTask DeleteAsync(DeleteShareGroupOffsetsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask DeleteAsync(DeleteShareGroupOffsetsRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
         KafkaError error = names.Group(request.Group, AccessActions.Alter, AclOperation.Delete, out string group);
-        error = error == KafkaError.None ? await CheckEmptyAsync(group, gone) : error;
+        error = error == KafkaError.None ? await CheckEmptyAsync(group, cancellationToken) : error;
         List<DeleteShareGroupOffsetsResponse.Topic> topics = [];
         foreach (DeleteShareGroupOffsetsRequest.Topic requested in error == KafkaError.None ? request.Topics : [])
         {
             KafkaError topicError = names.Find(requested.Name, AccessActions.Consume, out TopicImage? topic);
             (KafkaError code, string? reason) =
-                topicError == KafkaError.None ? await ResetAsync(group, topic!.Name, null, -1, gone) : (topicError, null);
+                topicError == KafkaError.None ? await ResetAsync(group, topic!.Name, null, -1, cancellationToken) : (topicError, null);
             topics.Add(
                 new()
                 {
@@ -158,8 +158,8 @@ internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
             Error = topicError == KafkaError.TopicAuthorizationFailed ? topicError : known?.Error.Code.ToGroupError() ?? KafkaError.None,
         };
 
-    private async ValueTask<KafkaError> CheckEmptyAsync(string group, CancellationToken gone) =>
-        await broker.Groups.DescribeMembersAsync(group, gone) switch
+    private async ValueTask<KafkaError> CheckEmptyAsync(string group, CancellationToken cancellationToken) =>
+        await broker.Groups.DescribeMembersAsync(group, cancellationToken) switch
         {
             { IsOk: false } failed => failed.Error.Code == ErrorCode.UnknownGroup
                 ? KafkaError.GroupIdNotFound
@@ -175,14 +175,14 @@ internal sealed class ShareOffsetsApi(IKafkaBroker broker, ClientNames names)
         string topic,
         PartitionIndex? partition,
         long offset,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         ResetTarget target = offset < 0 ? new ResetTarget.Unread() : new ResetTarget.ToOffset(new Offset(offset));
         Error error = (
             await broker.Groups.ResetOffsetsAsync(
                 new ResetOffsetsRequest(group, topic, target, IsDryRun: false) { Partition = partition },
-                gone
+                cancellationToken
             )
         ).Error;
         return error.Code == ErrorCode.None ? default : (error.Code.ToGroupError(), names.ToExternalText(error.WithoutPaths().Detail));

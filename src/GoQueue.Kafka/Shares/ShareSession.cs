@@ -95,7 +95,7 @@ internal sealed class ShareSession(IKafkaBroker broker, string group, string mem
     public async ValueTask<Dictionary<TopicPartition, KafkaError>> SettleAsync(
         IEnumerable<(TopicPartition Partition, IReadOnlyList<Acknowledgement> Acknowledged)> all,
         TimeSpan lease,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         Dictionary<TopicPartition, KafkaError> failed = [];
@@ -119,7 +119,7 @@ internal sealed class ShareSession(IKafkaBroker broker, string group, string mem
         {
             Result<IReadOnlyList<SettleOutcome>> settled = await broker.Groups.SettleAsync(
                 new SettleRequest(group, settlement, receipts, settlement == Settlement.Extend ? lease : null),
-                gone
+                cancellationToken
             );
             for (int i = 0; i < receipts.Count; i++)
             {

@@ -14,7 +14,7 @@ internal sealed partial class AlterConfigsRequest
         IKafkaBroker broker,
         ClientNames names,
         DynamicBrokerConfigs brokerConfigs,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         AlterConfigsResponse.Resource[] resources = new AlterConfigsResponse.Resource[Resources.Length];
@@ -42,11 +42,17 @@ internal sealed partial class AlterConfigsRequest
                         IsDryRun,
                         broker,
                         names,
-                        gone
+                        cancellationToken
                     )
                 : asked.Kind == DescribeConfigsRequest.OfNode
-                    ? await brokerConfigs.AlterAsync(asked.Name, changes[^asked.Configs.Length..], replacesAll: true, IsDryRun, gone)
-                : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
+                    ? await brokerConfigs.AlterAsync(
+                        asked.Name,
+                        changes[^asked.Configs.Length..],
+                        replacesAll: true,
+                        IsDryRun,
+                        cancellationToken
+                    )
+                : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, cancellationToken);
             ConfigChange.Audit(names, asked.Name, error, changes[^asked.Configs.Length..]);
             resources[i] = new AlterConfigsResponse.Resource
             {
@@ -68,7 +74,7 @@ internal sealed partial class IncrementalAlterConfigsRequest
         IKafkaBroker broker,
         ClientNames names,
         DynamicBrokerConfigs brokerConfigs,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         IncrementalAlterConfigsResponse.Resource[] resources = new IncrementalAlterConfigsResponse.Resource[Resources.Length];
@@ -80,10 +86,10 @@ internal sealed partial class IncrementalAlterConfigsRequest
             (KafkaError error, string? reason) =
                 repeated.Contains((asked.Kind, asked.Name)) ? (KafkaError.InvalidRequest, RequestLists.Repeated)
                 : asked.Kind == GroupConfigApi.ResourceType
-                    ? await GroupConfigApi.AlterAsync(asked.Name, changes, replacesAll: false, IsDryRun, broker, names, gone)
+                    ? await GroupConfigApi.AlterAsync(asked.Name, changes, replacesAll: false, IsDryRun, broker, names, cancellationToken)
                 : asked.Kind == DescribeConfigsRequest.OfNode
-                    ? await brokerConfigs.AlterAsync(asked.Name, changes, replacesAll: false, IsDryRun, gone)
-                : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, gone);
+                    ? await brokerConfigs.AlterAsync(asked.Name, changes, replacesAll: false, IsDryRun, cancellationToken)
+                : await ConfigChange.AlterAsync(asked.Kind, asked.Name, changes, IsDryRun, broker, names, cancellationToken);
             ConfigChange.Audit(names, asked.Name, error, changes);
             resources[i] = new IncrementalAlterConfigsResponse.Resource
             {
@@ -134,7 +140,7 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
         bool isDryRun,
         IKafkaBroker broker,
         ClientNames names,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         if (kind != DescribeConfigsRequest.OfTopic)
@@ -155,7 +161,11 @@ internal readonly record struct ConfigChange(string Name, byte Operation, string
                 // The result of a list operation depends on the value that was read.
                 long? version = Array.Exists(changes, static change => change.Operation is Append or Subtract) ? topic.Version : null;
                 failed = (
-                    await broker.ChangeTopicAsync(isDryRun, topics => topics.AlterAsync(topic.Name, patch, version, gone), gone)
+                    await broker.ChangeTopicAsync(
+                        isDryRun,
+                        topics => topics.AlterAsync(topic.Name, patch, version, cancellationToken),
+                        cancellationToken
+                    )
                 ).Error;
             }
 

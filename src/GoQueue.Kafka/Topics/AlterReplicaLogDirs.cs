@@ -13,10 +13,10 @@ internal sealed partial class AlterReplicaLogDirsRequest
         IKafkaBroker broker,
         ClientNames names,
         IKafkaClient client,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
-        KafkaError rejection = await ControllerRequests.BeginAsync(broker, client, AccessActions.Alter, gone);
+        KafkaError rejection = await ControllerRequests.BeginAsync(broker, client, AccessActions.Alter, cancellationToken);
         string own = Path.TrimEndingDirectorySeparator(broker.Storage().Directory);
         IEnumerable<AlterReplicaLogDirsResponse.Topic> topics =
             from directory in Directories

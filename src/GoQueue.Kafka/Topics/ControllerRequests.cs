@@ -15,10 +15,10 @@ internal static class ControllerRequests
         IKafkaBroker broker,
         IKafkaClient client,
         AccessActions action,
-        CancellationToken gone
+        CancellationToken cancellationToken
     ) =>
         client.Authorize(action, ResourceKind.Cluster) is not null ? KafkaError.ClusterAuthorizationFailed
-        : await broker.Planner.CatchUpAsync(gone) is { } error ? error.Code.ToAdminError()
+        : await broker.Planner.CatchUpAsync(cancellationToken) is { } error ? error.Code.ToAdminError()
         : KafkaError.None;
 
     /// <summary>Resolves a topic and checks that it has the partition. The describe permission hides other tenants' topics.</summary>
@@ -34,7 +34,7 @@ internal static class ControllerRequests
         TopicImage topic,
         int index,
         Func<AdminServices, PartitionImage, ValueTask<Error?>> change,
-        CancellationToken gone
+        CancellationToken cancellationToken
     ) =>
         broker.Planner.ApplyAsync(
             async services =>
@@ -42,6 +42,6 @@ internal static class ControllerRequests
                     ? await change(services, current.Partitions[index])
                     : new Error(ErrorCode.UnknownTopic, $"topic {topic.Name} was deleted"),
             static _ => null,
-            gone
+            cancellationToken
         );
 }

@@ -13,7 +13,7 @@ internal sealed partial class CreatePartitionsRequest
         IKafkaBroker broker,
         ClientNames names,
         ClusterNodes nodes,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         CreatePartitionsResponse.Topic[] topics = new CreatePartitionsResponse.Topic[Topics.Length];
@@ -27,7 +27,7 @@ internal sealed partial class CreatePartitionsRequest
             Error failed = error == KafkaError.InvalidRequest ? new Error(ErrorCode.InvalidArgument, RequestLists.Repeated) : default;
             if (error == KafkaError.UnknownTopicOrPartition)
             {
-                failed = await names.Latest.CatchUpAsync(gone); // another node may have just created the topic
+                failed = await names.Latest.CatchUpAsync(cancellationToken); // another node may have just created the topic
                 error = failed.Code == ErrorCode.None ? names.Find(asked.Name, AccessActions.Alter, out _) : failed.Code.ToAdminError();
             }
 
@@ -37,7 +37,7 @@ internal sealed partial class CreatePartitionsRequest
             }
             else if (error == KafkaError.None)
             {
-                failed = (await AddAsync(asked, names.ToInternal(asked.Name), broker, nodes, gone)).Error;
+                failed = (await AddAsync(asked, names.ToInternal(asked.Name), broker, nodes, cancellationToken)).Error;
                 error = asked.Placements is { Length: > 0 } ? failed.Code.ToAssignmentError() : failed.Code.ToAdminError();
             }
 
@@ -57,17 +57,25 @@ internal sealed partial class CreatePartitionsRequest
         string name,
         IKafkaBroker broker,
         ClusterNodes nodes,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         if (asked.Placements is not { Length: > 0 } placements)
         {
-            return await broker.ChangeTopicAsync(IsDryRun, topics => topics.AddPartitionsAsync(name, asked.Total, null, gone), gone);
+            return await broker.ChangeTopicAsync(
+                IsDryRun,
+                topics => topics.AddPartitionsAsync(name, asked.Total, null, cancellationToken),
+                cancellationToken
+            );
         }
 
         Result<List<NodeList>> resolved = ReplicaAssignments.Resolve(placements.Select(static placement => placement.Nodes), nodes);
         return resolved.TryGet(out List<NodeList>? lists, out Error invalid)
-            ? await broker.ChangeTopicAsync(IsDryRun, topics => topics.AddAssignedPartitionsAsync(name, asked.Total, lists, gone), gone)
+            ? await broker.ChangeTopicAsync(
+                IsDryRun,
+                topics => topics.AddAssignedPartitionsAsync(name, asked.Total, lists, cancellationToken),
+                cancellationToken
+            )
             : invalid;
     }
 }

@@ -14,13 +14,13 @@ internal sealed partial class CreateTopicsRequest
         IKafkaBroker broker,
         ClientNames names,
         ClusterNodes nodes,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         CreateTopicsResponse.Topic[] topics = new CreateTopicsResponse.Topic[Topics.Length];
         for (int i = 0; i < topics.Length; i++)
         {
-            (KafkaError error, string? reason, TopicImage? topic) = await CreateAsync(Topics[i], broker, names, nodes, gone);
+            (KafkaError error, string? reason, TopicImage? topic) = await CreateAsync(Topics[i], broker, names, nodes, cancellationToken);
             names.AuditEntry(Topics[i].Name, error);
             topics[i] = new CreateTopicsResponse.Topic
             {
@@ -57,7 +57,7 @@ internal sealed partial class CreateTopicsRequest
         IKafkaBroker broker,
         ClientNames names,
         ClusterNodes nodes,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         bool isAssigned = wanted.Placements.Length > 0;
@@ -109,7 +109,11 @@ internal sealed partial class CreateTopicsRequest
             };
         }
 
-        Result<TopicImage> created = await broker.ChangeTopicAsync(IsDryRun, topics => topics.CreateAsync(request, gone), gone);
+        Result<TopicImage> created = await broker.ChangeTopicAsync(
+            IsDryRun,
+            topics => topics.CreateAsync(request, cancellationToken),
+            cancellationToken
+        );
         return created.TryGet(out TopicImage? topic, out Error failed)
             ? (KafkaError.None, null, topic)
             : (isAssigned ? failed.Code.ToAssignmentError() : failed.Code.ToAdminError(), failed.WithoutPaths().Detail, null);

@@ -8,14 +8,14 @@ namespace GoQueue.Kafka.Topics;
 
 internal sealed partial class DeleteTopicsRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
     {
         Topic[] asked = to.Version >= 6 ? Topics : Array.ConvertAll(Names, static name => new Topic { Name = name });
         DeleteTopicsResponse.Topic[] topics = new DeleteTopicsResponse.Topic[asked.Length];
         for (int i = 0; i < topics.Length; i++)
         {
             KafkaError error = names.Find(asked[i].Name, asked[i].Id, AccessActions.Delete, out TopicImage? topic);
-            Error failed = error == KafkaError.None ? (await broker.Topics.DeleteAsync(topic!.Name, gone)).Error : default;
+            Error failed = error == KafkaError.None ? (await broker.Topics.DeleteAsync(topic!.Name, cancellationToken)).Error : default;
             topics[i] = new DeleteTopicsResponse.Topic
             {
                 Name = topic is null || error != KafkaError.None ? asked[i].Name : names.ToExternal(topic.Name),

@@ -81,7 +81,7 @@ internal sealed class DynamicBrokerConfigs(IKafkaBroker broker, IKafkaClient cli
         ConfigChange[] changes,
         bool replacesAll,
         bool isDryRun,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         if (client.Authorize(AclOperation.AlterConfigs, ResourceKind.Cluster) is not null)
@@ -89,7 +89,7 @@ internal sealed class DynamicBrokerConfigs(IKafkaBroker broker, IKafkaClient cli
             return (KafkaError.ClusterAuthorizationFailed, null);
         }
 
-        Error? error = await broker.Planner.CatchUpAsync(gone);
+        Error? error = await broker.Planner.CatchUpAsync(cancellationToken);
         NodeId? node = NodeOf(brokerId);
         if (error is null && node is null && brokerId.Length > 0)
         {
@@ -115,7 +115,7 @@ internal sealed class DynamicBrokerConfigs(IKafkaBroker broker, IKafkaClient cli
         {
             error = isDryRun
                 ? new AlterSettingsCommand(node, settings).Validate()
-                : await broker.Cluster.AlterSettingsAsync(node, settings, gone);
+                : await broker.Cluster.AlterSettingsAsync(node, settings, cancellationToken);
         }
 
         return (error?.Code.ToAdminError() ?? KafkaError.None, error?.WithoutPaths().Detail);

@@ -13,12 +13,12 @@ internal sealed class ElectLeadersApi(IKafkaBroker broker, IKafkaClient client, 
 {
     private const byte Unclean = 1;
 
-    public async ValueTask HandleAsync(ElectLeadersRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask HandleAsync(ElectLeadersRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
         KafkaError rejection =
             request.ElectionType > Unclean
                 ? KafkaError.InvalidRequest
-                : await ControllerRequests.BeginAsync(broker, client, AccessActions.Alter, gone);
+                : await ControllerRequests.BeginAsync(broker, client, AccessActions.Alter, cancellationToken);
         bool isUnclean = request.ElectionType == Unclean;
         List<ElectLeadersResponse.Topic> topics = [];
         foreach (ElectLeadersRequest.Topic asked in request.Topics ?? (rejection == KafkaError.None ? Candidates(isUnclean) : []))
@@ -27,7 +27,7 @@ internal sealed class ElectLeadersApi(IKafkaBroker broker, IKafkaClient client, 
             foreach (int index in asked.Partitions)
             {
                 (KafkaError error, string? message) =
-                    rejection == KafkaError.None ? await ElectAsync(asked.Name, index, isUnclean, gone) : (rejection, null);
+                    rejection == KafkaError.None ? await ElectAsync(asked.Name, index, isUnclean, cancellationToken) : (rejection, null);
                 results.Add(
                     new()
                     {
@@ -56,7 +56,12 @@ internal sealed class ElectLeadersApi(IKafkaBroker broker, IKafkaClient client, 
                 Partitions = [.. topic.Partitions.Where(one => NeedsElection(one, isUnclean)).Select(static one => one.Index.Value)],
             });
 
-    private async ValueTask<(KafkaError Error, string? Message)> ElectAsync(string name, int index, bool isUnclean, CancellationToken gone)
+    private async ValueTask<(KafkaError Error, string? Message)> ElectAsync(
+        string name,
+        int index,
+        bool isUnclean,
+        CancellationToken cancellationToken
+    )
     {
         KafkaError error = names.FindPartition(name, index, out TopicImage? topic);
         if (error != KafkaError.None)
@@ -70,9 +75,13 @@ internal sealed class ElectLeadersApi(IKafkaBroker broker, IKafkaClient client, 
         }
 
         Error failure = isUnclean
-            ? await broker.ChangePartitionAsync(topic, index, (services, now) => ForceAsync(services, topic.Name, now, gone), gone)
-                ?? default
-            : (await broker.Cluster.TransferLeaderAsync(topic.Name, index, null, isForced: false, gone)).Error;
+            ? await broker.ChangePartitionAsync(
+                topic,
+                index,
+                (services, now) => ForceAsync(services, topic.Name, now, cancellationToken),
+                cancellationToken
+            ) ?? default
+            : (await broker.Cluster.TransferLeaderAsync(topic.Name, index, null, isForced: false, cancellationToken)).Error;
         return failure.Code switch
         {
             ErrorCode.None => (KafkaError.None, null),
@@ -87,7 +96,7 @@ internal sealed class ElectLeadersApi(IKafkaBroker broker, IKafkaClient client, 
         AdminServices services,
         string topic,
         PartitionImage partition,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         if (!partition.IsOffline)
@@ -104,7 +113,9 @@ internal sealed class ElectLeadersApi(IKafkaBroker broker, IKafkaClient client, 
             return new Error(ErrorCode.PreconditionFailed, $"none of the replicas {partition.Replicas} is available");
         }
 
-        Error error = (await services.Cluster.TransferLeaderAsync(topic, partition.Index.Value, available[0], isForced: true, gone)).Error;
+        Error error = (
+            await services.Cluster.TransferLeaderAsync(topic, partition.Index.Value, available[0], isForced: true, cancellationToken)
+        ).Error;
         return error.Code == ErrorCode.None ? null : error;
     }
 }

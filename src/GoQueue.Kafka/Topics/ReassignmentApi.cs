@@ -10,9 +10,9 @@ namespace GoQueue.Kafka.Topics;
 /// <summary>Starts, cancels and lists partition reassignments (KIP-455).</summary>
 internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, ClientNames names, ClusterNodes nodes)
 {
-    public async ValueTask AlterAsync(AlterPartitionReassignmentsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask AlterAsync(AlterPartitionReassignmentsRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
-        KafkaError rejection = await ControllerRequests.BeginAsync(broker, client, AccessActions.Alter, gone);
+        KafkaError rejection = await ControllerRequests.BeginAsync(broker, client, AccessActions.Alter, cancellationToken);
         List<AlterPartitionReassignmentsResponse.Topic> topics = [];
         foreach (AlterPartitionReassignmentsRequest.Topic asked in request.Topics)
         {
@@ -21,7 +21,7 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
             {
                 (KafkaError error, string? message) =
                     rejection == KafkaError.None
-                        ? await ReassignAsync(asked.Name, partition.Index, partition.Replicas, request.MayChangeFactor, gone)
+                        ? await ReassignAsync(asked.Name, partition.Index, partition.Replicas, request.MayChangeFactor, cancellationToken)
                         : (rejection, null);
                 results.Add(
                     new()
@@ -44,9 +44,9 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
         }.Write(to);
     }
 
-    public async ValueTask ListAsync(ListPartitionReassignmentsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask ListAsync(ListPartitionReassignmentsRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
-        KafkaError rejection = await ControllerRequests.BeginAsync(broker, client, AccessActions.Describe, gone);
+        KafkaError rejection = await ControllerRequests.BeginAsync(broker, client, AccessActions.Describe, cancellationToken);
         HashSet<(string Topic, int Index)>? requested = request
             .Topics?.SelectMany(static topic => topic.Partitions.Select(index => (topic.Name, index)))
             .ToHashSet();
@@ -75,7 +75,7 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
         int index,
         int[]? brokerIds,
         bool mayChangeFactor,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         KafkaError error = names.FindPartition(name, index, out TopicImage? topic);
@@ -87,7 +87,7 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
         if (brokerIds is null)
         {
             return topic!.Partitions[index].IsReassigning
-                ? await CancelAsync(topic, index, gone)
+                ? await CancelAsync(topic, index, cancellationToken)
                 : (KafkaError.NoReassignmentInProgress, null);
         }
 
@@ -98,12 +98,16 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
         }
 
         return ReplicaAssignments.Resolve(brokerIds, nodes).TryGet(out NodeList? target, out Error invalid)
-            ? Translate(await StartAsync(broker.Cluster, new WantedReplicas(topic.Name, index, target), gone))
+            ? Translate(await StartAsync(broker.Cluster, new WantedReplicas(topic.Name, index, target), cancellationToken))
             : Translate(invalid);
     }
 
     /// <summary>Cancels a reassignment by making the original replicas its target.</summary>
-    private async ValueTask<(KafkaError Error, string? Message)> CancelAsync(TopicImage topic, int index, CancellationToken gone)
+    private async ValueTask<(KafkaError Error, string? Message)> CancelAsync(
+        TopicImage topic,
+        int index,
+        CancellationToken cancellationToken
+    )
     {
         bool hasCompleted = false;
         Error? failure = await broker.ChangePartitionAsync(
@@ -113,15 +117,15 @@ internal sealed class ReassignmentApi(IKafkaBroker broker, IKafkaClient client, 
             {
                 hasCompleted = !partition.IsReassigning;
                 WantedReplicas original = new(topic.Name, index, partition.Replicas.Without(partition.Adding));
-                return hasCompleted ? null : await StartAsync(services.Cluster, original, gone);
+                return hasCompleted ? null : await StartAsync(services.Cluster, original, cancellationToken);
             },
-            gone
+            cancellationToken
         );
         return hasCompleted ? (KafkaError.NoReassignmentInProgress, null) : Translate(failure);
     }
 
-    private static async ValueTask<Error?> StartAsync(IClusterRequests cluster, WantedReplicas move, CancellationToken gone) =>
-        (await cluster.StartReassignmentAsync([move], null, gone)).TryGet(out _, out Error error) ? null : error;
+    private static async ValueTask<Error?> StartAsync(IClusterRequests cluster, WantedReplicas move, CancellationToken cancellationToken) =>
+        (await cluster.StartReassignmentAsync([move], null, cancellationToken)).TryGet(out _, out Error error) ? null : error;
 
     private static (KafkaError Error, string? Message) Translate(Error? failure) =>
         failure is not { } error ? (KafkaError.None, null)

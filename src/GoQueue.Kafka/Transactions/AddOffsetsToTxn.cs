@@ -12,14 +12,19 @@ namespace GoQueue.Kafka.Transactions;
 /// </remarks>
 internal sealed partial class AddOffsetsToTxnRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, ClientNames names, KeptTransactions transactions, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        ClientNames names,
+        KeptTransactions transactions,
+        CancellationToken cancellationToken
+    )
     {
         KafkaError error = names.Transaction(TransactionalId, out string id);
         error = error == KafkaError.None ? names.Group(Group, AccessActions.Consume, out _) : error;
         error =
             error == KafkaError.None
                 ? (
-                    await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), [], gone)
+                    await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), [], cancellationToken)
                 ).Code.ToTransactionError(knowsProducerFenced: to.Version >= 2)
                 : error;
         new AddOffsetsToTxnResponse { Error = error }.Write(to);

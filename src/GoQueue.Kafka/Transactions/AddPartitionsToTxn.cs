@@ -10,7 +10,12 @@ namespace GoQueue.Kafka.Transactions;
 
 internal sealed partial class AddPartitionsToTxnRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, ClientNames names, KeptTransactions transactions, CancellationToken gone)
+    public async ValueTask HandleAsync(
+        ResponseWriter to,
+        ClientNames names,
+        KeptTransactions transactions,
+        CancellationToken cancellationToken
+    )
     {
         KafkaError all = names.Transaction(TransactionalId, out string id);
         List<TopicPartition> partitions = [];
@@ -35,7 +40,7 @@ internal sealed partial class AddPartitionsToTxnRequest
         if (isFine)
         {
             all = (
-                await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), partitions, gone)
+                await transactions.RegisterAsync(id, new ProducerIdentity(new ProducerId(Producer), Epoch), partitions, cancellationToken)
             ).Code.ToTransactionError(knowsProducerFenced: to.Version >= 2);
         }
 

@@ -13,14 +13,18 @@ internal sealed partial class EndTxnRequest
         IKafkaBroker broker,
         ClientNames names,
         KeptTransactions transactions,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         KafkaError error = names.Transaction(TransactionalId, out string id);
         ProducerIdentity identity = new(new ProducerId(Producer), Epoch);
         if (error == KafkaError.None && to.Version >= TransactionProtocolV2.FirstEnd)
         {
-            Result<ProducerIdentity> next = await broker.Transactions.EndAsync(new TransactionReference(id, identity), IsCommit, gone);
+            Result<ProducerIdentity> next = await broker.Transactions.EndAsync(
+                new TransactionReference(id, identity),
+                IsCommit,
+                cancellationToken
+            );
             error = next.Error.Code.ToTransactionError(knowsProducerFenced: true);
             new EndTxnResponse
             {
@@ -33,7 +37,9 @@ internal sealed partial class EndTxnRequest
 
         error =
             error == KafkaError.None
-                ? (await transactions.EndAsync(id, identity, IsCommit, gone)).Code.ToTransactionError(knowsProducerFenced: to.Version >= 2)
+                ? (await transactions.EndAsync(id, identity, IsCommit, cancellationToken)).Code.ToTransactionError(
+                    knowsProducerFenced: to.Version >= 2
+                )
                 : error;
         new EndTxnResponse { Error = error }.Write(to);
     }

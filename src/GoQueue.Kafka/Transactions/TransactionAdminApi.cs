@@ -25,9 +25,14 @@ internal sealed class TransactionAdminApi(IKafkaBroker broker, IKafkaClient clie
     ];
 
     /// <summary>Lists only the transactional IDs that this node coordinates, because clients concatenate the lists of all nodes.</summary>
-    public async ValueTask ListAsync(ListTransactionsRequest request, ResponseWriter to, ClusterNodes nodes, CancellationToken gone)
+    public async ValueTask ListAsync(
+        ListTransactionsRequest request,
+        ResponseWriter to,
+        ClusterNodes nodes,
+        CancellationToken cancellationToken
+    )
     {
-        if (!(await broker.Transactions.ListAsync(gone)).TryGet(out TransactionRegistry? registry, out Error error))
+        if (!(await broker.Transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? registry, out Error error))
         {
             new ListTransactionsResponse { Error = error.Code.ToTransactionError() }.Write(to);
             return;
@@ -61,9 +66,9 @@ internal sealed class TransactionAdminApi(IKafkaBroker broker, IKafkaClient clie
         new ListTransactionsResponse { UnknownStates = [.. states.Except(KafkaStates)], Transactions = [.. transactions] }.Write(to);
     }
 
-    public async ValueTask DescribeAsync(DescribeTransactionsRequest request, ResponseWriter to, CancellationToken gone)
+    public async ValueTask DescribeAsync(DescribeTransactionsRequest request, ResponseWriter to, CancellationToken cancellationToken)
     {
-        Result<TransactionRegistry> registry = await broker.Transactions.ListAsync(gone);
+        Result<TransactionRegistry> registry = await broker.Transactions.ListAsync(cancellationToken);
         new DescribeTransactionsResponse
         {
             Transactions = [.. request.TransactionalIds.Distinct().Select(id => Describe(id, registry))],

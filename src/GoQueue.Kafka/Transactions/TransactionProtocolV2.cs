@@ -29,12 +29,12 @@ internal static class TransactionProtocolV2
         ITransactionRequests transactions,
         string id,
         ProducerIdentity known,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         TransactionId client = new(known.Id, known.Epoch);
         return
-            (await transactions.ListAsync(gone)).TryGet(out TransactionRegistry? all, out _)
+            (await transactions.ListAsync(cancellationToken)).TryGet(out TransactionRegistry? all, out _)
             && all.TryGet(id, out TransactionImage? now)
             && now.Ended == client
             && !now.MayExchange(client)

@@ -11,7 +11,7 @@ namespace GoQueue.Kafka.Transactions;
 
 internal sealed partial class TxnOffsetCommitRequest
 {
-    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken gone)
+    public async ValueTask HandleAsync(ResponseWriter to, IKafkaBroker broker, ClientNames names, CancellationToken cancellationToken)
     {
         string group = string.Empty;
         KafkaError denial = names.Transaction(TransactionalId, out string id);
@@ -27,7 +27,7 @@ internal sealed partial class TxnOffsetCommitRequest
         if (batch.Offsets.Count > 0)
         {
             OffsetCommit commit = new(group, MemberId, Generation, batch.Offsets) { InstanceId = InstanceId };
-            batch.Outcome = await CommitAsync(commit, broker, id, to.Version >= TransactionProtocolV2.FirstCommit, gone);
+            batch.Outcome = await CommitAsync(commit, broker, id, to.Version >= TransactionProtocolV2.FirstCommit, cancellationToken);
         }
 
         new TxnOffsetCommitResponse { Topics = [.. Topics.Select(Show)] }.Write(to);
@@ -51,14 +51,23 @@ internal sealed partial class TxnOffsetCommitRequest
         IKafkaBroker broker,
         string id,
         bool isRaised,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         TransactionReference named = new(id, new ProducerIdentity(new ProducerId(Producer), Epoch));
         Result<ProducerIdentity> open = isRaised
-            ? await OpenAsync(named, broker, gone)
-            : await KeptTransactions.FindOpenAsync(broker.Transactions, broker.LocalReplicas, broker.Image.Transactions, named, null, gone);
-        ErrorCode code = (open.IsOk ? await broker.Offsets.CommitAsync(commit with { Transaction = open.Value }, gone) : open.Error).Code;
+            ? await OpenAsync(named, broker, cancellationToken)
+            : await KeptTransactions.FindOpenAsync(
+                broker.Transactions,
+                broker.LocalReplicas,
+                broker.Image.Transactions,
+                named,
+                null,
+                cancellationToken
+            );
+        ErrorCode code = (
+            open.IsOk ? await broker.Offsets.CommitAsync(commit with { Transaction = open.Value }, cancellationToken) : open.Error
+        ).Code;
 
         return isRaised && code == ErrorCode.TransactionEnded ? KafkaError.InvalidProducerEpoch : code.ToCommitError();
     }
@@ -67,13 +76,13 @@ internal sealed partial class TxnOffsetCommitRequest
     private static async ValueTask<Result<ProducerIdentity>> OpenAsync(
         TransactionReference named,
         IKafkaBroker broker,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         Error error =
             KeptTransactions.FindOpen(broker.Image.Transactions, named, null) == named.Producer
                 ? default
-                : await broker.Transactions.RegisterAsync(named with { Opens = true }, [], gone);
+                : await broker.Transactions.RegisterAsync(named with { Opens = true }, [], cancellationToken);
         return error.Code is ErrorCode.None or ErrorCode.PreconditionFailed ? named.Producer : error;
     }
 }

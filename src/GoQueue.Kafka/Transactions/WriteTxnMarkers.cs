@@ -19,10 +19,10 @@ internal sealed partial class WriteTxnMarkersRequest
         IKafkaBroker broker,
         ClientNames names,
         IKafkaClient client,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
-        KafkaError rejection = await ControllerRequests.BeginAsync(broker, client, AccessActions.Alter, gone);
+        KafkaError rejection = await ControllerRequests.BeginAsync(broker, client, AccessActions.Alter, cancellationToken);
         List<WriteTxnMarkersResponse.Marker> markers = [];
         foreach (Marker marker in Markers)
         {
@@ -66,7 +66,7 @@ internal sealed partial class WriteTxnMarkersRequest
                 return error;
             }
 
-            Result<TransactionImage> ended = await broker.Transactions.CancelAsync(transaction.Name, gone);
+            Result<TransactionImage> ended = await broker.Transactions.CancelAsync(transaction.Name, cancellationToken);
             return !ended.IsOk ? ended.Error.Code.ToTransactionError()
                 : ended.Value.EndedAs == TransactionEnd.Committed ? KafkaError.InvalidTxnState
                 : KafkaError.None;

@@ -19,14 +19,14 @@ internal static class StateRecordTypes
     public const short MessageMoved = 121;
     public const short MessageCancelled = 122;
     public const short ScheduleCreated = 123;
-    public const short ScheduleWentOn = 124;
+    public const short ScheduleAdvanced = 124;
     public const short ScheduleDeleted = 125;
 
     public const short Enlisted = 130;
     public const short AbortedForgotten = 131;
     public const short AbortedRestored = 132;
 
-    public const short ScheduleCameBack = 135;
+    public const short ScheduleRewound = 135;
     public const short ScheduleSealed = 136;
 
     public const short IdMark = 140;

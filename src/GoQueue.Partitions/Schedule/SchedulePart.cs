@@ -89,7 +89,7 @@ public sealed partial class SchedulePart : IStatePart
     bool IStatePart.Takes(short recordType) =>
         recordType
             is (>= StateRecordTypes.MessageScheduled and <= StateRecordTypes.ScheduleDeleted)
-                or StateRecordTypes.ScheduleCameBack
+                or StateRecordTypes.ScheduleRewound
                 or StateRecordTypes.ScheduleSealed
                 or StateRecordTypes.ScheduleChanged;
 
@@ -111,9 +111,9 @@ public sealed partial class SchedulePart : IStatePart
             StateRecordTypes.MessageMoved => TryMove(ref from, record.Offset),
             StateRecordTypes.MessageCancelled => TryCancel(ref from, record.Offset),
             StateRecordTypes.ScheduleCreated => TryCreate(ref from, record.Offset),
-            StateRecordTypes.ScheduleWentOn => TryAdvanceRun(ref from),
+            StateRecordTypes.ScheduleAdvanced => TryAdvanceRun(ref from),
             StateRecordTypes.ScheduleChanged => TryChange(ref from),
-            StateRecordTypes.ScheduleCameBack => TryRewindRun(ref from),
+            StateRecordTypes.ScheduleRewound => TryRewindRun(ref from),
             StateRecordTypes.ScheduleSealed => true,
             _ => TryDelete(ref from),
         };

@@ -139,7 +139,7 @@ public static class ScheduleRecords
                 value.WriteInt64(now.Value);
             }
 
-            builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.ScheduleWentOn), value.WrittenSpan, int.MaxValue);
+            builder.TryAppendControl(now, new ControlRecordKey(0, StateRecordTypes.ScheduleAdvanced), value.WrittenSpan, int.MaxValue);
         }
 
         return builder.Build();
@@ -152,7 +152,7 @@ public static class ScheduleRecords
         value.WriteInt64(schedule.Id.Value);
         value.WriteInt64(schedule.DueAt.Value);
         value.WriteInt64(dueAt.Value);
-        return StateRecord.Write(StateRecordTypes.ScheduleCameBack, now, value.WrittenSpan);
+        return StateRecord.Write(StateRecordTypes.ScheduleRewound, now, value.WrittenSpan);
     }
 
     /// <summary>Builds the record that deletes a schedule and its pending runs.</summary>

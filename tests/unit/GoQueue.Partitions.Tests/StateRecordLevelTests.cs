@@ -59,7 +59,7 @@ public sealed class StateRecordLevelTests
         Assert.Equal(2, LevelOf(CursorRecords.Leased(default, [Lease], Now)));
         Assert.Equal(3, LevelOf(CursorRecords.Leased(default, [Lease with { KeyHash = 1L << 32 }], Now)));
         Assert.Equal(4, LevelOf(CursorRecords.Leased(default, [Lease with { Stamp = new ReceiveStamp(Now, Now) }], Now)));
-        Assert.Equal(3, LevelOf(StateRecord.Write(StateRecordTypes.ScheduleWentOn, Now, new byte[40])));
+        Assert.Equal(3, LevelOf(StateRecord.Write(StateRecordTypes.ScheduleAdvanced, Now, new byte[40])));
         Assert.Equal(
             [2, 2, 3, 3, 3, 4, 4],
             Enumerable

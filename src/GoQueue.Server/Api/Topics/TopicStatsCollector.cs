@@ -176,7 +176,7 @@ internal sealed class TopicStatsCollector(
         Func<TopicPartition, CancellationToken, ValueTask<Result<long>>> measure,
         Func<long, long, long> join,
         TimeSpan timeout,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         Measures measures = new();
@@ -190,7 +190,7 @@ internal sealed class TopicStatsCollector(
                 }
             },
             timeout,
-            gone
+            cancellationToken
         );
         return measures;
     }
@@ -200,11 +200,11 @@ internal sealed class TopicStatsCollector(
         IEnumerable<T> all,
         Func<T, CancellationToken, ValueTask> ask,
         TimeSpan timeout,
-        CancellationToken gone
+        CancellationToken cancellationToken
     )
     {
         using CancellationTokenSource over = new(timeout, time);
-        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(gone, over.Token);
+        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, over.Token);
         try
         {
             await Parallel.ForEachAsync(
@@ -213,7 +213,7 @@ internal sealed class TopicStatsCollector(
                 ask
             );
         }
-        catch (OperationCanceledException) when (!gone.IsCancellationRequested)
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             // Timed out.
         }
