@@ -1,0 +1,284 @@
+using System.Text;
+using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Actions;
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.Forwarding;
+using GoQueue.Broker.Groups;
+using GoQueue.Broker.Operations;
+using GoQueue.Core;
+using GoQueue.Core.Peers;
+using GoQueue.Core.Records;
+using GoQueue.Core.Scheduling;
+using GoQueue.Core.Text;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
+
+namespace GoQueue.Broker.Jobs;
+
+/// <summary>Finds jobs by position, message id or selection, and applies an action at their leaders.</summary>
+internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices services, JobListing listing, DeadJobs dead)
+{
+    private readonly JobWaits waits = new(routes, services.Time);
+
+    public async Task<Result<JobResults>> ApplyAsync(
+        JobActionRequest request,
+        GroupImage group,
+        TopicImage topic,
+        CancellationToken cancellationToken
+    )
+    {
+        if (Validate(request, group, topic) is { } invalid)
+        {
+            return invalid;
+        }
+
+        string reason = request.Reason ?? (request.Action == JobAction.DeadLetter ? "dead-lettered on request" : "cancelled");
+        JobCommand command = new(
+            request.Action,
+            request.Selection?.State ?? JobState.Unknown,
+            group.Name,
+            BoundedText.Cut(reason, JobSelection.MaxTextLength)
+        );
+        JobOperation operation = new(group.Id, command, request.IsDryRun, [], []);
+        if (request.Selection is not { } selection)
+        {
+            return new JobResults(await ApplyAndWaitAsync(request, topic, operation, cancellationToken), null);
+        }
+
+        Result<JobPage> listed = await listing.ListAsync(group, [topic], selection, hasMessages: false, cancellationToken);
+        if (!listed.TryGet(out JobPage? page, out Error error))
+        {
+            return error;
+        }
+
+        (PartitionIndex, Offset)[] positions = [.. page.Jobs.Select(static job => (job.Partition.Partition, job.Offset))];
+        return new JobResults(await ApplyToPositionsAsync(topic, operation, positions, cancellationToken), page.NextToken);
+    }
+
+    /// <summary>Repeats the operation until its job has ended, if the request waits for a result.</summary>
+    private Task<JobResult[]> ApplyAndWaitAsync(
+        JobActionRequest request,
+        TopicImage topic,
+        JobOperation operation,
+        CancellationToken cancellationToken
+    )
+    {
+        (PartitionIndex Partition, Offset Offset)? origin = request.Origin;
+        bool asksLeader = services.Image.Level >= FeatureLevel.JobHistory;
+        return waits.LookUpAsync(ApplyOnceAsync, operation.Group, request.Wait, asksLeader, cancellationToken);
+
+        async Task<JobResult[]> ApplyOnceAsync()
+        {
+            if (request.MessageIds.Count == 0)
+            {
+                return await ApplyToPositionsAsync(topic, operation, request.Positions, cancellationToken);
+            }
+
+            if (
+                origin is { } first
+                && await ApplyAtOriginAsync(topic, operation, request.MessageIds[0], first, cancellationToken) is { } own
+            )
+            {
+                return own;
+            }
+
+            // A job looks failed if it was redriven between the requests to its partition and to the dead-letter topic.
+            JobResult[] results = await ApplyToIdsAsync(topic, operation, request.MessageIds, cancellationToken);
+            origin = results is [{ Job: var job }] ? (job.Partition.Partition, job.Offset) : null; // a wait stays with this job
+            return results is [{ Job.State: JobState.Failed }]
+                ? await ApplyToIdsAsync(topic, operation, request.MessageIds, cancellationToken)
+                : results;
+        }
+    }
+
+    private static Error Invalid(string detail) => new(ErrorCode.InvalidArgument, detail);
+
+    private static Error? Validate(JobActionRequest request, GroupImage group, TopicImage topic)
+    {
+        if ((request.Positions.Count > 0 ? 1 : 0) + (request.MessageIds.Count > 0 ? 1 : 0) + (request.Selection is null ? 0 : 1) != 1)
+        {
+            return Invalid("name the jobs in exactly one way: by positions, by message ids or by a selection");
+        }
+
+        if (request.Origin is not null && request.MessageIds.Count != 1)
+        {
+            return Invalid("an origin needs exactly one message id");
+        }
+
+        if (request.Positions.Count + request.MessageIds.Count > JobSelection.MaxPage)
+        {
+            return Invalid($"the request names more than {JobSelection.MaxPage} jobs; split the request");
+        }
+
+        if (request.Selection is { State: JobState.Dead })
+        {
+            return Invalid("dead jobs are messages of the dead-letter topic: redrive or discard them there");
+        }
+
+        if (request.Selection?.State > JobState.Dead)
+        {
+            return Invalid("an action cannot select jobs that have ended");
+        }
+
+        if (request.Positions.Any(one => (uint)one.Partition.Value >= topic.Partitions.Count))
+        {
+            return new Error(ErrorCode.UnknownPartition, $"a position names a partition that topic {topic.Name} does not have");
+        }
+
+        if (request.Positions.Any(static one => one.Offset.Value is < 0 or long.MaxValue))
+        {
+            return Invalid("an offset is out of range");
+        }
+
+        if (request.MessageIds.Count > 0 && topic.Settings is { DeduplicationWindowMillis: <= 0, JobHistoryMillis: 0 })
+        {
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"topic {topic.Name} has neither a job history nor a deduplication window, so it remembers no message ids"
+            );
+        }
+
+        if (
+            request.Action == JobAction.DeadLetter
+            && (!(group.Settings ?? GroupSettings.Empty).DeadLettersIn(topic.Settings) || DeadLetterTopic.IsSecondLevel(topic.Name))
+        )
+        {
+            return new Error(
+                ErrorCode.PreconditionFailed,
+                $"group {group.Name} does not dead-letter the messages of topic {topic.Name}; cancel the jobs instead"
+            );
+        }
+
+        return request.MessageIds.Select(static id => RecordId.Check(id)).FirstOrDefault(static error => error is not null);
+    }
+
+    private async Task<JobResult[]> ApplyToPositionsAsync(
+        TopicImage topic,
+        JobOperation operation,
+        IReadOnlyList<(PartitionIndex Partition, Offset Offset)> positions,
+        CancellationToken cancellationToken
+    )
+    {
+        JobResult[] results = new JobResult[positions.Count];
+        await FanOut.EachAsync(
+            [
+                .. Enumerable
+                    .Range(0, positions.Count)
+                    .GroupBy(i => positions[i].Partition, (partition, indexes) => (partition, indexes: indexes.ToArray())),
+            ],
+            async one =>
+            {
+                TopicPartition partition = new(topic.Id, one.partition);
+                JobOperation own = operation with { Offsets = [.. one.indexes.Select(i => positions[i].Offset)] };
+                Result<(int Index, JobResult Result)[]> applied = await own.SendAsync(
+                    routes,
+                    partition,
+                    OperationKind.ChangeJobs,
+                    cancellationToken
+                );
+                foreach ((int i, int position) in one.indexes.Index())
+                {
+                    results[position] = applied.IsOk
+                        ? applied.Value[i].Result
+                        : JobOutcomes.Failed(new Job(partition, positions[position].Offset, JobState.Unknown), applied.Error);
+                }
+
+                return applied.IsOk;
+            }
+        );
+        return await dead.CheckAsync(results, cancellationToken);
+    }
+
+    /// <summary>Returns null if the partition does not know the job, or if a redrive may have moved the job.</summary>
+    private async Task<JobResult[]?> ApplyAtOriginAsync(
+        TopicImage topic,
+        JobOperation operation,
+        string id,
+        (PartitionIndex Partition, Offset Offset) origin,
+        CancellationToken cancellationToken
+    )
+    {
+        if (topic.Settings.JobHistoryMillis == 0 || (uint)origin.Partition.Value >= topic.Partitions.Count || origin.Offset < Offset.Zero)
+        {
+            return null;
+        }
+
+        operation = operation with { Ids = [IdHash.Of(Encoding.UTF8.GetBytes(id))], Origin = origin.Offset };
+        Result<(int Index, JobResult Result)[]> reply = await operation.SendAsync(
+            routes,
+            new TopicPartition(topic.Id, origin.Partition),
+            OperationKind.ChangeJobs,
+            cancellationToken
+        );
+        JobResult[] found = reply.IsOk
+            ? await dead.CheckAsync(Array.ConvertAll(reply.Value, static one => one.Result), cancellationToken)
+            : [JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), reply.Error)];
+        JobResult[] chosen = JobOutcomes.OfIdInHistory(found, topic.Id);
+        return found is [] || chosen is [{ Detail: DeadJobs.Removed }]
+            ? null
+            : Array.ConvertAll(chosen, one => one with { MessageId = id });
+    }
+
+    /// <summary>Searches the logs only for the ids that lead to no pending job in the deduplication indexes.</summary>
+    private async Task<JobResult[]> ApplyToIdsAsync(
+        TopicImage topic,
+        JobOperation operation,
+        IReadOnlyList<string> ids,
+        CancellationToken cancellationToken
+    )
+    {
+        JobResult[][] found = await ApplyEverywhereAsync(topic, operation, ids, cancellationToken);
+        bool hasHistory = topic.Settings.JobHistoryMillis > 0;
+        Func<JobResult[], TopicId, JobResult[]> choose = hasHistory ? JobOutcomes.OfIdInHistory : JobOutcomes.OfId;
+        int[] open = [.. Enumerable.Range(0, ids.Count).Where(i => !hasHistory && JobOutcomes.NeedsSearch(found[i]))];
+        JobResult[][] searched =
+            open.Length == 0
+                ? []
+                : await ApplyEverywhereAsync(
+                    topic,
+                    operation with
+                    {
+                        SearchesLog = true,
+                    },
+                    Array.ConvertAll(open, i => ids[i]),
+                    cancellationToken
+                );
+        foreach ((int at, int i) in open.Index())
+        {
+            found[i] = searched[at];
+        }
+
+        int[] owners = [.. found.SelectMany(static (results, index) => results.Select(_ => index))];
+        ILookup<int, JobResult> current = (await dead.CheckAsync([.. found.SelectMany(static results => results)], cancellationToken))
+            .Index()
+            .ToLookup(one => owners[one.Index], static one => one.Item);
+        return [.. ids.SelectMany((id, index) => choose([.. current[index]], topic.Id).Select(result => result with { MessageId = id }))];
+    }
+
+    /// <summary>Asks every partition, because the key of the message, which the request lacks, has chosen one.</summary>
+    /// <returns>The results of each id. They include an error if a partition has not responded.</returns>
+    private async Task<JobResult[][]> ApplyEverywhereAsync(
+        TopicImage topic,
+        JobOperation operation,
+        IReadOnlyList<string> ids,
+        CancellationToken cancellationToken
+    )
+    {
+        operation = operation with { Ids = [.. ids.Select(static id => IdHash.Of(Encoding.UTF8.GetBytes(id)))] };
+        Result<(int Index, JobResult Result)[]>[] replies = await FanOut.EachAsync([.. topic.PartitionIds()], partition =>
+            operation.SendAsync(routes, partition, OperationKind.ChangeJobs, cancellationToken)
+        );
+        ILookup<int, JobResult> found = replies
+            .Where(static reply => reply.IsOk)
+            .SelectMany(static reply => reply.Value)
+            .ToLookup(static one => one.Index, static one => one.Result);
+        JobResult[] failures =
+        [
+            .. replies
+                .Where(static reply => !reply.IsOk)
+                .Take(1)
+                .Select(reply => JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), reply.Error)),
+        ];
+        return [.. Enumerable.Range(0, ids.Count).Select(index => found[index].Concat(failures).ToArray())];
+    }
+}
