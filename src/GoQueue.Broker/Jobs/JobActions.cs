@@ -186,6 +186,7 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
                 return applied.IsOk;
             }
         );
+        Invariant.Check(Array.TrueForAll(results, static result => result is not null), "every position has a result");
         return await dead.CheckAsync(results, cancellationToken);
     }
 

@@ -169,6 +169,7 @@ internal sealed class JobListing(IMetadataLog metadata, IPartitionRoutes routes,
             }
 
             jobs.AddRange(found.Jobs);
+            Invariant.Check(jobs.Count <= selection.MaxJobs, "a page has at most the requested jobs", selection.MaxJobs, jobs.Count);
             bytes += found.Jobs.Sum(JobPageBuilder.SizeOf);
             from = found.Next ?? JobPosition.First;
             (at, continuations) = found.Next is null ? (at + 1, continuations) : (at, continuations + 1);

@@ -82,6 +82,7 @@ public sealed class JobHistoryPart : IStatePart
     {
         latestTime = Math.Max(latestTime, JobKeys.TimeOf(key).Value);
         highestOffset = Math.Max(highestOffset, JobKeys.OffsetOf(key));
+        Invariant.Check(!Since.IsNone, "only a history that was turned on has entries, because a snapshot omits any other");
         Entries.Put(key, value);
         SealAbove(PendingEntries.MaxBytes);
     }
@@ -179,6 +180,7 @@ public sealed class JobHistoryPart : IStatePart
             floor = logStarts[0].Offset;
         }
 
+        Invariant.Check(logStarts.Count <= MaxLogStarts, "a snapshot can hold the pending log starts", MaxLogStarts, logStarts.Count);
         PendingKey limit = new(Math.Max(earliest, Entries.Limit.First), floor);
         IEnumerable<PendingKey> keys = Entries.NewestBetween(PendingKey.Lowest, PendingKey.Highest).Select(static entry => entry.Key);
         Entries.AdvanceLimit(limit, keys.Where(key => JobKeys.IsGone(key, limit)));

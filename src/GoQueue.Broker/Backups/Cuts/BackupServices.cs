@@ -118,6 +118,11 @@ internal sealed record BackupServices(
     /// <summary>Fails if another command has changed the role first. Has no effect below format level 4.</summary>
     public async Task ChangeRoleAsync(ClusterRole next, CancellationToken cancellationToken)
     {
+        Invariant.Check(!next.IsStandby || next.Source.Length > 0, "a standby has a source");
+        Invariant.Check(
+            next.Mode != ClusterMode.Promoting || next is { Cut.Length: > 0, MustFence: true },
+            "a promotion has chosen its backup, and fences the primary"
+        );
         await ImportAsync([BackupEntries.Of(next)], cancellationToken);
         BackupLog.RoleChanged(Environment.Logger, Role.Mode);
     }
