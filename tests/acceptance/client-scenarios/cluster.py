@@ -10,7 +10,7 @@ from contextlib import suppress
 from itertools import cycle
 
 import httpx
-from processes import BIN, DOTNET, ROOT, TMP, Process, free_ports, until
+from processes import BIN, DOTNET, ROOT, TMP, Process, named_ports, until
 
 PYTHON = [sys.executable, f"{ROOT}/clients/python/tests/contract.py"]
 PROGRAMS = {
@@ -26,7 +26,7 @@ DEFAULTS = {"concurrency": 1, "handlerTimeout": 600, "stopTimeout": 25, "unknown
 
 class Cluster:
     def __init__(self, folder, *arguments):
-        self.ports = [free_ports("http", "grpc", "peer") for _ in range(3)]
+        self.ports = [named_ports("http", "grpc", "peer") for _ in range(3)]
         peers = ",".join(f"n{number}=127.0.0.1:{ports['peer']}" for number, ports in enumerate(self.ports))
         self.nodes = []
         for number, ports in enumerate(self.ports):

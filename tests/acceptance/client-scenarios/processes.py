@@ -1,16 +1,16 @@
 """Starts the programs under test and reads their output."""
 
 import os
-import socket
 import subprocess
+import sys
 import time
-from contextlib import ExitStack
-from itertools import count
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
+from testkit import named_ports as named_ports
 
 ROOT, BIN, TMP = (os.environ[name] for name in ("GOQUEUE_ROOT", "GOQUEUE_BIN", "JUDGE_TMP"))
 DOTNET = ["dotnet", f"{ROOT}/tests/acceptance/GoQueue.ScenarioClient/bin/Release/net10.0/GoQueue.ScenarioClient.dll"]
 
-_ports = count(12000 + os.getpid() % 5000)
 
 
 def until(condition):
@@ -38,15 +38,3 @@ class Process(subprocess.Popen):
         self.wait()
 
 
-def free_ports(*names):
-    """Ports below the ephemeral range, which no connection can take while the broker is down."""
-    free = []
-    with ExitStack() as sockets:
-        while len(free) < len(names):
-            port = next(_ports)
-            try:
-                sockets.enter_context(socket.create_server(("127.0.0.1", port)))
-            except OSError:
-                continue
-            free.append(port)
-    return dict(zip(names, free))

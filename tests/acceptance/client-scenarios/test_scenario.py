@@ -10,7 +10,7 @@ import sys
 
 import httpx
 import pytest
-from processes import BIN, DOTNET, ROOT, TMP, free_ports, until
+from processes import BIN, DOTNET, ROOT, TMP, named_ports, until
 
 CLIENTS = {
     "dotnet": (DOTNET, "grpc"),
@@ -21,7 +21,7 @@ CLIENTS = {
 
 @pytest.mark.parametrize("client", CLIENTS)
 def test_no_job_is_lost_when_the_broker_and_a_worker_are_killed(client, start, tmp_path):
-    ports = free_ports("http", "grpc", "peer")
+    ports = named_ports("http", "grpc", "peer")
     program, protocol = CLIENTS[client]
     address = f"127.0.0.1:{ports[protocol]}"
     rest = httpx.Client(base_url=f"http://127.0.0.1:{ports['http']}/v1", timeout=60)

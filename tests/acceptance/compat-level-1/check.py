@@ -18,10 +18,8 @@ import gzip
 import hashlib
 import json
 import os
-import random
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tarfile
@@ -30,26 +28,13 @@ import time
 import urllib.error
 import urllib.request
 
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
+from testkit import free_ports
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 FLAGS = ["auth.enabled=true", "groups.idle-retention=3650d", "transactions.idle-retention=3650d", "producers.idle=365d"]
 SERVER_ENV = {}
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-
-
-def free_ports(n, taken=set()):
-    """Ports below the ephemeral range, so that no other socket gets one while its node is down."""
-    ports = []
-    while len(ports) < n:
-        p = random.SystemRandom().randrange(20000, 30000)
-        with socket.socket() as s:
-            try:
-                s.bind(("127.0.0.1", p))
-            except OSError:
-                continue
-        if p not in taken:
-            taken.add(p)
-            ports.append(p)
-    return ports
 
 
 class Servers:

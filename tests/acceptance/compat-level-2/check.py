@@ -19,10 +19,8 @@ import gzip
 import hashlib
 import json
 import os
-import random
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tarfile
@@ -30,7 +28,11 @@ import tempfile
 import time
 import urllib.error
 import urllib.request
+
 from kafka_wire import Kafka
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
+from testkit import free_ports
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ARCHIVES = {"single": "single", "cluster": "cluster", "store": "single", "backup": "backup", "snapshot": "snapshot"}
@@ -43,22 +45,6 @@ FLAGS = [
 ]
 SERVER_ENV = {"AWS_EC2_METADATA_DISABLED": "true"}
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-
-
-def free_ports(n, taken=set()):
-    """Below the range that the system hands out by itself, so that nobody is given one while its node is down."""
-    ports = []
-    while len(ports) < n:
-        p = random.SystemRandom().randrange(20000, 30000)
-        with socket.socket() as s:
-            try:
-                s.bind(("127.0.0.1", p))
-            except OSError:
-                continue
-        if p not in taken:
-            taken.add(p)
-            ports.append(p)
-    return ports
 
 
 class Servers:

@@ -10,14 +10,10 @@ The facts of one chain run in order. Facts about state that expires have "until"
 
 import concurrent.futures
 import gzip
-import hashlib
-import hmac
 import json
 import os
-import random
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tarfile
@@ -25,6 +21,9 @@ import tempfile
 import time
 import urllib.error
 import urllib.request
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
+from testkit import free_ports, sqs_headers
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ARCHIVES = {"single": "single", "cluster": "cluster", "store": "single", "backup": "backup"}
@@ -51,22 +50,6 @@ def send(method, port, path, body=None, headers={}):
         return status, json.loads(raw)
     except ValueError:
         return status, raw.decode(errors="replace")
-
-
-def free_ports(n, taken=set()):
-    """Below the range that the system hands out by itself, so that nobody is given one while its node is down."""
-    ports = []
-    while len(ports) < n:
-        p = random.SystemRandom().randrange(20000, 30000)
-        with socket.socket() as s:
-            try:
-                s.bind(("127.0.0.1", p))
-            except OSError:
-                continue
-        if p not in taken:
-            taken.add(p)
-            ports.append(p)
-    return ports
 
 
 class Servers:
@@ -142,29 +125,8 @@ class Servers:
                 data,
                 {"content-type": "application/json", "authorization": "Bearer " + self.keys[user or "admin"]},
             )
-        (key_id, secret), port, now = self.keys["aws:" + (user or "app")], self.ports[-1][4], time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-        headers = {
-            "content-type": "application/x-amz-json-1.0",
-            "host": f"127.0.0.1:{port}",
-            "x-amz-date": now,
-            "x-amz-target": "AmazonSQS." + path,
-        }
-        request = "\n".join(
-            ["POST", "/", "", *(f"{k}:{v}" for k, v in headers.items()), "", ";".join(headers), hashlib.sha256(data).hexdigest()]
-        )
-        scope, signature = f"{now[:8]}/us-east-1/sqs/aws4_request", ("AWS4" + secret).encode()
-        for text in scope.split("/") + [f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(request.encode()).hexdigest()}"]:
-            signature = hmac.digest(signature, text.encode(), "sha256")
-        return send(
-            "POST",
-            port,
-            "/",
-            data,
-            {
-                **headers,
-                "authorization": f"AWS4-HMAC-SHA256 Credential={key_id}/{scope}, SignedHeaders={';'.join(headers)}, Signature={signature.hex()}",
-            },
-        )
+        port = self.ports[-1][4]
+        return send("POST", port, "/", data, sqs_headers(port, path, data, *self.keys["aws:" + (user or "app")]))
 
     def ok(self, method, path, body=None, user=None):
         status, answer = self.call(method, path, body, user)

@@ -2,10 +2,9 @@
 
 import json
 import os
-import random
 import re
-import socket
 import subprocess
+import sys
 import time
 import urllib.error
 import urllib.request
@@ -13,11 +12,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
+from testkit import free_port as free_port
+
 RUNBOOK = Path(os.environ["GOQUEUE_ROOT"], "docs/runbook.md").read_text(encoding="utf-8")
 BIN = os.environ["GOQUEUE_BIN"]
 TIMEOUT = 60
-# Below the ephemeral range, so that a stopped node's ports stay free.
-CANDIDATE_PORTS = iter(random.sample(range(20000, 30000), 1000))
 
 
 def wait(what: str, condition: Callable[[], object]) -> None:
@@ -25,17 +25,6 @@ def wait(what: str, condition: Callable[[], object]) -> None:
     while not condition():
         assert time.monotonic() < deadline, f"timed out: {what}"
         time.sleep(0.1)
-
-
-def free_port() -> int:
-    for port in CANDIDATE_PORTS:
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        return port
-    raise AssertionError("no free port")
 
 
 class Node:

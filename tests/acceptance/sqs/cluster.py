@@ -12,14 +12,14 @@ from pathlib import Path
 from typing import Any
 from urllib.request import Request, urlopen
 
-from processes import BIN, TMP, Process, free_ports, until
+from processes import BIN, TMP, Process, named_ports, until
 
 FOLDER = Path(TMP)
 
 
 class Cluster:
     def __init__(self) -> None:
-        self.ports = {f"n{number}": free_ports("http", "grpc", "peer", "sqs") for number in (1, 2, 3)}
+        self.ports = {f"n{number}": named_ports("http", "grpc", "peer", "sqs") for number in (1, 2, 3)}
         self.nodes: dict[str, Process] = {}
         peers = ",".join(f"{name}=127.0.0.1:{ports['peer']}" for name, ports in self.ports.items())
         settings = ["auth.enabled=true", "replication.leader-balance-interval=0"]

@@ -5,15 +5,14 @@ import json
 import os
 import socket
 import subprocess
+import sys
 import time
 import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 
-
-def free_ports(count: int) -> list[int]:
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
+from testkit import free_ports
 
 
 def retry(action: Callable[[], object]) -> object:

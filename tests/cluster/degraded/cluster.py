@@ -6,13 +6,16 @@ import json
 import os
 import pathlib
 import queue
-import random
 import shutil
 import socket
 import subprocess
+import sys
 import tempfile
 import threading
 import time
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
+from testkit import named_ports
 
 NODES = ("n1", "n2", "n3")
 LISTENERS = ("http", "grpc", "metrics", "peer")
@@ -26,16 +29,6 @@ def until(what, condition, seconds=180):
         assert time.monotonic() < began + seconds, f"not within {seconds} s: {what}"
         time.sleep(0.1)
     return time.monotonic() - began
-
-
-def free_ports():
-    """Below the ephemeral range, so that no connection takes the port of a stopped node."""
-    for port in random.sample(range(20000, 30000), 1000):
-        try:
-            socket.create_server(("127.0.0.1", port)).close()
-        except OSError:
-            continue
-        yield port
 
 
 def spawn(work, *arguments):
@@ -82,8 +75,7 @@ def slow_proxy(port, delay):
 class Cluster(contextlib.AbstractContextManager):
     def __init__(self, settings=(), round_trip=0, cores=None, memory=None):
         self.work, self.running, self.settings = pathlib.Path(tempfile.mkdtemp(prefix="goqueue-degraded-")), {}, settings
-        ports = free_ports()
-        self.ports = {node: {listener: next(ports) for listener in LISTENERS} for node in NODES}
+        self.ports = {node: named_ports(*LISTENERS) for node in NODES}
         self.peers = {node: slow_proxy(own["peer"], round_trip / 2) if round_trip else own["peer"] for node, own in self.ports.items()}
         self.groups = {node: self.limit_cpu(node, cores) for node in NODES if cores}
         # The runtime sizes its heap as in a container with this memory limit.

@@ -5,11 +5,14 @@ import os
 import pathlib
 import secrets
 import signal
-import socket
 import ssl
 import subprocess
+import sys
 import time
 import urllib.request
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
+from testkit import named_ports
 
 NODES = ("n1", "n2", "n3")
 LISTENERS = ("http", "grpc", "kafka", "sqs", "metrics", "peer")
@@ -23,19 +26,10 @@ def until(what, condition, seconds=120):
         time.sleep(0.5)
 
 
-def free_ports(count):
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [one.getsockname()[1] for one in sockets]
-    for one in sockets:
-        one.close()
-    return ports
-
-
 class Cluster:
     def __init__(self, programs: pathlib.Path, work: pathlib.Path):
         self.programs, self.work, self.running = programs, work, {}
-        ports = iter(free_ports(len(NODES) * len(LISTENERS)))
-        self.ports = {node: {listener: next(ports) for listener in LISTENERS} for node in NODES}
+        self.ports = {node: named_ports(*LISTENERS) for node in NODES}
         self.certificate, self.key_file = work / "node.pem", work / "admin.key"
         subprocess.run(
             ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "30", "-subj", "/CN=soak",
