@@ -6,7 +6,7 @@ namespace GoQueue.Architecture.Tests;
 /// <summary>Rules over the text of what is tracked.</summary>
 public sealed class SourceTextTests
 {
-    private static readonly string[] BinaryEndings = [".bin", ".binpb", ".golden", ".png", ".ico", ".gz", ".snappy", ".woff2"];
+    private static readonly string[] BinaryEndings = [".bin", ".binpb", ".golden", ".png", ".ico", ".gz", ".xz", ".snappy", ".woff2"];
 
     [Fact]
     public void Tracked_files_hold_no_registry_addresses_and_no_folders_of_a_machine() =>
