@@ -28,8 +28,8 @@ BUILD := $(DOTNET) build -c Release -p:RunAnalyzers=$(ANALYZERS)
 TEST := $(DOTNET) test -c Release --no-build --blame-hang-timeout 5m --blame-hang-dump-type none
 PUBLISH := $(DOTNET) msbuild .ci/programs.proj -restore -m -v:m -p:Configuration=Release -p:_IsPublishing=true $(if $(filter false,$(ANALYZERS)),-p:RunAnalyzers=false)
 SIMULATE := $(DOTNET) tests/simulation/GoQueue.Simulation/bin/Release/net10.0/GoQueue.Simulation.dll
-# The release that `make upgrade-test` upgrades from.
-PREVIOUS_RELEASE := 38e644e2
+# The releases that `make upgrade-test` upgrades from.
+PREVIOUS_RELEASES := 38e644e2 657471fe
 # The short cluster test without kill-leader, which `goqueue verify` repeats.
 CI_SCENARIOS := kill-all,rolling-restart
 
@@ -173,8 +173,8 @@ cluster-test: build ## faults on clusters of real processes, about 15 minutes; `
 	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj
 	@dotnet chaos/GoQueue.ClusterTest/bin/Release/net10.0/GoQueue.ClusterTest.dll --bin bin $(CLUSTER)
 
-upgrade-test: build ## a rolling upgrade from the previous release under load, a few minutes; `make upgrade-test FROM=COMMIT` picks another
-	@tests/cluster/upgrade/run $(or $(FROM),$(PREVIOUS_RELEASE))
+upgrade-test: build ## a rolling upgrade from each supported release under load, about ten minutes each; `make upgrade-test FROM=COMMIT` picks one
+	@for release in $(or $(FROM),$(PREVIOUS_RELEASES)); do $(SHORT_LIVED) tests/cluster/upgrade/run $$release; done
 
 quorum: build ## test a metadata quorum engine in three rounds (two hours, as root): `make quorum ENGINE=dotnext`
 	@.ci/quiet "build cluster test" $(BUILD) chaos/GoQueue.ClusterTest/GoQueue.ClusterTest.csproj
