@@ -126,7 +126,10 @@ public sealed class DeadLetterTests
 
         // Deleted, it is made anew.
         Assert.True((await broker.Topics.DeleteAsync("orders.dlq", CancellationToken.None)).IsOk);
-        Assert.Equal([ErrorCode.None], await worker.SettleAsync(Settlement.Reject, await Again()));
+        IReadOnlyList<Delivered> last = await Again();
+
+        // The deletion can interrupt a background move, whose abort marker is retried after a backoff.
+        await broker.WhileTimePassesAsync(async () => Assert.Equal([ErrorCode.None], await worker.SettleAsync(Settlement.Reject, last)));
         Assert.Single(await broker.ReadAllAsync(new TopicPartition(broker.Topics.Describe("orders.dlq").Value.Id, new PartitionIndex(0))));
 
         async Task<IReadOnlyList<Delivered>> Again()
@@ -139,7 +142,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
-    public async Task A_reject_whose_internal_transaction_is_fenced_fails_with_a_retriable_error()
+    public async Task A_reject_whose_internal_transaction_is_fenced_is_retried()
     {
         await using TestBroker broker = TestBroker.Open();
         await broker.PublishAsync(await broker.CreateAsync("orders"), Batches.Of("dead"));
@@ -159,7 +162,7 @@ public sealed class DeadLetterTests
         broker.Turns.Release();
         await broker.WhileTimePassesAsync(() => Task.WhenAll(fencing, rejected));
 
-        Assert.Equal(ErrorCode.OutcomeUnknown, await rejected);
+        Assert.Equal(ErrorCode.None, await rejected);
 
         async Task<ErrorCode> RejectAsync() => Assert.Single(await worker.SettleAsync(Settlement.Reject, leased));
     }
