@@ -66,6 +66,7 @@ internal sealed class Administrator(SwarmWorld world) : Actor(world, "administra
             await RetryAsync(api => api.Topics.AlterAsync(World.Topic.Name, new() { JobHistoryMillis = history }, null, default));
         }
 
+        Ledger.HistorySince = World.Now;
         World.IsUpgrading = false;
     }
 

@@ -27,6 +27,9 @@ internal sealed class Account(Ledger ledger, Message message, string group)
 
     public Excuse? Excuse { get; set; }
 
+    /// <summary>Without a job history, a skipped job is also reported as finished.</summary>
+    public bool HasHistory => Uses(Feature.Unique) && message.Publish.Start >= ledger.HistorySince;
+
     public bool Uses(Feature feature) => group == Ledger.Main && ledger.Has(feature);
 
     public IEnumerable<Entry> Of(Step step) => Entries.Where(one => one.Step == step);

@@ -46,6 +46,9 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
     /// <summary>The periods from a backup to the clients' move to its copy.</summary>
     public List<Call> Moves { get; } = [];
 
+    /// <summary>The time from which the topic can have a job history. An upgraded cluster needs its finalization first.</summary>
+    public double HistorySince { get; set; }
+
     public bool Has(Feature feature) => features.Contains(feature);
 
     public Call Begin()

@@ -57,7 +57,7 @@ internal static class ReportRules
 
         return report.State switch
         {
-            "Finished" when account.Uses(Feature.Unique) => account.Of(Step.Acknowledged).Any(one => one.Text == report.Text),
+            "Finished" when account.HasHistory => account.Of(Step.Acknowledged).Any(one => one.Text == report.Text),
             "Cancelled" => account.Has(Step.Cancelled),
             "Dead" or "Failed" => account.Has(Step.DeadLettered),
             _ => true,
