@@ -40,3 +40,11 @@ def test_a_cluster_at_level_4_is_asked_once(node):
     for _ in range(2):
         run(OPERATIONS[2](session), node, 4, sent)
     assert sent == ["GET", "POST", "POST"]
+
+
+def test_an_unknown_job_route_names_the_version():
+    operation = Session("localhost", None, None, 5).call("GET", "/v1/groups/g/jobs")
+    next(operation)
+    problem = {"code": "MALFORMED_REQUEST", "detail": "no endpoint exists at this path", "retriable": False}
+    with pytest.raises(GoQueueError, match=r"MALFORMED_REQUEST: .* needs GoQueue 0\.2\.0"):
+        operation.send(httpx.Response(404, json=problem))

@@ -32,8 +32,11 @@ def feature_of(route: str, body: Any) -> Feature | None:
         return Feature("a unique job", 4)
     if any(one.get("maxAttempts") for one in messages):
         return Feature("a message with an attempt limit", 3)
-    if settings.get("burst") or settings.get("keyBurst"):
-        return Feature("a burst", 3)
+    return Feature("a burst", 3) if settings.get("burst") or settings.get("keyBurst") else None
+
+
+def feature_of_unknown_route(route: str) -> Feature | None:
+    """An older broker rejects these routes itself, so they need no lookup."""
     return Feature("job control", 3) if re.match("/v1/groups/[^/]+/(jobs|snooze|topics/[^/]+/job$)", route) else None
 
 

@@ -18,7 +18,7 @@ import httpx
 
 from ._connection_string import parse_connection_string
 from ._errors import GoQueueError, parse_error
-from ._features import NEWEST_LEVEL, Feature, feature_of, level_of_version
+from ._features import NEWEST_LEVEL, Feature, feature_of, feature_of_unknown_route, level_of_version
 from ._time import Duration, seconds
 
 T = TypeVar("T")
@@ -115,6 +115,8 @@ class Session:
                 result = _parse_response(self._urls[node], response)
             except GoQueueError as error:
                 error.outcome_unknown = outcome_unknown = outcome_unknown or error.outcome_unknown
+                if "no endpoint exists" in error.detail and (missing := feature_of_unknown_route(route)):
+                    raise GoQueueError(error.code, f"{error.detail}; {missing.unsupported().detail}") from error
                 if not error.retriable:
                     raise
                 if isinstance(response, httpx.TimeoutException):
