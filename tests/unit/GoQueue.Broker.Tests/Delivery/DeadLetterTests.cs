@@ -142,17 +142,25 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
-    public async Task A_reject_whose_internal_transaction_is_fenced_is_retried()
+    public async Task A_reject_whose_internal_transaction_is_fenced_has_a_retriable_error()
     {
         await using TestBroker broker = TestBroker.Open();
         await broker.PublishAsync(await broker.CreateAsync("orders"), Batches.Of("dead"));
-        await broker.CreateAsync("orders.dlq");
+        TopicPartition deadLetters = await broker.CreateAsync("orders.dlq");
         Worker worker = new(broker.Groups, "billing", "orders");
         IReadOnlyList<Delivered> leased = await worker.PollAsync();
 
-        broker.Quorum.BeforeNextProposal(broker.Turns.Hold);
+        // Single turns stop the move after its transaction has begun, because the copy and the settlement need several more.
+        broker.Turns.Hold();
         Task<ErrorCode> rejected = RejectAsync();
-        await Eventually.TrueAsync(() => broker.Metadata.Image.Transactions.OpenCount == 1, "the move has begun");
+        await Eventually.TrueAsync(
+            () =>
+            {
+                broker.Turns.RunNext();
+                return broker.Metadata.Image.Transactions.OpenCount == 1;
+            },
+            "the move has begun"
+        );
         BeginRequest successor = new(broker.Metadata.Image.Transactions.Open.Single().Name, null, string.Empty) { IsOwn = true };
         Task fencing = broker.Transactions.BeginAsync(successor, default).AsTask();
         await Eventually.TrueAsync(
@@ -162,7 +170,18 @@ public sealed class DeadLetterTests
         broker.Turns.Release();
         await broker.WhileTimePassesAsync(() => Task.WhenAll(fencing, rejected));
 
-        Assert.Equal(ErrorCode.None, await rejected);
+        Assert.Equal(ErrorCode.OutcomeUnknown, await rejected);
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                broker.Time.Advance(TimeSpan.FromSeconds(10));
+                leased = await worker.PollAsync(visibility: TimeSpan.FromHours(1));
+                return leased.Count > 0;
+            },
+            "the message is redelivered"
+        );
+        await broker.WhileTimePassesAsync(async () => Assert.Equal(ErrorCode.None, await RejectAsync()));
+        Assert.Single(await broker.ReadAllAsync(deadLetters));
 
         async Task<ErrorCode> RejectAsync() => Assert.Single(await worker.SettleAsync(Settlement.Reject, leased));
     }

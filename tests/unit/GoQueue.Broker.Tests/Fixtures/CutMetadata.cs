@@ -14,7 +14,6 @@ internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuo
     private volatile MetadataImage? frozen;
     private TaskCompletionSource healed = Done();
     private int reads;
-    private Action? beforeNextProposal;
 
     /// <summary>Linearizable reads asked for so far.</summary>
     public int Reads => Volatile.Read(ref reads);
@@ -28,8 +27,6 @@ internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuo
 
     private IMetadataQuorum Quorum => (IMetadataQuorum)log;
 
-    public void BeforeNextProposal(Action action) => beforeNextProposal = action;
-
     public void Cut()
     {
         healed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -42,11 +39,8 @@ internal sealed class CutMetadata(IMetadataLog log) : IMetadataLog, IMetadataQuo
         healed.TrySetResult();
     }
 
-    public async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken)
-    {
-        Interlocked.Exchange(ref beforeNextProposal, null)?.Invoke();
-        return frozen is null ? await log.ProposeAsync(command, cancellationToken) : new Error(ErrorCode.MetadataUnavailable, "cut off");
-    }
+    public async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) =>
+        frozen is null ? await log.ProposeAsync(command, cancellationToken) : new Error(ErrorCode.MetadataUnavailable, "cut off");
 
     public async ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken)
     {

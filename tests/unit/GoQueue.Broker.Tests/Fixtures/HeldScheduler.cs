@@ -37,6 +37,15 @@ internal sealed class HeldScheduler : ITurnScheduler
         RunAll();
     }
 
+    /// <summary>Runs the oldest held turn, if there is one.</summary>
+    public void RunNext()
+    {
+        if (waiting.TryDequeue(out ITurn? turn))
+        {
+            turn.RunTurn();
+        }
+    }
+
     private void RunAll()
     {
         while (waiting.TryDequeue(out ITurn? turn))
