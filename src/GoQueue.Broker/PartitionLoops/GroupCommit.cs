@@ -237,7 +237,7 @@ internal sealed class GroupCommit(
             if (operation.IsNew)
             {
                 fold.State.ApplyAppended(operation.Batch.Span);
-                UpdateEndOfMessages(new RecordBatchHeader(operation.Batch.Span));
+                RecordMessages(operation);
             }
         }
 
@@ -429,11 +429,13 @@ internal sealed class GroupCommit(
     }
 
     /// <summary>Records the end of the latest data batch. Call before the batch can commit, so that no waiter misses it.</summary>
-    private void UpdateEndOfMessages(in RecordBatchHeader appended)
+    private void RecordMessages(PublishOperation operation)
     {
+        RecordBatchHeader appended = new(operation.Batch.Span);
         if (!appended.IsControl)
         {
             Interlocked.Exchange(ref endOfMessages, appended.NextOffset.Value);
+            loop.Memory.Appends.Add(operation.Batch.Span, operation.HasTtl);
         }
     }
 

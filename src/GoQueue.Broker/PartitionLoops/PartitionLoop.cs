@@ -457,7 +457,8 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         Dictionary<IdHash, DeduplicatedMessage>? moved = null
     )
     {
-        Error? bad = new PublishValidation(Topic, time, registeredIn is not null, isRepublished).Apply(ref batch, out BatchIds? ids)
+        PublishValidation validation = new(Topic, time, registeredIn is not null, isRepublished);
+        Error? bad = validation.Apply(ref batch, out BatchIds? ids, out bool hasTtl)
             ?? (options.Memory.HasRoom() ? (Error?)null : MemoryBudget.Refusal)
             ?? (acks == Acks.None ? commit.Frozen ?? split.CheckRouting(knownPartitions) : null); // the loop checks other acks levels
         if (bad is { } error)
@@ -471,6 +472,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         PublishOperation operation = PublishOperation.Rent(batch, acks, registeredIn, ids).Timed(metrics.Monitoring.PublishLatency, time);
         tracer.TraceReceived(operation);
         operation.Since = since;
+        operation.HasTtl = hasTtl;
         operation.HasMessages = true;
         operation.Moved = moved;
         operation.KnownPartitions = acks == Acks.None ? 0 : knownPartitions;

@@ -61,6 +61,8 @@ internal sealed class PartitionMemory(PartitionLog log, PartitionFold fold, Memo
     /// <summary>Thread-safe.</summary>
     public QueryIndexes Queries { get; } = new(budget.Queries, time);
 
+    public RecentAppends Appends { get; } = new(time);
+
     public bool AdmitsProducers => budget.Producers.MayGrow(producers);
 
     /// <summary>Reports the current sizes. If the pool is full, waits for the files of the sealed entries.</summary>

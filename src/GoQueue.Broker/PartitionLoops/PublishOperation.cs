@@ -62,6 +62,9 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
     /// <summary>Whether the batch adds messages, and therefore may not use the disk reserve.</summary>
     public bool HasMessages { get; set; }
 
+    /// <summary>Whether a message has a TTL; null for a batch that the broker has built.</summary>
+    public bool? HasTtl { get; set; }
+
     /// <summary>Whether no consumer waits for this record, so that it can wait briefly for the commit of the next write.</summary>
     public bool SharesCommit { get; set; }
 
@@ -148,6 +151,7 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
         WaitsFor = Offset.None;
         IsNew = false;
         HasMessages = false;
+        HasTtl = null;
         SharesCommit = false;
         ReceivedAt = UnixMillis.None;
         Places = default;

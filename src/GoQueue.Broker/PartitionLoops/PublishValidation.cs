@@ -15,9 +15,10 @@ namespace GoQueue.Broker.PartitionLoops;
 internal readonly record struct PublishValidation(TopicSettings Topic, TimeProvider Time, bool IsTransactional, bool IsRepublished)
 {
     /// <summary>Validates the batch, and replaces it with a converted copy if a TTL header has a unit.</summary>
-    public Error? Apply(ref SharedBuffer batch, out BatchIds? ids)
+    public Error? Apply(ref SharedBuffer batch, out BatchIds? ids, out bool hasTtl)
     {
         ids = null;
+        hasTtl = false;
         int maxBytes = IsRepublished ? int.MaxValue : Topic.MaxMessageBytes;
         RecordBatchKinds accepted = IsTransactional ? RecordBatchKinds.Transactional : RecordBatchKinds.Data;
         if (RecordBatchValidator.Validate(batch.Span, maxBytes, accepted) is { } invalid)
@@ -26,7 +27,7 @@ internal readonly record struct PublishValidation(TopicSettings Topic, TimeProvi
         }
 
         ids = new RecordBatchHeader(batch.Span).HasMessageIds ? new BatchIds() : null;
-        Error? error = TimestampLimits.ValidateRecords(batch.Span, Topic, Time, ids, mayBeTargeted: IsRepublished);
+        Error? error = TimestampLimits.ValidateRecords(batch.Span, Topic, Time, ids, mayBeTargeted: IsRepublished, out hasTtl);
         if (error != TtlHeader.NeedsConversion || TtlHeader.ConvertToMillis(batch.Span, maxBytes) is not { } converted)
         {
             return error;

@@ -141,6 +141,7 @@ internal sealed class RoleTransitions(
         }
 
         hasLed = true;
+        loop.Memory.Appends.Begin(partitionLog.EndOffset);
         commit.EndOfMessages = partitionLog.EndOffset; // an upper bound; costs at most one spurious wake-up
         loop.ApplyEffects(loop.Synchronized.Lead(view, partitionLog.EndOffset, loop.Now));
         if (view.Replicas.Count > 1)

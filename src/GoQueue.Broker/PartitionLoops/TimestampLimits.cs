@@ -15,7 +15,8 @@ internal static class TimestampLimits
         TopicSettings topic,
         TimeProvider time,
         BatchIds? ids,
-        bool mayBeTargeted
+        bool mayBeTargeted,
+        out bool hasTtl
     )
     {
         bool usesProducerTime = topic.TimestampType == TimestampType.Create;
@@ -27,7 +28,8 @@ internal static class TimestampLimits
             now,
             topic.TimestampDifferenceMillis,
             ids,
-            mayBeTargeted
+            mayBeTargeted,
+            out hasTtl
         ) ?? (hasOneSidedLimit ? CheckOneSidedLimits(batch, topic, UnixMillis.From(time)) : null);
     }
 

@@ -85,10 +85,22 @@ public static class RecordBatchValidator
         long maxDifferenceMillis,
         BatchIds? ids,
         bool mayBeTargeted
+    ) => ValidateRecords(batch, limits, now, maxDifferenceMillis, ids, mayBeTargeted, out _);
+
+    /// <summary>Validates the records, and reports whether any of them has a TTL header.</summary>
+    public static Error? ValidateRecords(
+        ReadOnlySpan<byte> batch,
+        RecordReadLimits limits,
+        UnixMillis now,
+        long maxDifferenceMillis,
+        BatchIds? ids,
+        bool mayBeTargeted,
+        out bool hasTtl
     )
     {
+        hasTtl = false;
         using RecordBatchReader reader = RecordBatchReader.Open(batch, limits, out Error? error);
-        return error ?? CheckFreshRecords(reader, now, maxDifferenceMillis, ids, mayBeTargeted);
+        return error ?? CheckFreshRecords(reader, now, maxDifferenceMillis, ids, mayBeTargeted, ref hasTtl);
     }
 
     /// <summary>Validates the size, magic and length field. All other checks and the record readers rely on these.</summary>
@@ -240,7 +252,8 @@ public static class RecordBatchValidator
         UnixMillis now,
         long maxDifferenceMillis,
         BatchIds? ids,
-        bool mayBeTargeted
+        bool mayBeTargeted,
+        ref bool hasTtl
     )
     {
         int index = 0;
@@ -296,7 +309,7 @@ public static class RecordBatchValidator
                 return badId;
             }
 
-            if (record.Headers.Count > 0 && TtlHeader.Validate(record.Headers, ref needsTtlConversion) is { } badTtl)
+            if (record.Headers.Count > 0 && TtlHeader.Validate(record.Headers, ref hasTtl, ref needsTtlConversion) is { } badTtl)
             {
                 return badTtl;
             }

@@ -49,9 +49,11 @@ public static class TtlHeader
     }
 
     /// <summary>Returns an error if the TTL is unreadable. Sets <paramref name="needsConversion"/> if the TTL has a unit.</summary>
-    internal static Error? Validate(RecordHeaders headers, ref bool needsConversion)
+    internal static Error? Validate(RecordHeaders headers, ref bool hasTtl, ref bool needsConversion)
     {
-        if (!headers.TryGetLast(Name, out RecordHeaderView header) || header.ValueIsNull || IsMillis(header.Value))
+        bool isPresent = headers.TryGetLast(Name, out RecordHeaderView header);
+        hasTtl |= isPresent;
+        if (!isPresent || header.ValueIsNull || IsMillis(header.Value))
         {
             return null;
         }

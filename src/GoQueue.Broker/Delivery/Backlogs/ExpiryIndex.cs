@@ -21,7 +21,7 @@ internal sealed class ExpiryIndex(StateShare share)
     private volatile Scan scanned = new(Offset.Zero, Offset.Zero, []);
 
     /// <summary>Returns the expired messages from an offset on, as sorted ranges. Concurrent calls may repeat a scan.</summary>
-    public async ValueTask<OffsetRange[]> FindExpiredAsync(ILeaderPartition partition, Offset from, UnixMillis now)
+    public async ValueTask<OffsetRange[]> FindExpiredAsync(PartitionLoop partition, Offset from, UnixMillis now)
     {
         Scan known = scanned is var last && last.First <= from ? last : new Scan(from, from, []);
         List<Run> runs = [];
@@ -32,7 +32,8 @@ internal sealed class ExpiryIndex(StateShare share)
 
         Offset next = Offset.Max(known.End, from);
         bool hasTtl = next < partition.LogStart || !partition.Tiered.IsRemote(next); // a lag query downloads no messages
-        for (int reads = 0; MayExtend(runs) && hasTtl && reads < MaxReads && next < partition.StableEnd; reads++)
+        Offset end = Offset.Min(partition.StableEnd, partition.Memory.Appends.EndOfTtl);
+        for (int reads = 0; MayExtend(runs) && hasTtl && reads < MaxReads && next < end; reads++)
         {
             using FetchResult read = await partition.FetchAsync(
                 new FetchRequest(partition.Partition, next, ReadBytes, TimeSpan.Zero),
