@@ -32,11 +32,11 @@ internal sealed class BacklogScan(GroupId group, GroupFilter? filter, GroupView 
 
     public string? Filter => filter?.Text;
 
-    /// <summary>Returns null if the group has no filter and the topic is not compacted.</summary>
-    public static BacklogScan? Of(PartitionLoop partition, GroupId group, DeliveryServices services)
+    /// <summary>Returns null if the group has no filter and no hidden messages, and the topic is not compacted.</summary>
+    public static BacklogScan? Of(PartitionLoop partition, GroupId group, DeliveryServices services, bool hasHidden)
     {
         string? filter = FilterScope.FilterOf(services.Image, group, partition.Partition.Topic);
-        if (filter is null && !(partition.Topic.CleanupPolicy.Compacts() && services.Image.Level >= FeatureLevel.Backlogs))
+        if (filter is null && !((hasHidden || partition.Topic.CleanupPolicy.Compacts()) && services.Image.Level >= FeatureLevel.Backlogs))
         {
             return null;
         }
@@ -90,7 +90,8 @@ internal sealed class BacklogScan(GroupId group, GroupFilter? filter, GroupView 
         }
     }
 
-    private static IEnumerable<OffsetRange> Without(OffsetRange range, IEnumerable<OffsetRange> removed)
+    /// <summary>Returns the parts of a range that are not removed, in order. The removed ranges may overlap.</summary>
+    public static IEnumerable<OffsetRange> Without(OffsetRange range, IEnumerable<OffsetRange> removed)
     {
         Offset at = range.First;
         foreach (

@@ -72,58 +72,19 @@ internal sealed class BacklogTable(IMetadataLog metadata, DeliveryTable deliveri
             return OperationReply.Refused(ErrorCode.NotLeader, $"this node is not the leader of partition {partition.Partition}");
         }
 
-        BacklogScan? scan = deliveries.ScanOf(partition, group);
-        bool receivesExpired = metadata.Image.Offsets.Find(group, partition.Partition) is not null && scan?.Filter is null;
-        if (receivesExpired && scan is null)
+        Result<LiveBacklog> found = await LiveBacklog.FindAsync(partition, group, from, deliveries, metadata.Image, UnixMillis.From(time));
+        if (!found.TryGet(out LiveBacklog? live, out Error error))
         {
-            return default(Backlog).ToReply(); // a Kafka consumer has committed the offset
+            return OperationReply.Refused(error);
         }
 
-        Offset end = partition.StableEnd;
-        Result<(GroupCursor Cursor, Offset First)> found = await partition.InspectAsync(state =>
+        Backlog backlog = new(live.ExpiredCount, live.Cursor.Lost, UnixMillis.None)
         {
-            GroupCursor cursor = metadata.Image.Offsets.CursorOf(group, partition.Partition, state);
-            return (cursor, new GroupBacklog(state, cursor).First(Offset.Max(from, partition.LogStart), end));
-        });
-        if (!found.IsOk)
-        {
-            return OperationReply.Refused(found.Error);
-        }
-
-        (GroupCursor position, Offset first) = found.Value;
-        if (first >= end)
-        {
-            partition.Memory.Queries.Remove<ExpiryIndex>(group);
-        }
-
-        // Expired messages that the dead-letter topic rejects stay unsettled and hold retention back, so they are lag.
-        Offset rejected = partition.Topic.DeadLetterExpired ? deliveries.RejectedDeadLetterOf(partition.Partition, group) : Offset.None;
-        bool keepsExpired = rejected >= first && !position.IsSettled(rejected);
-        DeliveryPolicy policy = new(metadata.Image, group, partition.Partition.Topic, partition.Topic);
-        OffsetRange old = new(
-            first,
-            Offset.Max(first, await RetentionPeriod.FindEndAsync(partition, policy, first, UnixMillis.From(time)))
-        );
-        Result<long> outlived =
-            old.Count > 0 ? await partition.InspectAsync(state => new GroupBacklog(state, position).Count(first, old.End)) : 0L;
-        OffsetRange[] expired =
-            first >= end || receivesExpired || keepsExpired
-                ? []
-                : await partition
-                    .Memory.Queries.Get(group, partition.LeadingEpoch, static share => new ExpiryIndex(share))
-                    .FindExpiredAsync(partition, old.End, UnixMillis.From(time));
-        Backlog backlog = new(
-            expired.Sum(position.CountUnsettledOffsets) + (outlived.IsOk ? outlived.Value : 0),
-            position.Lost,
-            UnixMillis.None
-        )
-        {
-            Limit = first < end ? await deliveries.LimitOfAsync(partition.Partition, group) : DeliveryLimit.None,
+            Limit = live.Range.Count > 0 ? await deliveries.LimitOfAsync(partition.Partition, group) : DeliveryLimit.None,
         };
-        expired = old.Count > 0 ? [old, .. expired] : expired;
-        return scan is not null ? await DescribeMatchesAsync(partition, scan, position, new OffsetRange(first, end), expired, backlog)
-            : expired.Length == 0 ? backlog.ToReply()
-            : (backlog with { OldestAt = await OldestLiveAsync(partition, position, new OffsetRange(first, end), expired) }).ToReply();
+        return live.Scan is { } scan ? await DescribeMatchesAsync(partition, scan, live.Cursor, live.Range, live.Expired, backlog)
+            : live.Expired.Length == 0 ? backlog.ToReply()
+            : (backlog with { OldestAt = await OldestLiveAsync(partition, live.Cursor, live.Range, live.Expired) }).ToReply();
     }
 
     private static async ValueTask<OperationReply> DescribeMatchesAsync(

@@ -49,7 +49,8 @@ internal sealed class DeliveryTable(DeliveryServices services, CursorLimit curso
     /// <summary>Messages that wait for a per-key limit.</summary>
     public long Parked => deliveries.Values.Sum(static delivery => delivery.Keys?.Parked ?? 0);
 
-    public BacklogScan? ScanOf(PartitionLoop partition, GroupId group) => BacklogScan.Of(partition, group, services);
+    public BacklogScan? ScanOf(PartitionLoop partition, GroupId group, bool hasHidden = false) =>
+        BacklogScan.Of(partition, group, services, hasHidden);
 
     public AwaitedBacklogs Awaited { get; } = new();
 
