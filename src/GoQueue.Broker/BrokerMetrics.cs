@@ -40,6 +40,7 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Counter<long> inSyncExpands;
     private readonly Counter<long> inSyncProposals;
     private readonly Counter<long> truncationsBelowHighWatermark;
+    private readonly Counter<long> rebalances;
     private readonly Histogram<double> flushSeconds;
     private readonly Histogram<long> groupBytes;
     private readonly Histogram<double> rebalanceSeconds;
@@ -85,6 +86,8 @@ public sealed class BrokerMetrics : IDisposable
     internal QuotaMetrics Quotas { get; }
 
     internal MonitoringMetrics Monitoring { get; }
+
+    internal Meter Meter => meter;
 
     internal Counter<long> TaskFailures { get; }
 
@@ -196,6 +199,7 @@ public sealed class BrokerMetrics : IDisposable
                 HistogramBucketBoundaries = [1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20, 4 << 20, 8 << 20, 16 << 20],
             }
         );
+        rebalances = meter.CreateCounter<long>("goqueue.groups.rebalances", null, "Rebalances of an exclusive group.");
         rebalanceSeconds = meter.CreateHistogram(
             "goqueue.groups.rebalance.duration",
             "s",
@@ -248,6 +252,8 @@ public sealed class BrokerMetrics : IDisposable
     /// <summary>Registers a monotonic counter whose value is read on each scrape.</summary>
     public void ObserveCount(string name, string description, Func<long> value) =>
         meter.CreateObservableCounter(name, value, null, description);
+
+    internal void CountRebalances(string group, int count) => rebalances.Add(count, new KeyValuePair<string, object?>("group", group));
 
     internal void Rebalanced(TimeSpan took) => rebalanceSeconds.Record(took.TotalSeconds);
 

@@ -21,6 +21,9 @@ public sealed record BrokerOptions
     /// <summary>Whether a Kafka Metadata request may create missing topics. Default true, as in Kafka.</summary>
     public bool AutoCreatesTopics { get; set; } = true;
 
+    /// <summary>Whether the metrics have a series for each partition.</summary>
+    public bool HasPartitionMetrics { get; set; }
+
     /// <summary>Partition count for topics that do not specify one, from 1 to 10000. Default 3, as in common examples.</summary>
     public int DefaultPartitions { get; set; } = 3;
 

@@ -63,8 +63,9 @@ internal sealed class BrokerServices
         (Membership, GroupRequests groups) = StartGroups();
         (Redrives, RedriveRequests redrives) = CreateRedrives(topics, groups);
         Quotas = CreateQuotas();
-        LocalReporter reporter = new(environment, partitions, metadata, Leader.Routes, Leader.Deliveries);
+        LocalReporter reporter = new(environment, partitions, Leader.Deliveries, Leader.DeliveryServices);
         Monitor = new ClusterMonitor(options.Node, environment, metadata, reporter, Leader.Deliveries.Activity);
+        new QueueMetrics(environment.Metrics.Meter, options, metadata, Monitor, Leader.Deliveries.Activity).Register();
         RestoreRequests restores = new(options, environment, metadata, partitions, staging);
         GroupDeclarations declarations = new(environment, metadata, Leader.Routes, SessionTime);
         QueueRestores queues = new(topics, metadata, declarations, Leader.Routes);
@@ -145,10 +146,7 @@ internal sealed class BrokerServices
         background.Start("completing partition splits", new SplitEnds(environment, partitions, metadata).RunAsync);
         background.Start("removing deleted topics", new DeletedTopicLoop(options.Node, environment, partitions, metadata).RunAsync);
         background.Start("delivering delayed messages", Leader.Due.RunAsync);
-        background.Start(
-            "measuring consumer lag",
-            new GroupLag(environment, partitions, metadata, Leader.Routes, Leader.Positions).RunAsync
-        );
+
         background.Start("removing orphaned cursors", new OrphanedCursors(environment, partitions, metadata).RunAsync);
         background.Start("rechecking waiting polls", Leader.Dispatch.RunAsync);
         background.Start("updating waiting polls", Leader.Dispatch.FollowAsync);

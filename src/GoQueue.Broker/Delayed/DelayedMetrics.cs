@@ -10,6 +10,7 @@ internal sealed class DelayedMetrics : IDisposable
     private readonly Counter<long> scheduled;
     private readonly Counter<long> delivered;
     private readonly Counter<long> cancelled;
+    private readonly Counter<long> skipped;
     private readonly Histogram<double> lateness;
 
     public DelayedMetrics(IMeterFactory meters)
@@ -22,6 +23,7 @@ internal sealed class DelayedMetrics : IDisposable
             null,
             "Delayed messages cancelled before their delivery time."
         );
+        skipped = meter.CreateCounter<long>("goqueue.schedule.skipped.runs", null, "Runs that a unique schedule has skipped.");
         BrokerMetrics.InitializeToZero(scheduled, delivered, cancelled);
         lateness = meter.CreateHistogram(
             "goqueue.delayed.lateness",
@@ -37,6 +39,8 @@ internal sealed class DelayedMetrics : IDisposable
     public void Scheduled(int messages) => scheduled.Add(messages);
 
     public void Cancelled() => cancelled.Add(1);
+
+    public void Skipped(string topic, string schedule, int runs) => skipped.Add(runs, new("topic", topic), new("schedule", schedule));
 
     /// <summary>Counts deliveries and records lateness per message, so that the histogram shows a draining burst.</summary>
     public void Delivered(IReadOnlyList<UnixMillis> dueAt, UnixMillis now)

@@ -8,6 +8,7 @@ using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Schedule;
@@ -338,6 +339,10 @@ internal sealed class DuePartition(
                 if (!receipt.IsOk)
                 {
                     result = receipt.Error;
+                }
+                else if (metadata.Image.TryGetTopic(partition.Partition.Topic, out TopicImage? topic))
+                {
+                    environment.Metrics.Delayed.Skipped(topic.Name, one.Schedule.Name, 1);
                 }
             })
         );

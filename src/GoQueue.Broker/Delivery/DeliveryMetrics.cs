@@ -83,12 +83,7 @@ internal sealed class DeliveryMetrics : IDisposable
             null,
             "Jobs that were retried, dead-lettered or cancelled on request, by action."
         );
-        meter.CreateObservableGauge(
-            "goqueue.groups.retrying.messages",
-            () => Retrying,
-            null,
-            "Messages of a group in a topic that have failed and are not settled. Sum it over all nodes."
-        );
+
         BrokerMetrics.InitializeToZero(
             snoozed,
             delivered,
@@ -100,12 +95,6 @@ internal sealed class DeliveryMetrics : IDisposable
             deadLettersRejected,
             redriven
         );
-        meter.CreateObservableGauge(
-            "goqueue.groups.lag.messages",
-            () => Lag,
-            null,
-            "Consumer lag of a group in a topic. Sum it over all nodes."
-        );
     }
 
     /// <summary>Registers the gauge of leased messages by priority.</summary>
@@ -116,12 +105,6 @@ internal sealed class DeliveryMetrics : IDisposable
             null,
             "Messages currently leased from the partitions that this node leads, by priority."
         );
-
-    /// <summary>The most recently measured consumer lag.</summary>
-    public IReadOnlyList<Measurement<long>> Lag { get; set; } = [];
-
-    /// <summary>The failed messages, measured together with the lag.</summary>
-    public IReadOnlyList<Measurement<long>> Retrying { get; set; } = [];
 
     /// <param name="byLane">The messages by lane number.</param>
     public void Delivered(int messages, int again, ReadOnlySpan<int> byLane)

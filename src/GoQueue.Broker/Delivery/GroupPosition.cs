@@ -30,6 +30,17 @@ internal sealed record GroupPosition(Offset Start, long Lag)
             : group.Start;
 
     /// <summary>
+    /// Returns whether a partition in which the group has no offset counts as lag. A Kafka consumer chooses its own start, and one that starts
+    /// at the end commits nothing until a message arrives.
+    /// </summary>
+    public static bool HasUnreadLag(GroupImage group, MetadataImage image, TopicPartition partition) =>
+        StartOf(
+            group is { Protocol: not null, Type: GroupType.Exclusive } ? group with { Start = GroupStart.Latest } : group,
+            image,
+            partition
+        ) == GroupStart.Earliest;
+
+    /// <summary>
     /// Builds a new leader's delivery state. Unsettled messages are redelivered, and failed messages keep their remaining backoff.
     /// </summary>
     /// <param name="now">The monotonic time that corresponds to <paramref name="wall"/>.</param>

@@ -74,6 +74,10 @@ internal sealed class CoordinatedGroup(GroupImage image, GroupOptions options, B
             return;
         }
 
+        bool hasRebalanced = now.Protocol is { Phase: not RebalancePhase.None } rounds
+            ? rounds.Generation != (Image.Protocol?.Generation ?? 0)
+            : now.LastRebalanceAt != Image.LastRebalanceAt;
+        metrics.CountRebalances(now.Name, hasRebalanced && now.Type == GroupType.Exclusive ? 1 : 0);
         Image = now;
         IsDue = true;
         foreach (MemberImage member in now.Members)

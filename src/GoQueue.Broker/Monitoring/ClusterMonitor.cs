@@ -4,6 +4,8 @@ using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Monitoring;
 
@@ -26,6 +28,7 @@ internal sealed class ClusterMonitor : IMonitoringRequests
     private readonly ActivityRegistry activity;
     private readonly MonitoringHistory history;
     private long? sampledAt;
+    private volatile ClusterSample? latest;
 
     public ClusterMonitor(
         NodeId self,
@@ -42,6 +45,32 @@ internal sealed class ClusterMonitor : IMonitoringRequests
         this.activity = activity;
         history = new MonitoringHistory(UnixMillis.From(environment.Time), MaxHistoryPoints);
         environment.Peers?.OnCall(PeerMessageKind.MonitoringReport, HandleAsync);
+    }
+
+    /// <summary>Null before the first sample.</summary>
+    public ClusterSample? Latest => latest;
+
+    public bool IsDeleted(TopicId topic, string schedule) => latest?.Schedules.ContainsKey((topic, schedule)) is false;
+
+    public async Task<QueueCounts?> CountAsync(GroupId group, TopicId id, CancellationToken cancellationToken)
+    {
+        if (!metadata.Image.TryGetTopic(id, out TopicImage? topic))
+        {
+            return default(QueueCounts);
+        }
+
+        Dictionary<NodeId, NodeReport> reports = await QueryAsync(
+            [.. topic.Partitions.Select(static one => one.Leader).OfType<NodeId>().Distinct()],
+            topic.Id,
+            isSample: false,
+            cancellationToken
+        );
+        ClusterBacklogs backlogs = new(metadata.Image, reports, latest?.Backlogs);
+        return reports.Values.Any(static report => report.Details is null)
+            ? null
+            : topic
+                .PartitionIds()
+                .Aggregate(default(QueueCounts), (sum, partition) => sum.Plus(backlogs.Find(group, partition) ?? default));
     }
 
     public async Task<ClusterStatistics> MeasureAsync(TopicId? topic, CancellationToken cancellationToken)
@@ -84,6 +113,20 @@ internal sealed class ClusterMonitor : IMonitoringRequests
         );
         history.Record(snapshot, UnixMillis.From(environment.Time), environment.Time.GetElapsedTime(sampledAt ?? now, now));
         sampledAt = now;
+        latest = new ClusterSample(snapshot, latest);
+        reporter.SampledReaders = latest.Queues.ToLookup(static one => one.Statistics.Topic.Id, static one => one.Group.Id);
+
+        // Every node exports every counter from zero, so that a rate includes the first events after a leader change.
+        foreach ((GroupImage group, SubscriptionStatistics queue) in latest.Queues)
+        {
+            _ = activity.CountersOf(group.Id, queue.Topic.Id);
+        }
+
+        foreach ((TopicId topic, string schedule) in latest.Schedules.Keys)
+        {
+            environment.Metrics.Delayed.Skipped(snapshot.Image.NameOf(topic), schedule, 0);
+        }
+
         environment.Metrics.Monitoring.SetGroups([.. snapshot.Groups.Select(WithTrends)]);
     }
 
@@ -94,15 +137,25 @@ internal sealed class ClusterMonitor : IMonitoringRequests
         [
             .. metadata.Image.Brokers.Where(static broker => !broker.IsFenced).Select(static broker => broker.Node).Union([self]),
         ];
+        Dictionary<NodeId, NodeReport> reports = await QueryAsync(nodes, topic, isSample, cancellationToken);
+        return new ClusterSnapshot(metadata.Image, reports, topic, latest?.Backlogs);
+    }
+
+    private async Task<Dictionary<NodeId, NodeReport>> QueryAsync(
+        NodeId[] nodes,
+        TopicId? topic,
+        bool isSample,
+        CancellationToken cancellationToken
+    )
+    {
         NodeReport?[] reports = new NodeReport?[nodes.Length];
         await TaskWaiting.AllAsync(
             nodes.Select(async (node, i) => reports[i] = await QueryAsync(node, topic, isSample, cancellationToken))
         );
-        return new ClusterSnapshot(
-            metadata.Image,
-            nodes.Zip(reports).Where(static one => one.Second is not null).ToDictionary(static one => one.First, static one => one.Second!),
-            topic
-        );
+        return nodes
+            .Zip(reports)
+            .Where(static one => one.Second is not null)
+            .ToDictionary(static one => one.First, static one => one.Second!);
     }
 
     private GroupStatistics WithTrends(GroupStatistics group) =>

@@ -13,11 +13,20 @@ namespace GoQueue.Broker.Monitoring;
 internal sealed class ClusterSnapshot
 {
     private readonly ILookup<Guid, (TopicId Topic, SubscriptionReport Report)> subscriptions;
+    private readonly HashSet<SubscriptionReport> withoutDetails;
 
     /// <param name="only">The topic to which the reports are restricted.</param>
-    public ClusterSnapshot(MetadataImage image, Dictionary<NodeId, NodeReport> reports, TopicId? only)
+    public ClusterSnapshot(MetadataImage image, Dictionary<NodeId, NodeReport> reports, TopicId? only, ClusterBacklogs? previous = null)
     {
         Image = image;
+        Backlogs = new ClusterBacklogs(image, reports, previous);
+        withoutDetails =
+        [
+            .. reports
+                .Values.Where(static report => report.Details is null)
+                .SelectMany(static report => report.Topics)
+                .SelectMany(static topic => topic.Groups),
+        ];
         Reports = reports;
         TopicReport[] topics = [.. reports.Values.SelectMany(static report => report.Topics)];
         foreach (TopicReport topic in topics)
@@ -50,6 +59,8 @@ internal sealed class ClusterSnapshot
 
     public MetadataImage Image { get; }
 
+    public ClusterBacklogs Backlogs { get; }
+
     public Dictionary<NodeId, NodeReport> Reports { get; }
 
     public Dictionary<TopicPartition, PartitionStatistics> Partitions { get; } = [];
@@ -62,7 +73,9 @@ internal sealed class ClusterSnapshot
         ILookup<TopicId, SubscriptionReport> reported = subscriptions[group.Id.Value]
             .ToLookup(static one => one.Topic, static one => one.Report);
         IEnumerable<TopicId> topics =
-            group.Members.Count > 0 ? group.Topics.Select(static topic => topic.Id) : reported.Select(static topic => topic.Key);
+            group.Members.Count > 0
+                ? group.Topics.Select(static topic => topic.Id)
+                : reported.Select(static topic => topic.Key).Concat(Backlogs.UnavailableTopics[group.Id.Value]);
         return
         [
             .. topics
@@ -74,25 +87,34 @@ internal sealed class ClusterSnapshot
         ];
     }
 
-    /// <summary>Also counts the partitions in which the group has no committed offset yet.</summary>
+    /// <summary>A leader may not know yet that the group reads the topic. All messages of its partition then count as lag.</summary>
     private SubscriptionStatistics Sum(GroupImage group, TopicImage topic, SubscriptionReport[] reports)
     {
         HashSet<int> started = [.. reports.SelectMany(static report => report.Partitions)];
-        long lag = reports.Sum(static report => report.Lag);
+        SubscriptionReport[] older = Array.FindAll(reports, withoutDetails.Contains);
+        long olderLag = older.Sum(static report => report.Lag);
+        QueueCounts counts = default;
         int unavailable = 0;
-        foreach (PartitionImage partition in topic.Partitions.Where(partition => !started.Contains(partition.Index.Value)))
+        foreach (TopicPartition partition in topic.PartitionIds())
         {
-            if (!Partitions.TryGetValue(new TopicPartition(topic.Id, partition.Index), out PartitionStatistics? unread))
+            unavailable += Partitions.TryGetValue(partition, out PartitionStatistics? statistics) ? 0 : 1;
+            bool isUnread = statistics is not null && !started.Contains(partition.Partition.Value);
+            if (!isUnread || GroupPosition.HasUnreadLag(group, Image, partition))
             {
-                unavailable++;
-            }
-            else if (GroupPosition.StartOf(group, topic, partition.Index) == GroupStart.Earliest)
-            {
-                lag += unread.Messages;
+                counts = counts.Plus(Backlogs.Find(group.Id, partition) ?? new(isUnread ? statistics!.Messages : 0, 0, 0, 0, 0));
             }
         }
 
-        return new SubscriptionStatistics(topic, lag, reports.Sum(static report => report.InFlight), unavailable);
+        return new SubscriptionStatistics(
+            topic,
+            counts.Lag + olderLag,
+            counts.InFlight + older.Sum(static report => report.InFlight),
+            unavailable
+        )
+        {
+            Counts = counts,
+            Dead = Backlogs.DeadOf(group.Id, topic.Id),
+        };
     }
 
     private static int CountDistinct(IEnumerable<byte[]> hashes) =>

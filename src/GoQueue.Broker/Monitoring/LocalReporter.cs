@@ -1,197 +1,136 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Leasing;
-using GoQueue.Broker.Delivery.Operations;
-using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Scheduling;
-using GoQueue.Metadata;
-using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Offsets;
-using GoQueue.Partitions;
+using GoQueue.Threading;
 
 namespace GoQueue.Broker.Monitoring;
 
-/// <summary>Builds this node's report. An unchanged partition is served from a cache, so idle partition loops are not woken.</summary>
+/// <summary>Builds this node's report. Thread-safe.</summary>
 internal sealed class LocalReporter(
     BrokerEnvironment environment,
     PartitionTable partitions,
-    IMetadataLog metadata,
-    IPartitionRoutes routes,
-    DeliveryTable deliveries
+    DeliveryTable deliveries,
+    DeliveryServices services
 )
 {
-    /// <summary>Counting expired messages reads the log, so each report refreshes only the oldest counts.</summary>
-    private const int MaxExpiryQueries = 64;
+    private const int MaxConcurrentRefreshes = 16;
 
     /// <summary>A partition whose loop is blocked for longer, for example by its disk, is reported as unavailable.</summary>
     private static readonly TimeSpan InspectTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly ConditionalWeakTable<PartitionLoop, Measurement> cache = [];
-    private long expiryRound;
+    /// <summary>A partition that is not refreshed by then keeps its previous figures, and goes first in the next report.</summary>
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(2.5);
+
+    private readonly ConditionalWeakTable<PartitionLoop, PartitionMonitor> monitors = [];
+
+    /// <summary>The readers in the last sample. Only its offsets show what an undeclared group without members reads.</summary>
+    public ILookup<TopicId, GroupId>? SampledReaders { get; set; }
+
+    public GroupRoles Roles => field is { } known && ReferenceEquals(known.Image, services.Image) ? known : field = new(services.Image);
+
+    private TimeProvider Time => environment.Sessions ?? environment.Time;
 
     /// <param name="isSample">Whether the consumers are only counted, so that thousands of idle ones cost almost nothing.</param>
     public async Task<NodeReport> ReportAsync(TopicId? only, bool isSample, CancellationToken cancellationToken)
     {
-        PartitionLoop[] led =
+        long started = Time.GetTimestamp();
+        GroupRoles roles = Roles;
+        PartitionMonitor[] led =
         [
             .. partitions
                 .InOrder()
-                .Where(loop => loop.LeadingEpoch != LeaderEpoch.None && loop.KnowsEnd && (only is null || loop.Partition.Topic == only)),
+                .Where(loop => (only is null || loop.Partition.Topic == only) && loop.LeadingEpoch != LeaderEpoch.None && loop.KnowsEnd)
+                .Select(MonitorOf),
         ];
-        Measurement?[] measured = new Measurement?[led.Length];
-        try
-        {
-            await TaskWaiting
-                .AllAsync(led.Select(async (loop, i) => measured[i] = await MeasureAsync(loop)))
-                .WithinAsync(InspectTimeout, environment.Sessions ?? environment.Time, cancellationToken);
-            await CountExpiredAsync(measured.OfType<Measurement>(), cancellationToken)
-                .WithinAsync(InspectTimeout / 4, environment.Sessions ?? environment.Time, cancellationToken);
-        }
-        catch (TimeoutException)
-        {
-            // Report the partitions that responded.
-        }
+        bool[] isMeasured = new bool[led.Length];
+        await WaitAsync(
+            led.Select(
+                async (one, i) =>
+                    isMeasured[i] = await one.MeasureAsync(
+                        roles.Subscribers[one.Partition.Topic].Concat(SampledReaders?[one.Partition.Topic] ?? [])
+                    )
+            ),
+            InspectTimeout,
+            cancellationToken
+        );
 
+        PartitionMonitor[] measured = [.. led.Where((_, i) => isMeasured[i])];
+        ConcurrentQueue<PartitionMonitor> stale = new(measured.OrderBy(static one => one.RefreshedAt));
+        await WaitAsync(
+            Enumerable.Range(0, MaxConcurrentRefreshes).Select(_ => RefreshAsync(stale, roles)),
+            TimeSpan.FromTicks(ReportTimeout.Ticks - Math.Min(Time.GetElapsedTime(started).Ticks, InspectTimeout.Ticks)),
+            cancellationToken
+        );
+        stale.Clear();
+
+        UnixMillis now = UnixMillis.From(environment.Time);
+        PartitionReport?[] details = Array.ConvertAll(measured, one => one.Report(now));
         return new NodeReport(
-            [.. measured.OfType<Measurement>().GroupBy(static one => one.Partition.Topic).Select(ReportOf)],
+            [.. measured.Zip(details).GroupBy(static one => one.First.Partition.Topic).Select(ReportOf)],
             isSample ? [] : deliveries.ReportConsumers(),
             environment.Metrics.Monitoring.Totals()
         )
         {
             ActiveConsumers = isSample ? deliveries.Activity.ReportActive() : null,
+            Details = [.. details.OfType<PartitionReport>()],
         };
     }
 
-    private async Task CountExpiredAsync(IEnumerable<Measurement> measured, CancellationToken cancellationToken)
+    private static async Task RefreshAsync(ConcurrentQueue<PartitionMonitor> stale, GroupRoles roles)
     {
-        long round = Interlocked.Increment(ref expiryRound);
-        IEnumerable<(TopicPartition, GroupId, Position)> oldestFirst =
-            from partition in measured
-            from position in partition.Positions
-            where position.Value.Unsettled > 0
-            orderby position.Value.ExpiryRound
-            select (partition.Partition, position.Key, position.Value);
-        foreach ((TopicPartition partition, GroupId group, Position position) in oldestFirst.Take(MaxExpiryQueries))
+        while (stale.TryDequeue(out PartitionMonitor? next))
         {
-            position.ExpiryRound = round;
-            position.Expired =
-                position.Unsettled - await Backlog.WithoutExpiredAsync(routes, partition, group, position.Unsettled, cancellationToken);
+            await next.RefreshAsync(roles);
         }
     }
 
-    private TopicReport ReportOf(IGrouping<TopicId, Measurement> topic)
+    private async Task WaitAsync(IEnumerable<Task> tasks, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        Task all = TaskWaiting.AllAsync(tasks);
+        environment.Tasks.Observe(all, "measuring partitions");
+        try
+        {
+            await all.WithinAsync(timeout, Time, cancellationToken);
+        }
+        catch (Exception failure) when (failure is TimeoutException || all.IsFaulted)
+        {
+            // Report the partitions that responded. The observer logs a failure.
+        }
+    }
+
+    private PartitionMonitor MonitorOf(PartitionLoop loop)
+    {
+        lock (monitors)
+        {
+            if (!monitors.TryGetValue(loop, out PartitionMonitor? monitor) || monitor.Epoch != loop.LeadingEpoch)
+            {
+                monitors.AddOrUpdate(loop, monitor = new(loop, deliveries, services));
+            }
+
+            return monitor;
+        }
+    }
+
+    private TopicReport ReportOf(IGrouping<TopicId, (PartitionMonitor Monitor, PartitionReport? Details)> topic)
     {
         IEnumerable<SubscriptionReport> groups =
             from partition in topic
-            from position in partition.Positions
-            group (partition.Partition, position.Value.Lag) by position.Key into positions
+            let backlogs = partition.Details?.Backlogs.ToDictionary(static one => one.Group, static one => one.Counts)
+            from id in partition.Monitor.Started
+            group (
+                Index: partition.Monitor.Partition.Partition.Value,
+                Counts: backlogs?.GetValueOrDefault(id.Value) ?? default
+            ) by id into positions
             select new SubscriptionReport(
                 positions.Key.Value,
-                [.. positions.Select(static one => one.Partition.Partition.Value)],
-                positions.Sum(static one => one.Lag),
-                positions.Sum(one => (long)deliveries.InFlightOf(one.Partition, positions.Key)),
+                [.. positions.Select(static one => one.Index)],
+                positions.Sum(static one => one.Counts.Lag),
+                positions.Sum(static one => one.Counts.InFlight),
                 deliveries.Activity.TotalsOf(positions.Key, topic.Key)
             );
-        return new TopicReport(topic.Key.Value, [.. topic.Select(static one => one.Statistics)], [.. groups]);
+        return new TopicReport(topic.Key.Value, [.. topic.Select(static one => one.Monitor.Statistics)], [.. groups]);
     }
-
-    private async ValueTask<Measurement?> MeasureAsync(PartitionLoop loop)
-    {
-        if (
-            cache.TryGetValue(loop, out Measurement? cached)
-            && cached.Version == VersionOf(loop)
-            && cached.Stored.SequenceEqual(metadata.Image.Offsets.In(loop.Partition))
-        )
-        {
-            return cached;
-        }
-
-        return (await loop.InspectAsync(state => Measure(loop, state))).TryGet(out Measurement? measured, out _) ? measured : null;
-    }
-
-    /// <summary>Runs on the partition loop, which serializes the updates of the partition's cache entry.</summary>
-    private Measurement Measure(PartitionLoop loop, PartitionState state)
-    {
-        GroupBacklog all = GroupBacklog.OfAll(state);
-        OffsetRegistry offsets = metadata.Image.Offsets;
-        LogVersion version = VersionOf(loop);
-        (Offset start, Offset end) = (version.Start, version.StableEnd);
-        Dictionary<GroupId, Position> positions = offsets
-            .CursorsIn(loop.Partition, state, end)
-            .ToDictionary(
-                static one => one.Key,
-                one => new Position(
-                    one.Value.Start,
-                    all.Count(Offset.Zero, one.Value.Start),
-                    new GroupBacklog(state, one.Value).Count(start, end)
-                )
-            );
-        if (cache.TryGetValue(loop, out Measurement? previous) && previous.Version.Epoch == version.Epoch)
-        {
-            foreach ((GroupId group, Position position) in positions)
-            {
-                if (!previous.Positions.TryGetValue(group, out Position? before))
-                {
-                    continue;
-                }
-
-                position.ExpiryRound = before.ExpiryRound;
-                position.Expired = position.Committed == before.Committed && previous.Version.Start == start ? before.Expired : 0;
-                if (metadata.Image.TryGetGroup(group, out GroupImage? image) && image.Settings?.Filter is not null)
-                {
-                    position.Expired = Math.Max(0, position.Unsettled - before.Lag); // most new messages may not match
-                }
-
-                if (position.Committed > before.Committed)
-                {
-                    deliveries.Activity.CountersOf(group, loop.Partition.Topic).Committed(Math.Max(0, position.Passed - before.Passed));
-                }
-            }
-        }
-
-        PartitionStatistics statistics = new(
-            loop.Partition.Partition.Value,
-            start.Value,
-            version.HighWatermark.Value,
-            all.Count(start, end),
-            all.Count(Offset.Zero, end),
-            version.SizeBytes
-        );
-        Measurement measured = new(loop.Partition, version, [.. offsets.In(loop.Partition)], statistics, positions);
-        cache.AddOrUpdate(loop, measured);
-        return measured;
-    }
-
-    private static LogVersion VersionOf(PartitionLoop loop) =>
-        new(loop.LeadingEpoch, loop.LogStart, loop.StableEnd, loop.HighWatermark, loop.LogEnd, loop.SizeBytes);
-
-    private readonly record struct LogVersion(
-        LeaderEpoch Epoch,
-        Offset Start,
-        Offset StableEnd,
-        Offset HighWatermark,
-        Offset End,
-        long SizeBytes
-    );
-
-    /// <param name="Passed">The number of messages below the committed offset.</param>
-    private sealed record Position(Offset Committed, long Passed, long Unsettled)
-    {
-        /// <summary>The last known number of unsettled messages that have expired or do not match the filter.</summary>
-        public long Expired { get; set; }
-
-        public long ExpiryRound { get; set; }
-
-        public long Lag => Math.Max(0, Unsettled - Expired);
-    }
-
-    private sealed record Measurement(
-        TopicPartition Partition,
-        LogVersion Version,
-        StoredOffset[] Stored,
-        PartitionStatistics Statistics,
-        Dictionary<GroupId, Position> Positions
-    );
 }

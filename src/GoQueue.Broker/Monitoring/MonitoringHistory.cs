@@ -121,7 +121,20 @@ internal sealed class MonitoringHistory(UnixMillis started, int maxPoints)
             MessageRates rates = sum.DividedBy(Math.Min(StepsPerWindow, last + 1));
             double significant = Math.Max(MinLagGrowth, rates.Published * Window.TotalSeconds / 10);
             bool isGrowing = Math.Min(sampled - oneWindowAgo, oneWindowAgo - twoWindowsAgo) >= significant;
-            return new LagTrend(rates, hadBacklog && rates.Acknowledged == 0, hadBacklog && isGrowing);
+            bool makesNoProgress = hadBacklog && rates.Acknowledged == 0;
+            double failures = 0;
+            for (int step = last; makesNoProgress && step >= first; step--)
+            {
+                MessageRates then = consumed.At(step).Rates;
+                if (then.Acknowledged > 0)
+                {
+                    break;
+                }
+
+                failures += then.Failed * Step.TotalSeconds;
+            }
+
+            return new LagTrend(rates, makesNoProgress, hadBacklog && isGrowing) { FailuresSinceSuccess = (long)Math.Round(failures) };
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
 
     /// <summary>Returns the messages with an id, newest first: all that may be pending, and the latest others.</summary>
     /// <param name="settledBelow">The caller's groups have settled every message below this offset.</param>
-    public List<IdEntry> Find(IdHash id, Offset settledBelow)
+    public List<IdEntry> Find(IdHash id, Offset settledBelow, int max = int.MaxValue)
     {
         List<IdEntry> found = Take(JobKeys.Id(id, Offset.Zero), one => one.Offset < Offset.Max(settledBelow, loop.LogStart));
         if (state.Jobs.HasDelays)
@@ -69,6 +69,7 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
                     .Select(IdEntry.Read)
                     .Where(one => one.Check == id.High)
                     .TakeWhile(one => !hasEnded(one) || ++ended <= MaxEnded)
+                    .Take(max)
                     .Select(WithCurrentTarget)
                     .ToList();
             });

@@ -16,6 +16,8 @@ namespace GoQueue.Broker.PartitionLoops;
 /// </summary>
 internal sealed class UniqueJobs
 {
+    private const int MaxDescribedRuns = 200;
+
     public static readonly Error NeedsHistory = new(
         ErrorCode.InvalidArgument,
         "a unique job needs a topic with a job history: set jobHistoryMs"
@@ -55,14 +57,41 @@ internal sealed class UniqueJobs
     public bool HasPendingRun(RecurringSchedule schedule) =>
         history.State.Jobs.IsOn && UniqueJob.IsInSchedule(schedule.Batch.Span) && RunsOf(schedule).Exists(IsPending);
 
-    /// <summary>Returns how a schedule's latest ended run has ended. A failure in any group takes precedence.</summary>
-    public JobEndKind LastOutcomeOf(RecurringSchedule schedule) =>
-        RunsOf(schedule)
-            .Where(run => !run.IsDelayed && !IsPending(run) && !history.IsAborted(run))
-            .Take(1)
-            .SelectMany(run => groups.Select(group => history.FindOutcome(group.Cursor, run.Offset)?.Jobs.Kind ?? JobEndKind.Skipped))
-            .OrderBy(static kind => (kind is not (JobEndKind.DeadLettered or JobEndKind.Failed), kind))
-            .FirstOrDefault();
+    /// <summary>Describes the latest runs of a schedule. A failure in any group takes precedence.</summary>
+    public ScheduleRuns Describe(RecurringSchedule schedule)
+    {
+        ScheduleRuns found = new(JobEndKind.Unknown, UnixMillis.None, HasPending: false);
+        foreach (IdEntry run in RunsOf(schedule, MaxDescribedRuns).Where(run => run.IsDelayed || !history.IsAborted(run)))
+        {
+            bool isPending = IsPending(run);
+            (JobEndKind outcome, UnixMillis endedAt) =
+                run.IsDelayed ? default
+                : isPending ? (StateOf(run), default)
+                : EndOf(run);
+            found = found with
+            {
+                Outcome = found.Outcome == JobEndKind.Unknown ? outcome : found.Outcome,
+                HasPending = found.HasPending || isPending,
+            };
+            if (outcome == JobEndKind.Acknowledged)
+            {
+                return found with { LastSuccess = endedAt };
+            }
+        }
+
+        return found;
+    }
+
+    private JobEndKind StateOf(IdEntry pending) =>
+        groups.Exists(group => group.Cursor.FailureOf(pending.Offset) is { Kind: FailureKind.Failed })
+            ? ScheduleRuns.Retrying
+            : JobEndKind.Unknown;
+
+    private (JobEndKind Kind, UnixMillis At) EndOf(IdEntry run) =>
+        groups
+            .Select(group => history.FindOutcome(group.Cursor, run.Offset))
+            .Select(static end => (Kind: end?.Jobs.Kind ?? JobEndKind.Skipped, At: end?.EndedAt ?? UnixMillis.None))
+            .MinBy(static end => (!ScheduleRuns.IsFailure(end.Kind), end.Kind));
 
     private Result<List<DeduplicatedMessage>> FindOriginals(IReadOnlyList<IdHash> ids, IReadOnlyDictionary<int, long> tokens)
     {
@@ -85,11 +114,11 @@ internal sealed class UniqueJobs
         return originals;
     }
 
-    private List<IdEntry> RunsOf(RecurringSchedule schedule) =>
-        Find(JobKeys.IdOfSchedule(Encoding.ASCII.GetBytes(schedule.Name)))
+    private List<IdEntry> RunsOf(RecurringSchedule schedule, int max = int.MaxValue) =>
+        Find(JobKeys.IdOfSchedule(Encoding.ASCII.GetBytes(schedule.Name)), max)
             .FindAll(run => run.IsDelayed || run.Offset >= history.State.Jobs.Floor);
 
-    private List<IdEntry> Find(IdHash id) => history.Find(id, groups.Min(static one => one.Cursor.Start));
+    private List<IdEntry> Find(IdHash id, int max = int.MaxValue) => history.Find(id, groups.Min(static one => one.Cursor.Start), max);
 
     private bool IsPending(IdEntry message) =>
         message.IsDelayed

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using GoQueue.Cli.Cluster;
 using GoQueue.Cli.Failures;
 using GoQueue.Cli.Hosting;
+using GoQueue.Cli.Jobs;
 using GoQueue.Cli.Output;
 using GoQueue.Cli.Values;
 using GoQueue.Client;
@@ -70,7 +71,7 @@ internal static class GroupActivityCommands
         Option<string?> topic = OptionOf.Text("--topic", "Show only the groups that consume this topic.", "TOPIC");
         Option<bool> attention = new("--needs-attention")
         {
-            Description = "Show only groups that are stalled, falling behind or dead-lettering.",
+            Description = "Show only groups that are stalled, falling behind, dead-lettering or have old ready messages.",
         };
         tree.Add(
             group,
@@ -99,6 +100,12 @@ internal static class GroupActivityCommands
                             .RightColumn("PUBLISHED/S", static one => Text(one.PublishRate))
                             .RightColumn("ACKED/S", static one => Text(one.AckRate))
                             .RightColumn("FAILED/S", static one => Text(one.FailureRate))
+                            .RightColumn("READY", static one => one.HasReady ? Text(one.Ready) : "-")
+                            .RightColumn("OLDEST-READY", static one => JobOutput.AgeOf(one.Ready, one.OldestReadyAgeMs))
+                            .RightColumn("RETRYING", static one => one.HasRetrying ? Text(one.Retrying) : "-")
+                            .RightColumn("DEAD", static one => one.HasDead ? Text(one.Dead)
+                                : one.HasReady ? "hidden"
+                                : "-")
                             .ToResult(ClusterResult.Document, "groups")
                     );
                     return ExitCode.Ok;

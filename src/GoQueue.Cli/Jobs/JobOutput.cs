@@ -27,6 +27,14 @@ internal static class JobOutput
                     + $"{Estimate(counts, counts.Delayed)} delayed, {Estimate(counts, counts.Throttled)} throttled, "
                     + $"{Text(counts.Dead)}{(counts.HasMoreDead ? "+" : string.Empty)} dead"
             );
+        group
+            .Tables[0]
+            .Add(
+                "ready",
+                !counts.HasReady ? "unknown"
+                    : counts.Ready == 0 ? "0"
+                    : $"{Text(counts.Ready)}, the oldest for {AgeOf(counts.Ready, counts.OldestReadyAgeMs)}"
+            );
     }
 
     public static ResultTable Of(JobsCountResponse counts) =>
@@ -38,6 +46,8 @@ internal static class JobOutput
             .RightColumn("DELAYED", static one => Estimate(one.Counts, one.Counts.Delayed))
             .RightColumn("THROTTLED", static one => Estimate(one.Counts, one.Counts.Throttled))
             .RightColumn("DEAD", static one => Text(one.Counts.Dead) + (one.Counts.HasMoreDead ? "+" : string.Empty))
+            .RightColumn("READY", static one => one.Counts.HasReady ? Text(one.Counts.Ready) : "-")
+            .RightColumn("OLDEST-READY", static one => AgeOf(one.Counts.Ready, one.Counts.OldestReadyAgeMs))
             .ToTable();
 
     public static ResultTable Of(IEnumerable<Job> jobs, JobState state)
@@ -67,6 +77,9 @@ internal static class JobOutput
             JobState.Cancelled => list.Column("ID", static job => Cell(job.Message?.MessageId))
                 .Column("ENDED", static job => Cell(EndOf(job)))
                 .Column("ERROR", static job => Cell(TerminalText.FirstLine(job.Error))),
+            JobState.Waiting => list.Column("ENQUEUED", static job =>
+                job.Message is null ? "-" : InstantText.Format(job.Message.TimestampMs)
+            ),
             _ => list,
         };
         return list.Column("VALUE", static job => Cell(ValueOf(job))).ToTable();
@@ -114,6 +127,8 @@ internal static class JobOutput
                 : isDryRun ? "would change"
                 : "changed")
             .ToTable();
+
+    public static string AgeOf(long ready, long millis) => ready > 0 ? DurationText.Format(TimeSpan.FromSeconds(millis / 1000)) : "-";
 
     private static string Estimate(JobCounts counts, long count) => (counts.IsEstimate && count > 0 ? "~" : string.Empty) + Text(count);
 

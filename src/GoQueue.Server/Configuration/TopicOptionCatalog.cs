@@ -12,6 +12,10 @@ internal static class TopicOptionCatalog
         )
         .WhileRunning(static (options, value) => options.Broker.AutoCreatesTopics = value);
 
+    public static readonly Option<bool> PartitionMetrics = OptionKinds
+        .Switch("topics.partition-metrics", "Exports the size, the leader, the replication lag and the consumer lag of each partition.")
+        .WhileRunning(static (options, value) => options.Broker.HasPartitionMetrics = value);
+
     public static readonly Option<int> DefaultPartitions = OptionKinds
         .Number("topics.default-partitions", 3, 1, 10_000, "partitions", "Default number of partitions for new topics.")
         .WhileRunning(static (options, value) => options.Broker.DefaultPartitions = value);
@@ -42,5 +46,5 @@ internal static class TopicOptionCatalog
         .WhileRunning(static (options, value) => options.Broker.DeletedTopicRetention = value);
 
     public static IReadOnlyList<Option> All { get; } =
-    [AutoCreate, DefaultPartitions, DefaultRetention, DefaultRetentionBytes, DeletedRetention];
+    [AutoCreate, PartitionMetrics, DefaultPartitions, DefaultRetention, DefaultRetentionBytes, DeletedRetention];
 }

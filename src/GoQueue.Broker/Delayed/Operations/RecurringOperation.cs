@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
 using GoQueue.Core.Records;
@@ -166,6 +167,7 @@ internal readonly record struct RecurringQuery(string Name)
             JobEndKind.Cancelled => "cancelled",
             JobEndKind.Failed => "failed",
             JobEndKind.DeadLettered => "dead",
+            ScheduleRuns.Retrying => "retrying",
             _ => null,
         };
 }

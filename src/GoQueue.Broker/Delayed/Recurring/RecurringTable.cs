@@ -85,7 +85,7 @@ internal sealed class RecurringTable(BrokerEnvironment environment, DelayedDeliv
         foreach (RecurringSchedule schedule in partition.Topic.JobHistoryMillis > 0 ? schedules : [])
         {
             Result<JobEndKind> last = await JobHistoryReader.QueryAsync(partition, environment.Time, history =>
-                new UniqueJobs(history).LastOutcomeOf(schedule)
+                new UniqueJobs(history).Describe(schedule).Outcome
             );
             outcomes.Add(last.IsOk ? last.Value : JobEndKind.Unknown);
         }

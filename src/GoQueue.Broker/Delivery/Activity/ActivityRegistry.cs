@@ -22,6 +22,8 @@ internal sealed class ActivityRegistry(TimeProvider time)
     private readonly ConcurrentDictionary<(GroupId Group, TopicId Topic), SettlementCounters> subscriptions = new();
     private int consumerCount;
 
+    public IEnumerable<KeyValuePair<(GroupId Group, TopicId Topic), SettlementCounters>> Subscriptions => subscriptions;
+
     private TimeSpan Now => time.GetElapsedTime(0);
 
     public SettlementCounters CountersOf(GroupId group, TopicId topic) =>

@@ -29,10 +29,12 @@ internal sealed class DeliveryActivity(ActivityRegistry registry, GroupId group,
         consumer?.Counters.Settled(settlement, messages);
     }
 
+    public void Delivered(int messages) => registry.CountersOf(group, topic).Delivered(messages);
+
     public void LeaseExpired(string name, int messages)
     {
-        registry.CountersOf(group, topic).Settled(Settlement.Return, messages);
-        registry.ConsumerOf(group, name)?.Counters.Settled(Settlement.Return, messages);
+        registry.CountersOf(group, topic).Expired(messages);
+        registry.ConsumerOf(group, name)?.Counters.Expired(messages);
     }
 
     public void DeadLettered(int messages) => registry.CountersOf(group, topic).DeadLettered(messages);

@@ -9,6 +9,12 @@ internal sealed class SettlementCounters
     private long committed;
     private long failed;
     private long deadLettered;
+    private long deliveries;
+    private long expiries;
+
+    public long Deliveries => Volatile.Read(ref deliveries);
+
+    public long Expiries => Volatile.Read(ref expiries);
 
     public SettlementTotals Totals =>
         new(Volatile.Read(ref acknowledged), Volatile.Read(ref committed), Volatile.Read(ref failed), Volatile.Read(ref deadLettered));
@@ -23,6 +29,14 @@ internal sealed class SettlementCounters
         {
             Interlocked.Add(ref failed, messages);
         }
+    }
+
+    public void Delivered(int messages) => Interlocked.Add(ref deliveries, messages);
+
+    public void Expired(int messages)
+    {
+        Interlocked.Add(ref expiries, messages);
+        Interlocked.Add(ref failed, messages);
     }
 
     public void Committed(long messages) => Interlocked.Add(ref committed, messages);

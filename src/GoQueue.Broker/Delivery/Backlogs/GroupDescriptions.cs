@@ -22,19 +22,38 @@ internal sealed class GroupDescriptions(
 {
     private const int MaxConcurrentQueries = 64;
 
-    public async ValueTask<Result<GroupDescription>> DescribeAsync(string group, CancellationToken cancellationToken) =>
-        !(await membership.FindAsync(group, cancellationToken)).TryGet(out GroupImage? image, out Error error)
-            ? error
-            : membership.Describe(image) with
-            {
-                Partitions = await BacklogTable.CompleteAsync(
-                    routes,
-                    image.Id,
-                    await PartitionsOfAsync(image, cancellationToken),
-                    time,
-                    cancellationToken
+    public async ValueTask<Result<GroupDescription>> DescribeAsync(string group, CancellationToken cancellationToken)
+    {
+        Result<GroupImage> found = await membership.FindAsync(group, cancellationToken);
+        if (!found.TryGet(out GroupImage? image, out Error error))
+        {
+            return error;
+        }
+
+        GroupDescription description = membership.Describe(image);
+        IReadOnlyList<GroupPartition> partitions = await BacklogTable.CompleteAsync(
+            routes,
+            image.Id,
+            await PartitionsOfAsync(image, cancellationToken),
+            time,
+            cancellationToken
+        );
+        return description with
+        {
+            Partitions =
+            [
+                .. partitions.Select(one =>
+                    one.Committed.IsNone && !GroupPosition.HasUnreadLag(image, metadata.Image, one.Partition)
+                        ? one with
+                        {
+                            Lag = 0,
+                            LagMillis = 0,
+                        }
+                        : one
                 ),
-            };
+            ],
+        };
+    }
 
     public async ValueTask<Result<IReadOnlyList<GroupPartition>>> DescribeAsync(
         string group,

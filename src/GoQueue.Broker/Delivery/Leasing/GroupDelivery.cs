@@ -148,6 +148,18 @@ internal sealed class GroupDelivery : IHeldMessages
         }
     }
 
+    /// <summary>Whether a poll is certain to find no message.</summary>
+    public bool IsDrained
+    {
+        get
+        {
+            lock (gate)
+            {
+                return wasPolled && watch.ReadyLanes() == 0;
+            }
+        }
+    }
+
     /// <summary>The per-key limits, for statistics; null without such limits.</summary>
     public KeyThrottle? Keys => leases.Keys;
 
@@ -581,6 +593,7 @@ internal sealed class GroupDelivery : IHeldMessages
                 ? UnixMillis.None
                 : new UnixMillis(startedAt.Value + (long)poll.Visibility.TotalMilliseconds);
         state.Tracer.Leased(poll, expiresAt);
+        state.Activity.Delivered(poll.Messages);
         services.Metrics.Delivered(poll.Messages, poll.Leases.Sum(static lease => lease.Attempt > 1 ? lease.Count : 0), poll.ByLane);
         return poll.ToReply(expiresAt, poll.Request.Origin is { } origin ? watch.Report(origin.Node) : null);
     }

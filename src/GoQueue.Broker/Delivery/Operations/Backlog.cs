@@ -49,19 +49,6 @@ internal readonly record struct Backlog(long Expired, long Lost, UnixMillis Olde
         return fields.IsAtEnd ? backlog : default;
     }
 
-    /// <summary>Converts a number of unsettled messages to consumer lag, which excludes expired and filtered messages.</summary>
-    public static async ValueTask<long> WithoutExpiredAsync(
-        IPartitionRoutes routes,
-        TopicPartition partition,
-        GroupId group,
-        long unsettled,
-        CancellationToken cancellationToken
-    )
-    {
-        Backlog backlog = unsettled == 0 ? default : await QueryAsync(routes, partition, group, Offset.Zero, cancellationToken);
-        return backlog.Matching ?? Math.Max(0, unsettled - backlog.Expired);
-    }
-
     public OperationReply ToReply()
     {
         ArrayBufferWriter<byte> to = new(24);

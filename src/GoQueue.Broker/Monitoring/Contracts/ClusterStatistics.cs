@@ -23,6 +23,9 @@ public sealed record GroupStatistics(
     IReadOnlyList<ConsumerStatistics> Consumers
 )
 {
+    /// <summary>Fewer jobs in a backoff are more likely bad jobs than an outage.</summary>
+    private const int MinFailingJobs = 3;
+
     /// <summary>The members of an exclusive group, or the consumers of a shared group that made a request in the last minute.</summary>
     public int ActiveConsumers =>
         Group.Type == GroupType.Exclusive ? Group.Members.Count : UnlistedConsumers + Consumers.Count(static one => one.IsActive);
@@ -38,8 +41,13 @@ public sealed record GroupStatistics(
     /// <summary>A live shared group may legitimately make no progress during a long job or a retry backoff.</summary>
     private bool IsStalled(SubscriptionStatistics topic)
     {
-        bool isWaiting = HasRunningJobs(topic) || (Group.Type == GroupType.Shared && ActiveConsumers > 0);
-        return topic.Trend.MakesNoProgress && !Group.IsPaused && (!isWaiting || topic.Trend.Rates.Failed > 0);
+        bool isWorking = HasRunningJobs(topic) || (Group.Type == GroupType.Shared && ActiveConsumers > 0);
+        bool hasWork =
+            topic.Counts.ReadyAgeMillis >= MonitoringHistory.Window.TotalMilliseconds || topic.InFlight > 0 || topic.Lag > topic.Counts.Lag;
+        bool isFailing =
+            (topic.Trend.Rates.Failed > 0 && (topic.Counts.Retrying > 0 || hasWork))
+            || Math.Min(topic.Counts.Retrying, topic.Trend.FailuresSinceSuccess) >= MinFailingJobs;
+        return topic.Trend.MakesNoProgress && !Group.IsPaused && (isFailing || topic.IsOverdue || (hasWork && !isWorking));
     }
 
     /// <summary>The leases of an exclusive group never expire, so they do not show that a consumer is alive.</summary>
@@ -47,16 +55,31 @@ public sealed record GroupStatistics(
 }
 
 /// <summary>A group's backlog in one topic.</summary>
-/// <param name="UnavailablePartitions">Partitions that are missing from the counts.</param>
+/// <param name="UnavailablePartitions">Partitions for which only the last known counts are included.</param>
 public sealed record SubscriptionStatistics(TopicImage Topic, long Lag, long InFlight, int UnavailablePartitions)
 {
+    /// <summary>The age at which a ready message needs attention, as in the alert GoQueueJobsWaiting.</summary>
+    private const long MaxReadyAgeMillis = 600_000;
+
     public LagTrend Trend { get; init; }
+
+    /// <summary>Excludes the partitions whose leader runs release 0.3.0 or earlier.</summary>
+    public QueueCounts Counts { get; init; }
+
+    /// <summary>The dead letters that were neither redriven nor discarded.</summary>
+    public long Dead { get; init; }
+
+    public bool IsOverdue => Counts.ReadyAgeMillis > MaxReadyAgeMillis;
 }
 
 /// <param name="Rates">Averages over the last minute.</param>
 /// <param name="MakesNoProgress">Messages have been waiting for at least a minute, and none was acknowledged in that time.</param>
 /// <param name="IsFallingBehind">The lag grew in each of the last two minutes, by at least a tenth of the published messages.</param>
-public readonly record struct LagTrend(MessageRates Rates, bool MakesNoProgress, bool IsFallingBehind);
+public readonly record struct LagTrend(MessageRates Rates, bool MakesNoProgress, bool IsFallingBehind)
+{
+    /// <summary>The failed deliveries since the last acknowledgement, within the history. Zero while the group makes progress.</summary>
+    public long FailuresSinceSuccess { get; init; }
+}
 
 public enum ActivityState
 {

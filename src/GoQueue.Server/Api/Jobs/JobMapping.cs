@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Unicode;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata;
@@ -16,8 +17,9 @@ internal static class JobMapping
 {
     private const string TypeHeader = "message-type";
 
-    public static V1.JobCounts ToWire(JobCounts counts) =>
-        new()
+    public static V1.JobCounts ToWire(JobCounts counts, QueueCounts? queue)
+    {
+        V1.JobCounts wire = new()
         {
             Waiting = counts.Waiting,
             Running = counts.Running,
@@ -28,6 +30,18 @@ internal static class JobMapping
             IsEstimate = counts.IsEstimate,
             HasMoreDead = counts.HasMoreDead,
         };
+        if (queue is { } known)
+        {
+            wire.Ready = known.Ready;
+        }
+
+        if (queue is { Ready: > 0 } waiting)
+        {
+            wire.OldestReadyAgeMs = waiting.ReadyAgeMillis;
+        }
+
+        return wire;
+    }
 
     public static V1.Job ToWire(Job job, MetadataImage image)
     {

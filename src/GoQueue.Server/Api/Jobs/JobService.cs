@@ -1,7 +1,9 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Planning;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
@@ -46,6 +48,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
 
         V1.JobsCountResponse response = new();
         JobCounts total = JobCounts.Zero;
+        QueueCounts? totalReady = default(QueueCounts);
         foreach (TopicImage topic in (await Jobs.FindTopicsAsync(request.Group, only, cancellationToken)).OrThrowRpc())
         {
             if (!access.IsVisible(http, ResourceKind.Topic, topic.Name) || access.HidesLag(http.Caller(), request.Group, topic.Name))
@@ -56,11 +59,15 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
             bool seesDead = access.IsVisible(http, ResourceKind.Topic, Jobs.DeadLetterTopicOf(request.Group, topic.Name));
             JobCounts counts = (await Jobs.CountAsync(request.Group, topic, seesDead, cancellationToken)).OrThrowRpc();
             counts = counts with { HasMoreDead = counts.HasMoreDead || !seesDead };
-            response.ByTopic.Add(new V1.TopicJobCounts { Topic = topic.Name, Counts = JobMapping.ToWire(counts) });
+            QueueCounts? ready = broker.Image.TryGetGroup(request.Group, out GroupImage? group)
+                ? await broker.Api.Monitoring.CountAsync(group.Id, topic.Id, cancellationToken)
+                : null;
+            totalReady = ready is { } known ? totalReady?.Plus(known) : null;
+            response.ByTopic.Add(new V1.TopicJobCounts { Topic = topic.Name, Counts = JobMapping.ToWire(counts, ready) });
             total = total.Plus(counts);
         }
 
-        response.Counts = JobMapping.ToWire(total);
+        response.Counts = JobMapping.ToWire(total, totalReady);
         return response;
     }
 

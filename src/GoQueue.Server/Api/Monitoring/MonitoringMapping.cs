@@ -8,10 +8,11 @@ namespace GoQueue.Server.Api.Monitoring;
 /// <summary>Converts monitoring results to protobuf messages.</summary>
 internal static class MonitoringMapping
 {
-    public static V1.GroupStats ToWire(GroupStatistics group)
+    public static V1.GroupStats ToWire(GroupStatistics group, bool showsDead)
     {
         MessageRates rates = group.Topics.Aggregate(default(MessageRates), static (sum, topic) => sum.Plus(topic.Trend.Rates));
-        return new V1.GroupStats
+        QueueCounts counts = group.Topics.Aggregate(default(QueueCounts), static (sum, topic) => sum.Plus(topic.Counts));
+        V1.GroupStats wire = new()
         {
             Group = group.Group.Name,
             Type = group.Group.Type == GroupType.Shared ? V1.GroupType.Shared : V1.GroupType.Exclusive,
@@ -32,7 +33,20 @@ internal static class MonitoringMapping
             AckRate = Round(rates.Acknowledged),
             FailureRate = Round(rates.Failed),
             DeadLetterRate = Round(rates.DeadLettered),
+            Ready = counts.Ready,
+            Retrying = counts.Retrying,
         };
+        if (counts.Ready > 0)
+        {
+            wire.OldestReadyAgeMs = counts.ReadyAgeMillis;
+        }
+
+        if (showsDead)
+        {
+            wire.Dead = group.Topics.Sum(static topic => topic.Dead);
+        }
+
+        return wire;
     }
 
     public static V1.ConsumerStats ToWire(ConsumerStatistics consumer)

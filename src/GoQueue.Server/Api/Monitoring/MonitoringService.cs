@@ -44,7 +44,7 @@ internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
             && !RedriveGroups.IsHidden(broker.Image, one.Group.Name)
         );
         NamePageContent<GroupStatistics> content = page.Of(http, visible, static one => one.Group.Name);
-        V1.ListGroupStatsResponse response = new() { Groups = { content.Page.Select(MonitoringMapping.ToWire) }, Total = content.Total };
+        V1.ListGroupStatsResponse response = new() { Groups = { content.Page.Select(one => ToWire(one, http)) }, Total = content.Total };
         if (content.Next is { } next)
         {
             response.NextPageToken = next;
@@ -69,7 +69,7 @@ internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
             ? denied
             : new V1.ListConsumersResponse
             {
-                Stats = MonitoringMapping.ToWire(group),
+                Stats = ToWire(group, http),
                 Consumers = { group.Consumers.Select(MonitoringMapping.ToWire) },
             };
     }
@@ -132,11 +132,18 @@ internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
 
     private static IEnumerable<string> TopicsOf(GroupStatistics group) => group.Topics.Select(static topic => topic.Topic.Name);
 
+    private V1.GroupStats ToWire(GroupStatistics group, HttpContext http) =>
+        MonitoringMapping.ToWire(
+            group,
+            TopicsOf(group)
+                .All(topic => access.IsVisible(http, ResourceKind.Topic, broker.Api.Jobs.DeadLetterTopicOf(group.Group.Name, topic)))
+        );
+
     private bool MayDescribe(HttpContext http, GroupImage group) => access.IsVisible(http, ResourceKind.Group, group.Name);
 
     private static bool NeedsAttention(GroupStatistics group) =>
         group.Activity == ActivityState.Stalled
-        || group.Topics.Any(static topic => topic.Trend.IsFallingBehind || topic.Trend.Rates.DeadLettered > 0);
+        || group.Topics.Any(static topic => topic.IsOverdue || topic.Trend.IsFallingBehind || topic.Trend.Rates.DeadLettered > 0);
 
     private static Error UnknownGroup(string name) => new(ErrorCode.UnknownGroup, $"group '{name}' does not exist");
 }

@@ -91,31 +91,12 @@ public sealed class ConsumerLagTests
         PollRequest poll = new("workers", ["jobs"], 1, 1 << 20, TimeSpan.FromSeconds(30), null) { Partitions = partitions[1..] };
         (await cluster["n1"].Broker.Api.Groups.PollAsync(poll, CancellationToken.None)).Value.Dispose();
 
-        GroupId group = cluster.Metadata.Image.FindGroup("workers").Value.Id;
-        List<long> unread = [];
-        foreach ((string node, TopicPartition partition) in nodes.Zip(partitions))
+        foreach (string node in nodes)
         {
             Assert.Equal(6, await LagAsync(cluster[node].Broker.Api.Groups));
-            List<(GroupId, TopicPartition)> read = node == "n1" ? [] : [(group, partition)];
-            UnreadLag lag = new(cluster[node].Broker.Api.Routes, cluster[node].Broker.Services.Leader.Positions);
-            unread.Add((await lag.CountAsync(cluster.Metadata.Image, read, CancellationToken.None)).Sum(static one => one.Messages));
+            await cluster[node].Broker.Services.Monitor.SampleAsync(default);
+            Assert.Equal(6, Assert.Single(cluster[node].Broker.Services.Monitor.Latest!.Queues).Statistics.Counts.Lag);
         }
-
-        Assert.Equal([0, 2, 0], unread);
-
-        // Once every partition has an offset, a node that does not report the topic stops querying the other leaders.
-        (
-            await cluster["n1"].Broker.Api.Groups.PollAsync(poll with { Partitions = partitions[..1] }, CancellationToken.None)
-        ).Value.Dispose();
-        UnreadLag last = new(cluster["n3"].Broker.Api.Routes, cluster["n3"].Broker.Services.Leader.Positions);
-        Assert.Empty(await last.CountAsync(cluster.Metadata.Image, [(group, partitions[2])], CancellationToken.None));
-        long before = cluster["n3"].Peers.CallsOf(PeerMessageKind.ForwardedFetch);
-        for (int i = 0; i < 10; i++)
-        {
-            Assert.Empty(await last.CountAsync(cluster.Metadata.Image, [(group, partitions[2])], CancellationToken.None));
-        }
-
-        Assert.InRange(cluster["n3"].Peers.CallsOf(PeerMessageKind.ForwardedFetch) - before, 0, 4); // the node's own metrics can query too
     }
 
     [Fact]
@@ -166,10 +147,11 @@ public sealed class ConsumerLagTests
 
     private static Task AssertMetricAsync(TestBroker broker, long lag) =>
         Eventually.TrueAsync(
-            () =>
+            async () =>
             {
                 broker.Time.Advance(TimeSpan.FromSeconds(1));
-                return broker.Metrics.Groups.Lag.Sum(static measurement => measurement.Value) == lag;
+                await broker.Monitor.SampleAsync(default);
+                return broker.Monitor.Latest!.Queues.Sum(static queue => queue.Statistics.Counts.Lag) == lag;
             },
             $"the metric reports a lag of {lag}"
         );

@@ -1,0 +1,204 @@
+using System.Collections.Immutable;
+using GoQueue.Broker.Cursors;
+using GoQueue.Broker.Delivery;
+using GoQueue.Broker.Delivery.Leasing;
+using GoQueue.Broker.PartitionLoops;
+using GoQueue.Core;
+using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
+using GoQueue.Metadata.Offsets;
+using GoQueue.Partitions;
+using GoQueue.Partitions.Cursors;
+using GoQueue.Partitions.Schedule;
+
+namespace GoQueue.Broker.Monitoring;
+
+/// <summary>Measures one partition during one leader epoch. An unchanged partition without a backlog is not woken. Thread-safe.</summary>
+internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliveries, DeliveryServices services)
+{
+    private volatile Measurement? last;
+    private volatile DeadLetterReport[] dead = [];
+    private volatile ImmutableDictionary<string, Schedule> schedules = ImmutableDictionary<string, Schedule>.Empty;
+
+    public LeaderEpoch Epoch { get; } = loop.LeadingEpoch;
+
+    public TopicPartition Partition => loop.Partition;
+
+    /// <summary>When the last refresh began, in Unix milliseconds.</summary>
+    public long RefreshedAt { get; private set; }
+
+    /// <summary>Available after a successful <see cref="MeasureAsync"/>.</summary>
+    public PartitionStatistics Statistics => last!.Statistics;
+
+    /// <summary>The groups that have a committed offset.</summary>
+    public IEnumerable<GroupId> Started => last!.Positions.Where(static one => !one.Value.Committed.IsNone).Select(static one => one.Key);
+
+    /// <summary>Reads the offsets. Returns false if the partition has stopped.</summary>
+    /// <param name="readers">The groups that read the topic. Some may have no offset in this partition.</param>
+    public async ValueTask<bool> MeasureAsync(IEnumerable<GroupId> readers)
+    {
+        MetadataImage image = services.Image;
+        IEnumerable<GroupId> counted = readers.Where(id =>
+            image.TryGetGroup(id, out GroupImage? group) && GroupPosition.HasUnreadLag(group, image, Partition)
+        );
+        return (
+                last is { } known
+                && known.Version == VersionOf(loop)
+                && known.Stored.SequenceEqual(image.Offsets.In(Partition))
+                && counted.All(known.Positions.ContainsKey)
+            ) || (await loop.InspectAsync(state => last = Measure(state, counted))).IsOk;
+    }
+
+    /// <summary>Updates the figures that depend on the time, the leases or the log.</summary>
+    public async Task RefreshAsync(GroupRoles roles)
+    {
+        Measurement measured = last!;
+        UnixMillis now = UnixMillis.From(services.Time);
+        RefreshedAt = now.Value;
+        foreach (Position position in measured.Positions.Values)
+        {
+            if (position.Unsettled > 0)
+            {
+                await position.Messages.RefreshAsync(roles);
+            }
+            else
+            {
+                position.Messages.Clear(now);
+            }
+        }
+
+        dead =
+            measured.Statistics.Messages > 0 && roles.HasDeadLetters(roles.Image.NameOf(Partition.Topic))
+                ? await loop.Memory.Queries.Get(default, Epoch, share => new DeadLetterIndex(loop, services, share)).CountAsync(roles.Image)
+                    ?? dead
+                : [];
+        if (measured.Schedules.Length + schedules.Count > 0)
+        {
+            await RefreshSchedulesAsync(measured);
+        }
+    }
+
+    /// <summary>Returns null if the partition has no backlog, dead letter or schedule.</summary>
+    public PartitionReport? Report(UnixMillis now)
+    {
+        BacklogReport[] backlogs =
+        [
+            .. last!
+                .Positions.Where(one =>
+                    one.Value.Unsettled > 0 || (deliveries.InFlightOf(Partition, one.Key) > 0 && !services.IsVacant(one.Key))
+                )
+                .Select(one => new BacklogReport(one.Key.Value, one.Value.Messages.CountsAt(now, one.Value.Unsettled))),
+        ];
+        return backlogs.Length + dead.Length + schedules.Count == 0
+            ? null
+            : new(Partition.Topic.Value, Partition.Partition.Value, backlogs, dead, [.. schedules.Values.Select(static one => one.Report)]);
+    }
+
+    private static LogVersion VersionOf(PartitionLoop loop) =>
+        new(loop.LogStart, loop.StableEnd, loop.HighWatermark, loop.LogEnd, loop.SizeBytes);
+
+    /// <summary>Queries the job history only for the schedules whose outcome may have changed.</summary>
+    private async Task RefreshSchedulesAsync(Measurement measured)
+    {
+        ImmutableDictionary<string, Schedule> current = schedules.Clear();
+        foreach (RecurringSchedule schedule in measured.Schedules)
+        {
+            Schedule known = CollectionExtensions.GetValueOrDefault(schedules, schedule.Name)
+                ?? new(new(schedule.Name, IsFailing: false, -1), null, Offset.None, IsFinal: false);
+            if (
+                loop.Topic.JobHistoryMillis > 0
+                && known.LogEnd != measured.Version.End
+                && !(known.IsFinal && ReferenceEquals(known.Stored, schedule))
+                && await JobHistoryReader.QueryAsync(loop, services.Time, history => new UniqueJobs(history).Describe(schedule))
+                    is { IsOk: true, Value: var runs }
+            )
+            {
+                ScheduleReport report = new(
+                    schedule.Name,
+                    !schedule.IsPaused && ScheduleRuns.IsFailure(runs.Outcome),
+                    Math.Max(runs.LastSuccess.Value, known.Report.LastSuccess)
+                );
+                known = new(report, schedule, measured.Version.End, !runs.HasPending && runs.LastSuccess >= schedule.LastRun);
+            }
+
+            current = current.SetItem(schedule.Name, known);
+        }
+
+        schedules = current;
+    }
+
+    /// <summary>Runs on the partition loop, which serializes the measurements.</summary>
+    private Measurement Measure(PartitionState state, IEnumerable<GroupId> readers)
+    {
+        GroupBacklog all = GroupBacklog.OfAll(state);
+        OffsetRegistry offsets = services.Offsets;
+        LogVersion version = VersionOf(loop);
+        PartitionStatistics statistics = new(
+            Partition.Partition.Value,
+            version.Start.Value,
+            version.HighWatermark.Value,
+            all.Count(version.Start, version.StableEnd),
+            all.Count(Offset.Zero, version.StableEnd),
+            version.SizeBytes
+        );
+        long deleted = statistics.Published - statistics.Messages;
+        Dictionary<GroupId, Position> positions = [];
+        foreach ((GroupId group, GroupCursor cursor) in offsets.CursorsIn(Partition, state, version.StableEnd))
+        {
+            positions[group] = new(
+                cursor.Start,
+                all.Count(Offset.Zero, cursor.Start),
+                new GroupBacklog(state, cursor).Count(version.Start, version.StableEnd),
+                MessagesOf(group)
+            );
+            CountCommitted(group, positions[group], deleted);
+        }
+
+        foreach (GroupId group in readers)
+        {
+            positions.TryAdd(group, new(Offset.None, deleted, statistics.Messages, MessagesOf(group)));
+        }
+
+        return new(
+            version,
+            [.. offsets.In(Partition)],
+            statistics,
+            positions,
+            [.. state.Schedule.Recurring.Values.Where(static one => !one.IsMoving)]
+        );
+    }
+
+    private ReadyMessages MessagesOf(GroupId group) =>
+        last?.Positions.GetValueOrDefault(group)?.Messages ?? new(loop, group, deliveries, services);
+
+    /// <summary>An offset that an earlier leader has stored is only the baseline.</summary>
+    private void CountCommitted(GroupId id, Position now, long deleted)
+    {
+        Position? before = last?.Positions.GetValueOrDefault(id);
+        bool hasAdvanced = before is not null
+            ? now.Committed > before.Committed
+            : (last is not null || loop.Memory.Appends.IsComplete)
+                && services.Image.TryGetGroup(id, out GroupImage? group)
+                && GroupPosition.StartOf(group, services.Image, Partition) == GroupStart.Earliest;
+        if (hasAdvanced)
+        {
+            deliveries.Activity.CountersOf(id, Partition.Topic).Committed(Math.Max(0, now.Passed - (before?.Passed ?? deleted)));
+        }
+    }
+
+    private readonly record struct LogVersion(Offset Start, Offset StableEnd, Offset HighWatermark, Offset End, long SizeBytes);
+
+    /// <param name="Passed">The number of messages below the committed offset.</param>
+    private sealed record Position(Offset Committed, long Passed, long Unsettled, ReadyMessages Messages);
+
+    /// <param name="IsFinal">Whether only another run can change the report.</param>
+    private sealed record Schedule(ScheduleReport Report, RecurringSchedule? Stored, Offset LogEnd, bool IsFinal);
+
+    private sealed record Measurement(
+        LogVersion Version,
+        StoredOffset[] Stored,
+        PartitionStatistics Statistics,
+        Dictionary<GroupId, Position> Positions,
+        RecurringSchedule[] Schedules
+    );
+}
