@@ -49,8 +49,8 @@ internal sealed class MetricCollector : IDisposable
     /// <summary>Creates metrics that have no instrument.</summary>
     public MetricFactory Values { get; }
 
-    /// <summary>Decides whether a label names a deleted resource. Each scrape removes the series that have such a label.</summary>
-    public Predicate<KeyValuePair<string, object?>> IsDeleted { get; set; } = static _ => false;
+    /// <summary>Decides whether the labels of a series name a deleted resource. Each scrape removes such series.</summary>
+    public Predicate<KeyValuePair<string, object?>[]> IsDeleted { get; set; } = static _ => false;
 
     /// <summary>Registers a callback that runs before every scrape.</summary>
     public void BeforeEach(Action read) => registry.AddBeforeCollectCallback(read);

@@ -6,11 +6,17 @@ namespace GoQueue.Server.Observability.Metrics;
 
 /// <summary>
 /// All series of one instrument. Thread-safe; measurements on hot paths find their series without locking or allocating. Label sets beyond
-/// the cardinality limit are merged into one overflow series.
+/// the cardinality limit are merged into one overflow series. Active series displace idle ones.
 /// </summary>
 internal sealed class MetricFamily
 {
     public const int MaxSeries = 1000;
+
+    /// <summary>The slots that a full family frees in one scrape. A counter that starts at zero does not take them.</summary>
+    private const int SpareSeries = 100;
+
+    /// <summary>A recorded series keeps its slot for this many scrapes after its last change.</summary>
+    private const int IdleRounds = 20;
 
     /// <summary>The buckets, in seconds, for histograms that specify none.</summary>
     private static readonly double[] DefaultBuckets = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
@@ -18,13 +24,15 @@ internal sealed class MetricFamily
     private readonly ConcurrentDictionary<int, MetricSeries> byHash = new();
     private readonly Lock making = new();
     private readonly List<MetricSeries> all = []; // without the overflow series
-    private readonly List<(KeyValuePair<string, object?>[] Tags, double Value)> unassigned = []; // used only by the current scrape
+    private readonly List<Observation> observed = []; // used only by the current scrape
     private readonly MetricName name;
     private readonly bool isObserved;
     private readonly Func<string[], string[], ChildBase> make;
     private MetricSeries? plain;
     private MetricSeries? overflow;
     private double removedCount;
+    private readonly bool isCounter;
+    private Dictionary<int, (double Value, int Round)> changes = []; // of observed counters beyond the limit, by the hash of their labels
 
     /// <param name="factory">Creates a series on the first measurement with its labels.</param>
     public MetricFamily(Instrument instrument, MetricFactory factory)
@@ -43,6 +51,7 @@ internal sealed class MetricFamily
         }
         else if (kind == typeof(Counter<>) || kind == typeof(ObservableCounter<>))
         {
+            isCounter = true;
             make = (labels, values) => factory.CreateCounter($"{name.Text}_total", help, labels).WithLabels(values);
         }
         else
@@ -69,42 +78,91 @@ internal sealed class MetricFamily
     /// <summary>Whether measurements are absolute values instead of increments.</summary>
     private bool IsSet { get; }
 
+    private MetricSeries Overflow => overflow ??= Create([new("otel_metric_overflow", "true")], null);
+
     public void Measure(double value, ReadOnlySpan<KeyValuePair<string, object?>> tags, int round)
     {
         MetricSeries? series = Find(tags);
-        if (series is null && isObserved)
+        if (isObserved)
         {
-            unassigned.Add((tags.ToArray(), value * name.Scale));
-            return;
+            observed.Add(new Observation(series?.Tags ?? tags.ToArray(), value * name.Scale, series));
         }
-
-        (series ?? Make(tags)).Measure(value * name.Scale, IsSet, round);
+        else if (!isCounter || value != 0 || (series is null && all.Count < MaxSeries - SpareSeries))
+        {
+            (series ?? (all.Count >= MaxSeries ? overflow : null) ?? Make(tags)).Measure(value * name.Scale, IsSet, round);
+        }
     }
 
-    /// <summary>
-    /// Removes the observable series that this scrape did not report, and the other series that name a deleted resource. New observable
-    /// series then take the free slots.
-    /// </summary>
-    public void EndScrape(int round, Predicate<KeyValuePair<string, object?>> isDeleted)
+    /// <summary>Exports this scrape's observations, or else removes the series that name a deleted resource.</summary>
+    public void EndScrape(int round, Predicate<KeyValuePair<string, object?>[]> isDeleted)
     {
         lock (making)
         {
-            all.FindAll(series => isObserved ? series.Round != round : Array.Exists(series.Tags, isDeleted)).ForEach(Remove);
-
-            double excess = 0;
-            foreach ((KeyValuePair<string, object?>[] tags, double value) in unassigned)
+            if (isObserved)
             {
-                MetricSeries series = Make(tags);
-                excess += series == overflow ? value : 0;
-                series.Measure(series == overflow ? excess : value, isSet: true, round);
+                ExportObserved(round);
+                return;
             }
 
-            unassigned.Clear();
-            if (isObserved && overflow is not null && overflow.Round != round)
+            all.FindAll(series => isDeleted(series.Tags)).ForEach(Remove);
+            if (all.Count >= MaxSeries && overflow?.Round >= round - 1)
             {
-                overflow.Remove();
-                overflow = null;
+                all.Where(series => round - series.Round > IdleRounds || (isCounter && series.Count == 0))
+                    .OrderBy(static series => series.Round)
+                    .Take(SpareSeries)
+                    .ToList()
+                    .ForEach(Remove);
             }
+        }
+    }
+
+    private void ExportObserved(int round)
+    {
+        List<Observation> ranked = observed.Count > MaxSeries ? Rank(round) : observed;
+
+        // A counter that has decreased belongs to a re-created resource.
+        HashSet<MetricSeries?> kept =
+        [
+            .. ranked.Take(MaxSeries).Where(one => !isCounter || one.Value >= one.Series?.Count).Select(static one => one.Series),
+        ];
+        all.FindAll(series => !kept.Contains(series)).ForEach(Remove);
+        foreach (Observation one in ranked.Take(MaxSeries))
+        {
+            Make(one.Tags).Measure(one.Value, isSet: true, round);
+        }
+
+        if (ranked.Count > MaxSeries)
+        {
+            IEnumerable<double> rest = ranked.Skip(MaxSeries).Select(static one => one.Value);
+            Overflow.Measure(name.Unit == "seconds" ? rest.Max() : rest.Sum(), isSet: true, round);
+        }
+        else
+        {
+            overflow?.Remove();
+            overflow = null;
+            changes.Clear();
+        }
+
+        observed.Clear();
+    }
+
+    /// <summary>Prefers the largest gauges and the counters that changed last. A tie keeps the existing series.</summary>
+    private List<Observation> Rank(int round)
+    {
+        Dictionary<int, (double Value, int Round)> before = changes;
+        changes = [];
+        return
+        [
+            .. observed
+                .OrderByDescending(one => isCounter ? LastChangeOf(one) : Math.Abs(one.Value))
+                .ThenBy(static one => one.Series is null),
+        ];
+
+        int LastChangeOf(Observation one)
+        {
+            int hash = MetricSeries.HashOf(one.Tags);
+            (double Value, int Round) known = before.GetValueOrDefault(hash);
+            return (changes[hash] = known.Value == one.Value ? known : (one.Value, round)).Round;
         }
     }
 
@@ -163,7 +221,7 @@ internal sealed class MetricFamily
 
             if (all.Count >= MaxSeries)
             {
-                return overflow ??= Create([new("otel_metric_overflow", "true")], null);
+                return Overflow;
             }
 
             int hash = MetricSeries.HashOf(tags);
@@ -199,4 +257,6 @@ internal sealed class MetricFamily
         };
         return named.Length == 0 ? DefaultBuckets : [.. named.Select(bound => bound * name.Scale)];
     }
+
+    private readonly record struct Observation(KeyValuePair<string, object?>[] Tags, double Value, MetricSeries? Series);
 }

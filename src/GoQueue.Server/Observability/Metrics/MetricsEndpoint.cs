@@ -1,4 +1,6 @@
 using GoQueue.Metadata;
+using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Runtime;
 
@@ -15,7 +17,7 @@ internal sealed class MetricsEndpoint
     public MetricsEndpoint(MetricCollector collector, ServerOptions options, BrokerPorts broker)
     {
         this.collector = collector;
-        collector.IsDeleted = label => broker.IfOpen is { } running && IsDeleted(running.Metadata.Image, label);
+        collector.IsDeleted = labels => broker.IfOpen is { } running && IsDeleted(running, labels);
         ProcessMetrics.AddTo(collector, options.NodeId.Value);
     }
 
@@ -46,12 +48,18 @@ internal sealed class MetricsEndpoint
         }
     }
 
+    private static bool IsDeleted(RunningBroker broker, KeyValuePair<string, object?>[] labels) =>
+        labels is [("topic", string name), ("schedule", string schedule)] && broker.Metadata.Image.TryGetTopic(name, out TopicImage? topic)
+            ? broker.Monitoring.IsDeleted(topic.Id, schedule)
+            : Array.Exists(labels, label => IsDeleted(broker.Metadata.Image, label));
+
     private static bool IsDeleted(MetadataImage image, KeyValuePair<string, object?> label) =>
         label switch
         {
-            ("group", string group) => !image.TryGetGroup(group, out _),
-            ("topic", string topic) => !image.TryGetTopic(topic, out _),
+            ("group", string { Length: > 0 } group) => !image.TryGetGroup(group, out _),
+            ("topic", string { Length: > 0 } topic) => !image.TryGetTopic(topic, out _),
             ("tenant", string { Length: > 0 } tenant) => !image.Tenants.Contains(tenant),
+            ("subject", QuotaSubject subject) => image.Quotas.Of(subject) == Quota.None,
             _ => false,
         };
 }
