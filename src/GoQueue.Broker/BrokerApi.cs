@@ -65,6 +65,8 @@ public record BrokerApi
 
     public required IMonitoringRequests Monitoring { get; init; }
 
+    public required PublishMetrics Publishes { get; init; }
+
     public required TieringRequests Tiering { get; init; }
 
     public required BackupRequests Backups { get; init; }

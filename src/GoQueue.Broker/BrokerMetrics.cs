@@ -4,6 +4,7 @@ using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Journaling;
 using GoQueue.Broker.Monitoring;
+using GoQueue.Broker.Producers;
 using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Transactions;
@@ -11,7 +12,7 @@ using GoQueue.Core;
 
 namespace GoQueue.Broker;
 
-/// <summary>The broker's instruments. Called per group or per fetch, never per message. Labels are closed sets.</summary>
+/// <summary>The broker's instruments. Called per group or per fetch, never per message.</summary>
 public sealed class BrokerMetrics : IDisposable
 {
     /// <summary>Name of the meter.</summary>
@@ -21,7 +22,6 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Counter<long> publishedMessages;
     private readonly Counter<long> publishedBatches;
     private readonly Counter<long> appendedBytes;
-    private readonly Counter<long> rejections;
     private readonly Counter<long> duplicates;
     private readonly Counter<long> repeatedMessages;
     private readonly Counter<long> fetchedBytes;
@@ -45,31 +45,6 @@ public sealed class BrokerMetrics : IDisposable
     private readonly Histogram<long> groupBytes;
     private readonly Histogram<double> rebalanceSeconds;
 
-    /// <summary>Common publish rejection codes. Their series are exported from zero, like counters without labels.</summary>
-    private static readonly ErrorCode[] CommonRejectionCodes =
-    [
-        ErrorCode.MessageTooLarge,
-        ErrorCode.CorruptBatch,
-        ErrorCode.MalformedRequest,
-        ErrorCode.UnsupportedCompression,
-        ErrorCode.DecompressionTooLarge,
-        ErrorCode.InvalidArgument,
-        ErrorCode.PreconditionFailed,
-        ErrorCode.OutOfOrderSequence,
-        ErrorCode.InvalidProducerEpoch,
-        ErrorCode.DuplicateSequence,
-        ErrorCode.UnknownProducer,
-        ErrorCode.TransactionEnded,
-        ErrorCode.SchemaMismatch,
-        ErrorCode.QuotaExceeded,
-        ErrorCode.Overloaded,
-        ErrorCode.NotLeader,
-        ErrorCode.ShuttingDown,
-        ErrorCode.DiskFull,
-        ErrorCode.NotEnoughReplicas,
-        ErrorCode.StorageFailure,
-    ];
-
     /// <summary>Metrics for requests forwarded to or from other nodes.</summary>
     internal ForwardingMetrics Forwarding { get; }
 
@@ -87,6 +62,8 @@ public sealed class BrokerMetrics : IDisposable
 
     internal MonitoringMetrics Monitoring { get; }
 
+    internal PublishMetrics Publishes { get; }
+
     internal Meter Meter => meter;
 
     internal Counter<long> TaskFailures { get; }
@@ -102,10 +79,10 @@ public sealed class BrokerMetrics : IDisposable
         Schemas = new SchemaMetrics(meters);
         Quotas = new QuotaMetrics(meters);
         Monitoring = new MonitoringMetrics(meter);
+        Publishes = new PublishMetrics(meter);
         TaskFailures = meter.CreateCounter<long>("goqueue.task.failures", null, "Background tasks of the broker that threw an exception.");
         publishedMessages = meter.CreateCounter<long>("goqueue.producer.messages", null, "Messages appended to partitions.");
         publishedBatches = meter.CreateCounter<long>("goqueue.producer.batches", null, "Record batches appended to partitions.");
-        rejections = meter.CreateCounter<long>("goqueue.producer.refusals", null, "Rejected publishes, by error code.");
         duplicates = meter.CreateCounter<long>(
             "goqueue.producer.duplicates",
             null,
@@ -228,10 +205,6 @@ public sealed class BrokerMetrics : IDisposable
             inSyncExpands,
             truncationsBelowHighWatermark
         );
-        foreach (ErrorCode code in CommonRejectionCodes)
-        {
-            rejections.Add(0, Label(code));
-        }
     }
 
     /// <summary>
@@ -268,10 +241,15 @@ public sealed class BrokerMetrics : IDisposable
         meter.Dispose();
     }
 
-    internal void Appended(int batches, int messages, long bytes)
+    internal void Published(TopicId topic, int messages, int bytes)
     {
-        publishedBatches.Add(batches);
+        publishedBatches.Add(1);
         publishedMessages.Add(messages);
+        Publishes.Appended(topic, messages, bytes);
+    }
+
+    internal void Appended(long bytes)
+    {
         appendedBytes.Add(bytes);
         Monitoring.Appended(bytes);
         groupBytes.Record(bytes);
@@ -282,11 +260,6 @@ public sealed class BrokerMetrics : IDisposable
         flushSeconds.Record(duration.TotalSeconds);
         Monitoring.FlushLatency.Record(duration);
     }
-
-    /// <summary>Counts a rejected publish. Public because the server rejects some publishes before they reach a partition.</summary>
-    public void PublishRejected(ErrorCode code) => rejections.Add(1, Label(code));
-
-    private static KeyValuePair<string, object?> Label(ErrorCode code) => new("code", ErrorCodes.Name(code));
 
     internal void DuplicateRecognised() => duplicates.Add(1);
 

@@ -66,6 +66,8 @@ internal sealed class BrokerServices
         LocalReporter reporter = new(environment, partitions, Leader.Deliveries, Leader.DeliveryServices);
         Monitor = new ClusterMonitor(options.Node, environment, metadata, reporter, Leader.Deliveries.Activity);
         new QueueMetrics(environment.Metrics.Meter, options, metadata, Monitor, Leader.Deliveries.Activity).Register();
+        new LogMetrics(environment.Metrics.Meter, options, metadata, partitions).Register();
+        environment.Metrics.Publishes.Metadata = metadata;
         RestoreRequests restores = new(options, environment, metadata, partitions, staging);
         GroupDeclarations declarations = new(environment, metadata, Leader.Routes, SessionTime);
         QueueRestores queues = new(topics, metadata, declarations, Leader.Routes);
@@ -95,6 +97,7 @@ internal sealed class BrokerServices
             Transactions = Leader.Coordinator,
             Quotas = Quotas,
             Monitoring = Monitor,
+            Publishes = environment.Metrics.Publishes,
             Tiering = new TieringRequests(options, environment, partitions),
             Backups = new BackupRequests(environment, metadata, Leader.Routes),
             Restores = restores,

@@ -68,7 +68,7 @@ internal sealed class LeaderServices
         DeadJobs.AddOperation(Operations, metadata);
         new BacklogTable(metadata, Deliveries, environment.Time).AddOperations(Operations);
 
-        TransactionStorageQuota quota = new(OverQuota, Coordinator, environment);
+        TransactionStorageQuota quota = new(OverQuota, Coordinator);
         Transactions = new TransactionTable(Coordinator, environment, Deliveries, schedules, replica, quota);
         Transactions.AddOperations(Operations);
 
@@ -79,7 +79,6 @@ internal sealed class LeaderServices
         FormatGate formats = new(metadata, environment.Peers);
         Partitions = new PartitionRequests(
             partitions,
-            environment,
             Operations,
             Transactions,
             schemas,

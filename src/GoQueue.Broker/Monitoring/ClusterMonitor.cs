@@ -106,6 +106,7 @@ internal sealed class ClusterMonitor : IMonitoringRequests
     {
         long now = environment.Time.GetTimestamp();
         activity.Sweep(metadata.Image);
+        environment.Metrics.Publishes.Sweep(metadata.Image);
         ClusterSnapshot snapshot = await CollectAsync(
             null,
             isSample: metadata.Image.Level >= FeatureLevel.SampledStatistics,

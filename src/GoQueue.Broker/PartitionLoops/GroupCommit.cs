@@ -184,7 +184,6 @@ internal sealed class GroupCommit(
     {
         for (; takenNext < taken.Count; takenNext++)
         {
-            environment.Metrics.PublishRejected(reason.Code);
             taken[takenNext].Complete(new PublishReceipt(reason, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
     }
@@ -195,7 +194,6 @@ internal sealed class GroupCommit(
         StateMark mark = fold.State.Mark();
         Offset end = partitionLog.EndOffset;
         long bytes = 0;
-        int records = 0;
         group.Clear();
         tooFewReplicas = loop.Synchronized.CheckEnoughReplicas(loop.Now);
         LeaderEpoch epoch = loop.Status.Epoch;
@@ -212,7 +210,6 @@ internal sealed class GroupCommit(
             {
                 group.Add(operation.Batch);
                 bytes += operation.Batch.Length;
-                records += new RecordBatchHeader(operation.Batch.Span).RecordCount;
             }
         }
 
@@ -223,7 +220,7 @@ internal sealed class GroupCommit(
                 return;
             }
 
-            environment.Metrics.Appended(group.Count, records, bytes);
+            environment.Metrics.Appended(bytes);
         }
 
         FinishGroup();
@@ -269,7 +266,6 @@ internal sealed class GroupCommit(
         if (operation.Acks == Acks.All && tooFewReplicas is not null)
         {
             // R10, before the append: nothing was written.
-            environment.Metrics.PublishRejected(ErrorCode.NotEnoughReplicas);
             operation.Complete(PublishReceipt.Refused(ErrorCode.NotEnoughReplicas, tooFewReplicas));
             return false;
         }
@@ -357,7 +353,6 @@ internal sealed class GroupCommit(
 
         void Refuse(Error reason)
         {
-            environment.Metrics.PublishRejected(reason.Code);
             operation.Complete(new PublishReceipt(reason, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
     }
@@ -395,7 +390,6 @@ internal sealed class GroupCommit(
             PublishOperation operation = ordered[i];
             if (operation.WaitsFor > partitionLog.EndOffset)
             {
-                environment.Metrics.PublishRejected(refused.Error.Code);
                 operation.Complete(refused);
                 continue;
             }
@@ -436,6 +430,7 @@ internal sealed class GroupCommit(
         {
             Interlocked.Exchange(ref endOfMessages, appended.NextOffset.Value);
             loop.Memory.Appends.Add(operation.Batch.Span, operation.HasTtl);
+            environment.Metrics.Published(loop.Partition.Topic, appended.RecordCount, operation.Batch.Length);
         }
     }
 

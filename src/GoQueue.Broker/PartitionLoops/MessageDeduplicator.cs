@@ -72,7 +72,6 @@ internal sealed class MessageDeduplicator(
         MessageIdPart ids = fold.State.MessageIds;
         if (ids.WindowMillis == 0)
         {
-            environment.Metrics.PublishRejected(ErrorCode.DiskFull);
             operation.Complete(
                 PublishReceipt.Refused(ErrorCode.DiskFull, $"not enough disk space to store the message ids of partition {loop.Partition}")
             );
@@ -84,7 +83,6 @@ internal sealed class MessageDeduplicator(
         ReadOnlySpan<IdHash> hashes = operation.Ids!.Hashes;
         if (!TryFindInFiles(ids, files, hashes, firstLive) && loop.Status.View.InSyncCount > 1)
         {
-            environment.Metrics.PublishRejected(ErrorCode.NotLeader);
             operation.Complete(
                 PublishReceipt.Refused(
                     ErrorCode.NotLeader,
@@ -143,7 +141,6 @@ internal sealed class MessageDeduplicator(
             return;
         }
 
-        environment.Metrics.PublishRejected(misplaced.Code);
         operation.Complete(new PublishReceipt(misplaced, Offset.None, UnixMillis.None, 0, Flushed: false) { Duplicates = stored });
     }
 
@@ -378,7 +375,6 @@ internal sealed class MessageDeduplicator(
             : FindOriginals(operation);
         if (!found.IsOk)
         {
-            environment.Metrics.PublishRejected(found.Error.Code);
             operation.Complete(PublishReceipt.Refused(found.Error.Code, found.Error.Detail));
             return false;
         }

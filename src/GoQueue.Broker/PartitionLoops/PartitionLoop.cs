@@ -113,7 +113,7 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         time = environment.Time;
         isMachineBusy = environment.IsMachineBusy;
         log = environment.Logger;
-        split = new SplitGate(this, inbox, environment);
+        split = new SplitGate(this, inbox);
         tracer = new PublishTracer(this, environment);
         background = new PartitionBackgroundWork(this, partitionLog, fold, inbox, environment);
         flusher = new LogFlusher(this, partitionLog, fold, inbox, tracer, environment);
@@ -465,11 +465,10 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
         {
             batch.Release();
             ids?.Dispose();
-            metrics.PublishRejected(error.Code);
             return new(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
 
-        PublishOperation operation = PublishOperation.Rent(batch, acks, registeredIn, ids).Timed(metrics.Monitoring.PublishLatency, time);
+        PublishOperation operation = PublishOperation.Rent(batch, acks, registeredIn, ids).Measured(metrics, Partition.Topic, time);
         tracer.TraceReceived(operation);
         operation.Since = since;
         operation.HasTtl = hasTtl;
@@ -820,7 +819,6 @@ internal sealed class PartitionLoop : ITurn, ILeaderPartition
 
         if (error.Code != ErrorCode.None)
         {
-            metrics.PublishRejected(error.Code);
             operation.Complete(new PublishReceipt(error, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
     }

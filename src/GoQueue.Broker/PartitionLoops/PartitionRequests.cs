@@ -10,7 +10,6 @@ namespace GoQueue.Broker.PartitionLoops;
 /// <summary>Dispatches requests to the local partition loops.</summary>
 internal sealed class PartitionRequests(
     PartitionTable partitions,
-    BrokerEnvironment environment,
     OperationTable operations,
     TransactionTable transactions,
     SchemaGate schemas,
@@ -27,7 +26,6 @@ internal sealed class PartitionRequests(
         if ((overQuota ?? formats.Check(request.Batch.Span) ?? producers.Check(request.Batch.Span)) is { } exceeded)
         {
             request.Batch.Release();
-            environment.Metrics.PublishRejected(exceeded.Code);
             return new(PublishReceipt.Refused(exceeded.Code, exceeded.Detail));
         }
 
@@ -52,7 +50,6 @@ internal sealed class PartitionRequests(
             return await PublishAsync(loop, request with { Batch = batch });
         }
 
-        environment.Metrics.PublishRejected(error.Code);
         return PublishReceipt.Refused(error.Code, error.Detail);
     }
 

@@ -17,7 +17,7 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
 
     private ManualResetValueTaskSourceCore<PublishReceipt> source;
     private bool awaited;
-    private (LatencyHistogram? Histogram, TimeProvider Time, long Started) timing;
+    private (BrokerMetrics? Metrics, TopicId Topic, TimeProvider Time, long Started) timing;
 
     private PublishOperation() { }
 
@@ -83,10 +83,10 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
         return operation;
     }
 
-    /// <summary>Records the time from now until a successful completion.</summary>
-    public PublishOperation Timed(LatencyHistogram histogram, TimeProvider time)
+    /// <summary>Records the time from now until a successful completion, or an error that no client awaits.</summary>
+    public PublishOperation Measured(BrokerMetrics metrics, TopicId topic, TimeProvider time)
     {
-        timing = (histogram, time, time.GetTimestamp());
+        timing = (metrics, topic, time, time.GetTimestamp());
         return this;
     }
 
@@ -106,7 +106,11 @@ internal sealed class PublishOperation : IValueTaskSource<PublishReceipt>
     {
         if (receipt.IsOk)
         {
-            timing.Histogram?.Record(timing.Time.GetElapsedTime(timing.Started));
+            timing.Metrics?.Monitoring.PublishLatency.Record(timing.Time.GetElapsedTime(timing.Started));
+        }
+        else if (!awaited)
+        {
+            timing.Metrics?.Publishes.Rejected(timing.Topic, receipt.Error.Code);
         }
 
         timing = default;

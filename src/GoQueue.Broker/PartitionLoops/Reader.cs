@@ -36,6 +36,8 @@ internal sealed class Reader(
     private readonly Func<Offset> readableEnd = () => replica.Status.ReadableEnd;
     private readonly Func<Offset> stableEnd = () => replica.Status.StableEnd;
 
+    public int SegmentCount => log.SegmentCount;
+
     public VisibleEnds VisibleEnds => field ??= new(this);
 
     public TieredFetches Tiered => field ??= new(partition, fold.Tier, environment);

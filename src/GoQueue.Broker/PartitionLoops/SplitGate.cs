@@ -9,7 +9,7 @@ namespace GoQueue.Broker.PartitionLoops;
 /// Preserves key order when partitions are added (ADR 0020). The parent rejects publishes from producers that do not know the new
 /// partition. Only then does the new partition accept messages, so a key's newer message is never stored before an older one.
 /// </summary>
-internal sealed class SplitGate(PartitionLoop loop, PartitionInbox inbox, BrokerEnvironment environment)
+internal sealed class SplitGate(PartitionLoop loop, PartitionInbox inbox)
 {
     private readonly List<PublishOperation> early = []; // accessed only by the partition loop
     private long earlyBytes;
@@ -36,7 +36,6 @@ internal sealed class SplitGate(PartitionLoop loop, PartitionInbox inbox, Broker
     {
         foreach (PublishOperation operation in early)
         {
-            environment.Metrics.PublishRejected(reason.Code);
             operation.Complete(new PublishReceipt(reason, Offset.None, UnixMillis.None, 0, Flushed: false));
         }
 

@@ -5,7 +5,7 @@ using GoQueue.Metadata.Transactions;
 namespace GoQueue.Broker.Transactions;
 
 /// <summary>Applies the storage quota to transactional batches. Only the transactions in which brokers dead-letter are exempt.</summary>
-internal sealed class TransactionStorageQuota(OverQuotaTopics overQuota, TransactionCoordinator coordinator, BrokerEnvironment environment)
+internal sealed class TransactionStorageQuota(OverQuotaTopics overQuota, TransactionCoordinator coordinator)
 {
     /// <summary>
     /// Call this after the transaction is registered. Until then, this node may not know the producer's transactional id.
@@ -17,7 +17,6 @@ internal sealed class TransactionStorageQuota(OverQuotaTopics overQuota, Transac
             return default;
         }
 
-        environment.Metrics.PublishRejected(exceeded.Code);
         return exceeded;
     }
 

@@ -148,6 +148,8 @@ internal readonly record struct ProducedBatch(string Topic, int Partition, Share
 
 internal sealed class ProduceApi(IKafkaBroker broker, SequenceGaps gaps, TimeProvider time)
 {
+    private readonly long started = time.GetTimestamp();
+
     /// <summary>How many more invalid records the response can list. Each batch could otherwise add the maximum.</summary>
     private int recordErrorsLeft = BatchValidation.MaxRecordErrors;
 
@@ -259,6 +261,10 @@ internal sealed class ProduceApi(IKafkaBroker broker, SequenceGaps gaps, TimePro
             for (int j = 0; j < partitions.Length; j++, at++)
             {
                 PublishReceipt receipt = stored[at].Error == KafkaError.None ? await stored[at].Receipt : default;
+                Record(
+                    names.InternalTopic(request.Topics[i].Name),
+                    stored[at].Error == KafkaError.None ? receipt.Error.Code : CodeOf(stored[at].Error)
+                );
                 ErrorCode code = gaps.Report(stored[at].Partition, stored[at].Sequence, receipt.Error.Code);
                 stored[at] = stored[at] with
                 {
@@ -275,6 +281,27 @@ internal sealed class ProduceApi(IKafkaBroker broker, SequenceGaps gaps, TimePro
 
         new ProduceResponse { Topics = topics, ThrottleMillis = to.ThrottleMillis }.Write(to);
     }
+
+    private void Record(string topic, ErrorCode code)
+    {
+        if (code == ErrorCode.None)
+        {
+            broker.Publishes.Succeeded("kafka", topic, time.GetElapsedTime(started));
+        }
+        else
+        {
+            broker.Publishes.Rejected(topic, code);
+        }
+    }
+
+    /// <summary>Returns the broker's name for an error that the listener has found.</summary>
+    private static ErrorCode CodeOf(KafkaError error) =>
+        error switch
+        {
+            KafkaError.TopicAuthorizationFailed or KafkaError.TransactionalIdAuthorizationFailed => ErrorCode.PermissionDenied,
+            KafkaError.InvalidRequest => ErrorCode.MalformedRequest,
+            _ => Enum.GetValues<ErrorCode>().FirstOrDefault(code => code.ToKafka() == error, ErrorCode.InvalidArgument),
+        };
 
     private async ValueTask<ProduceResponse.Partition> ShowAsync(
         int partition,

@@ -23,6 +23,9 @@ internal sealed class ClientNames(IKafkaBroker broker, IKafkaClient client)
 
     public LatestMetadata Latest { get; } = new(broker);
 
+    /// <summary>Returns the name of a topic in the metrics, without authorizing anything.</summary>
+    public string InternalTopic(string name) => client.ToInternal(name);
+
     /// <inheritdoc cref="IKafkaClient.HidesLag"/>
     public bool HidesLag(string group, string topic) => client.HidesLag(group, topic);
 

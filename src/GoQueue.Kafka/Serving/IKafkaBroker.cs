@@ -68,6 +68,8 @@ public interface IKafkaBroker
 
     IProducerRequests Producers { get; }
 
+    PublishMetrics Publishes { get; }
+
     IGroupRequests Groups { get; }
 
     ITransactionRequests Transactions { get; }

@@ -158,7 +158,6 @@ internal static class BrokerComposition
                 HasReachedQuorum = () => !member.Epoch.IsNone || cluster.Metadata.Status.Members.Count == 1,
                 Unavailability = () => freshness.Check() is { } stale ? [.. member.Unavailability, stale.Detail] : member.Unavailability,
                 IsBlockedByLeader = node.IsBlockedByLeader,
-                PublishRefused = metrics.PublishRejected,
                 PeerEndpoint = cluster.Transport.Endpoint,
                 HandOverAsync = () => HandOverAsync(options.NodeId, cluster.Metadata, member),
             };

@@ -33,9 +33,11 @@ internal static class GrpcExtensions
         services.AddSingleton(static all => all.GetRequiredService<ServedServices>().ReflectionV1);
         services.AddSingleton(static all => all.GetRequiredService<ServedServices>().ReflectionV1Alpha);
 
-        services.AddSingleton<CountRejectedPublish>(static all =>
-            code => all.GetService<BrokerPorts>()?.IfOpen?.PublishRefused?.Invoke(code)
-        );
+        services.AddSingleton(static all =>
+        {
+            BrokerPorts? broker = all.GetService<BrokerPorts>();
+            return new PublishRecorder(() => broker?.IfOpen?.Publishes, all.GetRequiredService<TimeProvider>());
+        });
         return services;
     }
 

@@ -105,16 +105,6 @@ internal static class Pipelines
         AccessMiddleware access = branch.ApplicationServices.GetRequiredService<AccessMiddleware>();
         QuotaGate quotas = branch.ApplicationServices.GetRequiredService<QuotaGate>();
         StaleMetadataGuard stale = branch.ApplicationServices.GetRequiredService<StaleMetadataGuard>();
-        BrokerPorts broker = branch.ApplicationServices.GetRequiredService<BrokerPorts>();
-        Func<object, Task> countTooLarge = state =>
-        {
-            if (state is HttpContext { Response.StatusCode: StatusCodes.Status413PayloadTooLarge } call && RestContext.Publishes(call))
-            {
-                broker.IfOpen?.PublishRefused?.Invoke(ErrorCode.MessageTooLarge); // rejected before reaching a partition
-            }
-
-            return Task.CompletedTask;
-        };
         branch.Use(
             async (context, next) =>
             {
@@ -135,7 +125,6 @@ internal static class Pipelines
                     return;
                 }
 
-                context.Response.OnStarting(countTooLarge, context);
                 try
                 {
                     try

@@ -22,9 +22,6 @@ internal sealed record RunningBroker : BrokerApi
     /// <summary>Transfers leadership as the first shutdown step, while the node still serves. Null if there are no other nodes.</summary>
     public Func<Task>? HandOverAsync { get; init; }
 
-    /// <summary>Counts a publish that was rejected before reaching the broker. Null on a broker without metrics.</summary>
-    public Action<ErrorCode>? PublishRefused { get; init; }
-
     /// <summary>The bound address of the peer port; null if there is none.</summary>
     public IPEndPoint? PeerEndpoint { get; init; }
 

@@ -21,7 +21,8 @@ internal sealed class MessageSender(SqsCall call, SqsQueue queue)
     private readonly UnixMillis now = call.Now;
     private int purges = queue.Document.Purges;
 
-    public async Task SendAsync(List<OutgoingMessage> messages)
+    /// <summary>Returns the latency, without the wait for a quota.</summary>
+    public async Task<TimeSpan> SendAsync(List<OutgoingMessage> messages)
     {
         if (queue is { IsFifo: true, Topic.Settings.DeduplicationWindowMillis: 0 })
         {
@@ -29,6 +30,7 @@ internal sealed class MessageSender(SqsCall call, SqsQueue queue)
         }
 
         SqsException.ThrowIfFailed(await call.Caller.AdmitPublishAsync(messages.Sum(static message => (long)message.Size)));
+        long started = call.Listener.Time.GetTimestamp();
         if (messages.Exists(static message => message.DelaySeconds > 0))
         {
             await ScheduleAsync(messages.FindAll(static message => message.DelaySeconds > 0));
@@ -39,6 +41,8 @@ internal sealed class MessageSender(SqsCall call, SqsQueue queue)
         {
             await ResolveAsync(duplicates);
         }
+
+        return call.Listener.Time.GetElapsedTime(started);
     }
 
     /// <summary>Returns the duplicates. After a failed batch, the later messages fail too, so that none overtakes another.</summary>

@@ -8,22 +8,44 @@ namespace GoQueue.Sqs.Messages;
 /// <summary>SendMessage and SendMessageBatch.</summary>
 internal static class SendApi
 {
-    public static async Task SendAsync(SqsCall call)
+    private const string Protocol = "sqs";
+
+    public static Task SendAsync(SqsCall call) => CountFailureAsync(call, SendOneAsync);
+
+    public static Task SendBatchAsync(SqsCall call) => CountFailureAsync(call, SendAllAsync);
+
+    private static async Task CountFailureAsync(SqsCall call, Func<SqsCall, Task> send)
+    {
+        string? name = null;
+        try
+        {
+            name = call.QueueName;
+            await send(call);
+        }
+        catch (SqsException failure)
+        {
+            call.Broker.Publishes.Rejected(name is null ? null : call.Caller.ToInternal(name), failure.Cause);
+            throw;
+        }
+    }
+
+    private static async Task SendOneAsync(SqsCall call)
     {
         SqsQueue queue = await call.OpenAsync(AccessActions.Publish);
         OutgoingMessage message = new(queue, call.Parameters);
         message.RequireFifoParameters(isBatch: false);
         message.Validate(isBatch: false);
-        await new MessageSender(call, queue).SendAsync([message]);
+        TimeSpan latency = await new MessageSender(call, queue).SendAsync([message]);
         if (message.Failure is { } failure)
         {
             throw failure;
         }
 
+        call.Broker.Publishes.Succeeded(Protocol, queue.Topic.Name, latency);
         message.WriteResult(call.Response);
     }
 
-    public static async Task SendBatchAsync(SqsCall call)
+    private static async Task SendAllAsync(SqsCall call)
     {
         SqsQueue queue = await call.OpenAsync(AccessActions.Publish);
         BatchEntries batch = new(call);
@@ -42,7 +64,16 @@ internal static class SendApi
             message.Failure = BatchEntries.Try(() => message.Validate(isBatch: true));
         }
 
-        await new MessageSender(call, queue).SendAsync(messages.FindAll(static message => message.Failure is null));
+        TimeSpan latency = await new MessageSender(call, queue).SendAsync(messages.FindAll(static message => message.Failure is null));
+        if (messages.Find(static message => message.Failure is not null) is { Failure: { } failure })
+        {
+            call.Broker.Publishes.Rejected(queue.Topic.Name, failure.Cause);
+        }
+        else
+        {
+            call.Broker.Publishes.Succeeded(Protocol, queue.Topic.Name, latency);
+        }
+
         batch.WriteResults(messages.ConvertAll(static message => message.Failure), i => messages[i].WriteResult(call.Response));
     }
 }

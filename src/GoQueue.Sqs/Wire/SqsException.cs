@@ -10,10 +10,13 @@ public sealed class SqsException(SqsErrorCode code, string message) : Exception(
 
     public SqsErrorCode Code { get; } = code;
 
+    /// <summary>The broker's name for the error, for metrics.</summary>
+    public ErrorCode Cause { get; private init; } = ErrorCode.InvalidArgument;
+
     public static SqsException From(Error error) =>
         SqsErrorCode.From(error.Code) is var code && code == SqsErrorCode.QueueDoesNotExist
             ? NoQueue()
-            : new(code, error.WithoutPaths().Detail);
+            : new(code, error.WithoutPaths().Detail) { Cause = error.Code };
 
     public static void ThrowIfFailed(Error? error)
     {
@@ -25,7 +28,8 @@ public sealed class SqsException(SqsErrorCode code, string message) : Exception(
 
     public static T ValueOf<T>(Result<T> result) => result.IsOk ? result.Value : throw From(result.Error);
 
-    internal static SqsException NoQueue() => new(SqsErrorCode.QueueDoesNotExist, "The specified queue does not exist.");
+    internal static SqsException NoQueue() =>
+        new(SqsErrorCode.QueueDoesNotExist, "The specified queue does not exist.") { Cause = ErrorCode.UnknownTopic };
 
     internal static SqsException Missing(string parameter) =>
         new(SqsErrorCode.MissingParameter, $"The request must contain the parameter {parameter}.");

@@ -18,6 +18,7 @@ internal sealed class DelayedCalls(DelayedService delayed, DelayedEndpoints rest
     {
         calls
             .Unary<V1.DelayedPublishRequest, V1.DelayedPublishResponse>(delayed.PublishAsync)
+            .Publishes()
             .Needs(AccessActions.Publish, ResourceKind.Topic)
             .NeedsTransaction();
 

@@ -11,6 +11,7 @@ using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Api.Publishing.Rest;
 using GoQueue.Server.Api.Reading;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Routing;
 using GoQueue.Server.Runtime;
@@ -27,7 +28,8 @@ internal sealed class DelayedService(
     GrpcLimits limits,
     TimeProvider time,
     TransactionLookup transactions,
-    QuotaGate quotas
+    QuotaGate quotas,
+    PublishRecorder recorder
 )
 {
     private const int MaxListed = 10_000;
@@ -38,6 +40,7 @@ internal sealed class DelayedService(
         CancellationToken cancellationToken
     )
     {
+        PublishRecorder.SetTopic(http, request.Topic);
         if (request.Messages.Count is 0 || request.Messages.Count > limits.MaxPublishMessages)
         {
             throw GrpcErrors.Of(ErrorCode.InvalidArgument, $"a publish must contain 1 to {limits.MaxPublishMessages} messages");
@@ -49,6 +52,7 @@ internal sealed class DelayedService(
             throw GrpcErrors.Of(exceeded);
         }
 
+        long started = recorder.Now;
         int keyless = chooser.Next(topic);
         (UnixMillis now, UnixMillis delaysFrom) = (UnixMillis.From(time), broker.Api.Delayed.Now);
         SortedDictionary<(int Partition, int Alone), List<int>> together = [];
@@ -130,6 +134,7 @@ internal sealed class DelayedService(
             }
         }
 
+        recorder.Record(PublishRecorder.Grpc, topic.Name, started);
         return new V1.DelayedPublishResponse { Results = { results } };
     }
 

@@ -27,6 +27,7 @@ internal sealed class PublishCalls(PublishMethods grpc, PublishEndpoint single, 
     {
         GrpcCall publish = calls
             .Grpc<V1.PublishRequest>(grpc.Publish)
+            .Publishes()
             .Needs(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler, inRest: "topic");
 
         publish.Rest("POST /v1/topics/{topic}/publish", PublishDocs.Publish, single.HandleAsync);
@@ -35,8 +36,12 @@ internal sealed class PublishCalls(PublishMethods grpc, PublishEndpoint single, 
 
         calls
             .Grpc<V1.PublishSequenceRequest>(grpc.PublishSequence)
+            .Publishes()
             .Needs(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler);
-        calls.Grpc<V1.PublishStreamRequest>(grpc.PublishStream).Needs(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler);
+        calls
+            .Grpc<V1.PublishStreamRequest>(grpc.PublishStream)
+            .Publishes()
+            .Needs(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler);
 
         calls
             .Unary<V1.InitProducerRequest, V1.InitProducerResponse>((_, http, token) => producers.InitAsync(http, token))

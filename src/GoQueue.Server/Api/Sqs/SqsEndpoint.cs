@@ -47,6 +47,7 @@ internal sealed class SqsEndpoint(
         string requestId = SqsReply.Begin(http);
         string operation = "unknown";
         string result = Aborted;
+        bool isAdmitted = false;
         try
         {
             using RequestBody body = await admission.AuthenticateAsync(http);
@@ -60,6 +61,7 @@ internal sealed class SqsEndpoint(
             );
             operation = request.Operation.Name;
             await admission.AdmitAsync(http, request);
+            isAdmitted = true;
             await RunAsync(http, request, requestId);
             result = Ok;
         }
@@ -68,6 +70,11 @@ internal sealed class SqsEndpoint(
             if (ToError(http, failure, operation, requestId) is { } error)
             {
                 result = error.Code.Code;
+                if (!isAdmitted)
+                {
+                    CountRejectedSend(http, operation, error);
+                }
+
                 await AuditAsync(http, operation, $"refused: {result}");
                 await SqsReply.WriteErrorAsync(http, error.Code, error.Message);
             }
@@ -117,6 +124,23 @@ internal sealed class SqsEndpoint(
         {
             await leasing.ReleaseAsync(caller.Leased.Value.Group, caller.Leased.Value.Polled);
             throw;
+        }
+    }
+
+    /// <summary>Counts a send that has not reached its handler. The Query protocol names the operation only in the body.</summary>
+    private void CountRejectedSend(HttpContext http, string operation, SqsException error)
+    {
+        if ($"{operation} {http.Request.Headers[SqsRequest.TargetHeader]}".Contains("SendMessage", StringComparison.Ordinal))
+        {
+            ErrorCode code = error switch
+            {
+                { Cause: not ErrorCode.InvalidArgument } => error.Cause,
+                { Code.Status: StatusCodes.Status403Forbidden } => ErrorCode.Unauthenticated,
+                { Code.Status: StatusCodes.Status413PayloadTooLarge } => ErrorCode.MessageTooLarge,
+                { Code.Status: StatusCodes.Status503ServiceUnavailable } => ErrorCode.ShuttingDown,
+                _ => ErrorCode.MalformedRequest,
+            };
+            broker.IfOpen?.Publishes.Rejected(null, code);
         }
     }
 

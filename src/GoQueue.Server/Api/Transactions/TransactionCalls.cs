@@ -71,6 +71,7 @@ internal sealed class TransactionCalls(TransactionService transactions, Transact
         // In gRPC, these are the ordinary publish and group calls with a transaction field.
         calls
             .Rest("POST /v1/transactions/publish", TransactionDocs.Publish, publish.HandleAsync)
+            .Publishes()
             .Needs(AccessActions.Publish, ResourceKind.Transaction, NeedsAttribute.Handler)
             .Needs(AccessActions.Publish, ResourceKind.Topic, NeedsAttribute.Handler);
 

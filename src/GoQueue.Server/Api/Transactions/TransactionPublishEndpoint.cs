@@ -7,6 +7,7 @@ using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Api.Publishing;
 using GoQueue.Server.Api.Publishing.Rest;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Rest.Json;
 using GoQueue.Server.Runtime;
@@ -54,6 +55,7 @@ internal sealed class TransactionPublishEndpoint(
             return;
         }
 
+        long started = rest.Recorder.Now;
         PublishReceipt receipt = message.DeliverAt is { } deliverAt
             ? await broker
                 .Api.Delayed.In(message.Transaction.Producer)
@@ -65,6 +67,11 @@ internal sealed class TransactionPublishEndpoint(
             : await rest.PublishAsync(
                 new PublishRequest(message.Partition, batch.Retain(), Acks.All) { KnownPartitions = message.KnownPartitions }
             );
+        if (receipt.IsOk)
+        {
+            rest.Recorder.Record(PublishRecorder.Rest, message.Topic, started);
+        }
+
         await (
             receipt.IsOk
                 ? PublishEndpoint.RespondAsync(
@@ -102,6 +109,7 @@ internal sealed class TransactionPublishEndpoint(
                 },
                 rest.Access.ToInternal(context, name)
             );
+            PublishRecorder.SetTopic(context, name);
             if (
                 (
                     rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Transaction, transaction.TransactionalId)

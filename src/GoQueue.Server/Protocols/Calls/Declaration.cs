@@ -60,6 +60,10 @@ internal static class DeclarationExtensions
     public static T Audited<T>(this T call, bool isFrequent = false)
         where T : Declaration => call.With(new AuditedAttribute(isFrequent));
 
+    /// <inheritdoc cref="PublishesAttribute"/>
+    public static T Publishes<T>(this T call)
+        where T : Declaration => call.With(new PublishesAttribute());
+
     /// <inheritdoc cref="ChangesNothingAttribute"/>
     public static T ChangesNothing<T>(this T call)
         where T : Declaration => call.With(new ChangesNothingAttribute());

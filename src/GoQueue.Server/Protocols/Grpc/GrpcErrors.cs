@@ -48,6 +48,10 @@ internal static class GrpcErrors
             ? Of(refused.Error, diverging: (refused.LastEpoch, refused.NextOffset))
             : Of(refused.Error, routes, partition);
 
+    /// <summary>Returns the code of a failed call; Internal if its trailers have none.</summary>
+    public static ErrorCode CodeOf(Trailers trailers) =>
+        trailers.GetValue(ReasonTrailer) is { } reason ? Array.Find(Codes, one => ErrorCodes.Name(one) == reason) : ErrorCode.Internal;
+
     /// <summary>Returns the error of a call without server paths, with its message encoded for a header; null if it has no path.</summary>
     public static RpcException? WithoutPaths(ServerCallContext call)
     {

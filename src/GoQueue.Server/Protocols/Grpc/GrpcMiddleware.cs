@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using GoQueue.Core;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Connections;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Runtime;
@@ -30,7 +31,6 @@ internal sealed class GrpcMiddleware(
     ResponseMemory responses,
     OpenCalls calls,
     NodeShortages shortages,
-    CountRejectedPublish count,
     IHostApplicationLifetime host,
     ILoggerFactory logging
 )
@@ -64,6 +64,7 @@ internal sealed class GrpcMiddleware(
         rejection ??= calls.Enter(tenant, MayWait(endpoint!, method!.Method), out call) is { } full ? GrpcErrors.Of(full) : null;
         if (rejection is not null)
         {
+            PublishRecorder.Failed(http, GrpcErrors.CodeOf(rejection.Trailers));
             Refuse(http, rejection);
             return;
         }
@@ -127,12 +128,20 @@ internal sealed class GrpcMiddleware(
             if (
                 !clientGone.IsCancellationRequested
                 && !IsPastDeadline(http)
-                && http.Features.Get<IServerCallContextFeature>() is { } call
-                && (Reason(call.ServerCallContext, isEndedWithTheNode) ?? await UnconfirmedAsync(http, call.ServerCallContext))
-                    is { } reason
+                && http.Features.Get<IServerCallContextFeature>() is { ServerCallContext: { Status.StatusCode: not StatusCode.OK } call }
             )
             {
-                Write(http, reason);
+                RpcException? reason = Reason(call, isEndedWithTheNode) ?? await UnconfirmedAsync(http, call);
+                ErrorCode code = GrpcErrors.CodeOf(reason?.Trailers ?? call.ResponseTrailers);
+                if (takesOneMessage || code != ErrorCode.ShuttingDown) // an idle stream has no rejected publish
+                {
+                    PublishRecorder.Failed(http, code);
+                }
+
+                if (reason is not null)
+                {
+                    Write(http, reason);
+                }
             }
 
             WriteTimeout response = new(http, limits, watchdog, responses);
@@ -163,13 +172,11 @@ internal sealed class GrpcMiddleware(
             ? GrpcErrors.Of(unconfirmed)
             : null;
 
-    /// <summary>Returns the error that replaces the library's status, or null if the call succeeded or already has a reason.</summary>
+    /// <summary>Returns the error that replaces the library's status, or null if the call already has a reason.</summary>
     private RpcException? Reason(ServerCallContext call, bool isEndedWithTheNode)
     {
         switch (call.Status)
         {
-            case { StatusCode: StatusCode.OK }:
-                return null;
             case { DebugException: OperationCanceledException } when host.ApplicationStopping.IsCancellationRequested:
             case var _ when isEndedWithTheNode:
                 return GrpcErrors.ShuttingDown();
@@ -185,10 +192,6 @@ internal sealed class GrpcMiddleware(
                 Log.CallFailed(log, failure, call.Method);
                 return GrpcErrors.Of(ErrorCode.Internal, "internal server error; see the server log");
             case { StatusCode: StatusCode.ResourceExhausted } when call.ResponseTrailers.Count == 0:
-                if (RestContext.Publishes(call.GetHttpContext()))
-                {
-                    count(ErrorCode.MessageTooLarge);
-                }
 
                 return GrpcErrors.TooLarge(limits.MaxMessageBytes);
             case { StatusCode: StatusCode.Internal } when call.ResponseTrailers.Count == 0:

@@ -76,6 +76,8 @@ internal sealed class KafkaPorts(BrokerPorts broker, NodeState node, ServerOptio
 
     public IProducerRequests Producers => broker;
 
+    public PublishMetrics Publishes => broker.Api.Publishes;
+
     public IGroupRequests Groups => broker.Api.Groups;
 
     public ITransactionRequests Transactions => broker.Api.Transactions;

@@ -3,6 +3,7 @@ using System.Text.Json;
 using GoQueue.Core;
 using GoQueue.Core.Text;
 using GoQueue.Server.Errors;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Security.Tenants;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -46,6 +47,7 @@ internal static class Problem
             (error, status) = (unconfirmed, null);
         }
 
+        PublishRecorder.Failed(context, error.Code);
         error = context.ToExternal(error);
         bool isRetriable = IsRetriable(error.Code, isRecognised);
         response.StatusCode = status ?? ErrorMapping.ToHttpStatus(error.Code);

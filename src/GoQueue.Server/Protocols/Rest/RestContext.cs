@@ -10,6 +10,7 @@ using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Rest.Json;
 using GoQueue.Server.Protocols.Routing;
 using GoQueue.Server.Runtime;
@@ -29,6 +30,7 @@ internal sealed class RestContext(
     NodeState node,
     Authorizer access,
     QuotaGate quotas,
+    PublishRecorder recorder,
     TimeProvider time
 )
 {
@@ -44,6 +46,8 @@ internal sealed class RestContext(
     public Authorizer Access { get; } = access;
 
     public QuotaGate Quotas { get; } = quotas;
+
+    public PublishRecorder Recorder { get; } = recorder;
 
     public TimeProvider Time { get; } = time;
 
@@ -74,7 +78,7 @@ internal sealed class RestContext(
         return rejection;
     }
 
-    public static bool Publishes(HttpContext context) =>
+    private static bool Publishes(HttpContext context) =>
         context
             .GetEndpoint()
             ?.Metadata.GetOrderedMetadata<NeedsAttribute>()

@@ -31,6 +31,11 @@ internal sealed class PendingBatch : PublishCallback
 
     public Acks Acks { get; set; }
 
+    public string? InternalTopic { get; set; }
+
+    /// <summary>The timestamp of the submission.</summary>
+    public long Started { get; set; }
+
     public TopicPartition Partition { get; set; }
 
     public PendingBatchQueue Queue { get; set; } = null!;

@@ -5,6 +5,7 @@ using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Connections;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Protocols.Routing;
@@ -30,7 +31,7 @@ internal sealed class PublishMethods(
     CallWatchdog watchdog,
     ResponseMemory memory,
     QuotaGate quotas,
-    CountRejectedPublish count,
+    PublishRecorder recorder,
     TimeProvider time
 )
 {
@@ -103,11 +104,6 @@ internal sealed class PublishMethods(
                 throw GrpcErrors.Of(rejection);
             }
 
-            for (int i = 0; i < publish.TooLarge; i++)
-            {
-                count(ErrorCode.MessageTooLarge);
-            }
-
             if (
                 quotas.IsOn
                 && await quotas.EnterAsync(call.GetHttpContext(), QuotaResource.PublishRate, publish.RequestBytes) is { } exceeded
@@ -116,13 +112,21 @@ internal sealed class PublishMethods(
                 throw GrpcErrors.Of(exceeded);
             }
 
+            long started = recorder.Now;
             bool hasDeadline = call.Deadline != DateTime.MaxValue;
             publish.Send(partitions, mayBeLeft: hasDeadline);
             await publish.ReceiveAsync(moved, hasDeadline ? call.CancellationToken : CancellationToken.None);
-            return PublishResponseWriter.CommonError(publish) is { } common ? throw GrpcErrors.Of(common, isRecognised: false) : publish;
+            if (PublishResponseWriter.CommonError(publish) is { } common)
+            {
+                throw GrpcErrors.Of(common, isRecognised: false);
+            }
+
+            recorder.Record(PublishRecorder.Grpc, publish.Topic, started, PublishResponseWriter.FirstError(publish));
+            return publish;
         }
         catch
         {
+            PublishRecorder.SetTopic(call.GetHttpContext(), publish.Topic);
             Return(publish);
             throw;
         }
@@ -183,6 +187,7 @@ internal sealed class PublishMethods(
             new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish),
             partitions,
             quotas,
+            recorder,
             call.GetHttpContext(),
             limits
         ).RunAsync(requests, call.CancellationToken);

@@ -30,6 +30,20 @@ internal static class PublishResponseWriter
         return first;
     }
 
+    /// <summary>Returns the error of the first message that has failed, or None.</summary>
+    public static ErrorCode FirstError(UnaryPublish publish)
+    {
+        foreach (ref readonly PublishedMessage message in publish.Messages)
+        {
+            if (ResultOf(publish, message).Error.Code is not ErrorCode.None and var code)
+            {
+                return code;
+            }
+        }
+
+        return ErrorCode.None;
+    }
+
     public static void Write(UnaryPublish publish, SerializationContext response)
     {
         int results = 0;

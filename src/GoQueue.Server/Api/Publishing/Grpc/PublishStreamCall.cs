@@ -7,6 +7,7 @@ using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Protocols;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Grpc;
 using GoQueue.Server.Security.Tenants;
 using GoQueue.Threading;
@@ -31,6 +32,7 @@ internal sealed class PublishStreamCall(
     StreamAccess access,
     IPartitionRoutes partitions,
     QuotaGate quotas,
+    PublishRecorder recorder,
     HttpContext http,
     GrpcLimits limits
 ) : IThreadPoolWorkItem
@@ -88,6 +90,7 @@ internal sealed class PublishStreamCall(
     public void Complete(PendingBatch batch, in PublishReceipt receipt)
     {
         share.Leave(batch.Bytes);
+        recorder.Record(PublishRecorder.Grpc, batch.InternalTopic, batch.Started, receipt.Error.Code);
         lock (gate)
         {
             batch.Receipt = receipt;
@@ -179,6 +182,8 @@ internal sealed class PublishStreamCall(
         }
 
         request.Acks = acks;
+        request.InternalTopic = streamTopics.CurrentName;
+        request.Started = recorder.Now;
         request.Partition = target.Partition;
         request.Queue = target.Queue ?? rejected;
         share.Enter(request.Bytes);

@@ -20,6 +20,9 @@ internal sealed class StreamTopics(ITopicRequests topics, StreamAccess access)
     private readonly Dictionary<string, StreamTopic> byName = new(StringComparer.Ordinal);
     private StreamTopic? current;
 
+    /// <summary>The internal name of the topic of the last request.</summary>
+    public string? CurrentName => current?.Name;
+
     /// <summary>Codes: InvalidArgument, Unauthenticated, PermissionDenied, InvalidTopicName, UnknownTopic, UnknownPartition.</summary>
     /// <param name="name">The topic name in UTF-8; empty means the previous request's topic.</param>
     public Error? Find(ReadOnlySpan<byte> name, int partition, out StreamTarget target)

@@ -40,8 +40,8 @@ internal sealed class UnaryPublish : IDisposable
     /// <summary>The size of the serialized request.</summary>
     public int RequestBytes => messageBytes;
 
-    /// <summary>The number of messages rejected before reaching a partition because they exceed the batch size.</summary>
-    public int TooLarge { get; private set; }
+    /// <summary>The internal name; null until the request is parsed.</summary>
+    public string? Topic { get; private set; }
 
     /// <summary>Copies the request, whose bytes belong to the transport.</summary>
     public void Take(in ReadOnlySequence<byte> request)
@@ -82,7 +82,7 @@ internal sealed class UnaryPublish : IDisposable
         }
 
         Acks = acks;
-        string name = access?.ToInternal(request.Topic) ?? request.Topic;
+        string name = Topic = access?.ToInternal(request.Topic) ?? request.Topic;
         AccessPolicy? decided = null;
         if (
             (access?.Authorize(name, ref decided) ?? access?.AuthorizeTransaction(request.Transaction?.Id ?? ProducerId.None)) is { } denied
@@ -157,6 +157,7 @@ internal sealed class UnaryPublish : IDisposable
         }
 
         batches.Clear();
+        Topic = null;
         request.Clear();
         ArrayPool<byte>.Shared.Return(message);
         message = [];
@@ -223,7 +224,6 @@ internal sealed class UnaryPublish : IDisposable
         int partition = -1;
         int known = -1;
         int lane = -1;
-        TooLarge = 0;
         Span<PublishedMessage> messages = CollectionsMarshal.AsSpan(request.Messages);
         bool isTransactional = request.Transaction is not null;
         builder.Reset(isTransactional: isTransactional);
@@ -259,7 +259,6 @@ internal sealed class UnaryPublish : IDisposable
 
                 if (!TryAppend(ref message, maxBytes))
                 {
-                    TooLarge++;
                     message.Rejection = new Error(
                         ErrorCode.MessageTooLarge,
                         $"the message exceeds the batch limit of {maxBytes} bytes of topic {topic.Name}"

@@ -5,6 +5,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Routing;
 using GoQueue.Server.Runtime;
@@ -53,6 +54,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
             }
         }
 
+        long started = rest.Recorder.Now;
         PublishReceipt[] receipts = await PublishAsync(context, assembly, topic, publish);
         if (Array.TrueForAll(receipts, receipt => !receipt.IsOk))
         {
@@ -60,6 +62,7 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
             return;
         }
 
+        rest.Recorder.Record(PublishRecorder.Rest, topic.Name, started, Array.Find(receipts, static receipt => !receipt.IsOk).Error.Code);
         await JsonReply.SendAsync(
             context,
             Array.TrueForAll(receipts, receipt => receipt.IsOk) ? StatusCodes.Status200OK : StatusCodes.Status207MultiStatus,

@@ -5,6 +5,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Topics;
+using GoQueue.Server.Protocols.Calls;
 using GoQueue.Server.Protocols.Rest;
 using GoQueue.Server.Protocols.Rest.Json;
 using GoQueue.Server.Protocols.Routing;
@@ -48,6 +49,7 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
         }
 
         TopicPartition partition = new(topic.Id, new PartitionIndex(message.Partition));
+        long started = rest.Recorder.Now;
         PublishReceipt receipt = message.DeliverAt is { } deliverAt
             ? await ScheduleAsync(broker.Api.Delayed.By(context.Caller()), topic, message, deliverAt)
             : await rest.PublishAsync(
@@ -59,6 +61,7 @@ internal sealed class PublishEndpoint(RestContext rest, BrokerPorts broker, Part
             return;
         }
 
+        rest.Recorder.Record(PublishRecorder.Rest, topic.Name, started);
         await RespondAsync(context, topic.Name, message.Partition, receipt, publish.Acks, message.DeliverAt, message.Id);
     }
 
