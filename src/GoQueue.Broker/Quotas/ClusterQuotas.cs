@@ -72,6 +72,7 @@ public sealed class ClusterQuotas : IQuotas
     {
         MetadataImage image = metadata.Image;
         TimeSpan longest = default;
+        QuotaSubject slowest = default;
         foreach (QuotaSubject subject in image.Quotas.WithEntity(subjects, rate))
         {
             if (image.Quotas.Of(subject).LimitOf(rate) is not (> 0 and long limit))
@@ -90,14 +91,14 @@ public sealed class ClusterQuotas : IQuotas
                 );
             }
 
-            longest = wait > longest ? wait : longest;
+            if (wait > longest)
+            {
+                longest = wait;
+                slowest = subject;
+            }
         }
 
-        if (longest > TimeSpan.Zero)
-        {
-            metrics.Waits(rate, longest);
-        }
-
+        metrics.Waits(slowest, rate, longest);
         return longest;
     }
 
@@ -105,20 +106,27 @@ public sealed class ClusterQuotas : IQuotas
         IReadOnlyList<QuotaSubject> subjects,
         QuotaResource rate,
         long amount,
+        bool imposesDelay,
         CancellationToken cancellationToken
     )
     {
         MetadataImage image = metadata.Image;
         TimeSpan longest = default;
+        QuotaSubject slowest = default;
         foreach (QuotaSubject subject in image.Quotas.WithEntity(subjects, rate))
         {
             if (image.Quotas.Of(subject).LimitOf(rate) is > 0 and long limit)
             {
                 TimeSpan wait = await CountAsync(QuotaCallKind.Spend, image, new QuotaUse(subject, rate, amount), limit, cancellationToken);
-                longest = wait > longest ? wait : longest;
+                if (wait > longest)
+                {
+                    longest = wait;
+                    slowest = subject;
+                }
             }
         }
 
+        metrics.Waits(slowest, rate, imposesDelay ? longest : TimeSpan.Zero);
         return longest;
     }
 
@@ -176,6 +184,7 @@ public sealed class ClusterQuotas : IQuotas
                 [new QuotaSubject(QuotaKind.Tenant, image.Tenants.OwnerOf(topic.Name))],
                 QuotaResource.PublishRate,
                 bytes,
+                imposesDelay: bytes > 0,
                 CancellationToken.None
             )
             : default;

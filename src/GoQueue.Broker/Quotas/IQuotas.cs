@@ -22,11 +22,13 @@ public interface IQuotas
     );
 
     /// <summary>Charges completed work, such as fetched messages.</summary>
+    /// <param name="imposesDelay">Whether the delay counts as throttle time. False if <see cref="TakeAsync"/> will impose it.</param>
     /// <returns>The throttle delay for the next request.</returns>
     ValueTask<TimeSpan> SpendAsync(
         IReadOnlyList<QuotaSubject> subjects,
         QuotaResource rate,
         long amount,
+        bool imposesDelay,
         CancellationToken cancellationToken
     );
 

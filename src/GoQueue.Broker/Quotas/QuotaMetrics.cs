@@ -3,11 +3,12 @@ using GoQueue.Metadata.Tenants;
 
 namespace GoQueue.Broker.Quotas;
 
-/// <summary>Quota metrics. Subject names are not labels; <c>goqueue tenant usage</c> shows which subjects exceed a quota.</summary>
+/// <summary>The waits and rejections that quotas cause.</summary>
 internal sealed class QuotaMetrics : IDisposable
 {
     private readonly Meter meter;
     private readonly Counter<double> waits;
+    private readonly Counter<double> bySubject;
     private readonly Counter<long> rejections;
 
     public QuotaMetrics(IMeterFactory meters)
@@ -18,6 +19,7 @@ internal sealed class QuotaMetrics : IDisposable
             "s",
             "Throttle time imposed on requests, by the quota that they exceeded."
         );
+        bySubject = meter.CreateCounter<double>("goqueue.quotas.throttle.time", "s", "Throttle time, by quota and its subject.");
         rejections = meter.CreateCounter<long>(
             "goqueue.quotas.refusals",
             null,
@@ -25,7 +27,19 @@ internal sealed class QuotaMetrics : IDisposable
         );
     }
 
-    public void Waits(QuotaResource resource, TimeSpan wait) => waits.Add(wait.TotalSeconds, Label(resource));
+    /// <summary>All callers under a default quota share one series.</summary>
+    public void Waits(QuotaSubject subject, QuotaResource resource, TimeSpan wait)
+    {
+        if (wait > TimeSpan.Zero)
+        {
+            waits.Add(wait.TotalSeconds, Label(resource));
+            bySubject.Add(
+                wait.TotalSeconds,
+                Label(resource),
+                new("subject", subject.Kind == QuotaKind.Entity ? subject with { Name = subject.Name.Split('#')[0] } : subject)
+            );
+        }
+    }
 
     public void Rejected(QuotaResource resource) => rejections.Add(1, Label(resource));
 

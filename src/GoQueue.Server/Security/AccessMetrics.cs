@@ -7,6 +7,7 @@ internal sealed class AccessMetrics
 {
     private readonly Counter<long> failures;
     private readonly Counter<long> denied;
+    private readonly Counter<long> byUser;
 
     public AccessMetrics(IMeterFactory meters)
     {
@@ -17,9 +18,15 @@ internal sealed class AccessMetrics
             "Requests rejected because of a missing or invalid credential."
         );
         denied = meter.CreateCounter<long>("goqueue.auth.denied", null, "Requests denied by authorization, by resource type.");
+        byUser = meter.CreateCounter<long>("goqueue.auth.denied.requests", null, "Denied requests, by user and by topic or group.");
     }
 
     public void Failed() => failures.Add(1);
 
-    public void Denied(string resource) => denied.Add(1, new KeyValuePair<string, object?>("resource", resource));
+    /// <param name="topic">An existing topic, or empty. The same holds for <paramref name="group"/>.</param>
+    public void Denied(Caller caller, string resource, string topic = "", string group = "")
+    {
+        denied.Add(1, new KeyValuePair<string, object?>("resource", resource));
+        byUser.Add(1, new("tenant", caller.Tenant), new("user", caller.User), new("topic", topic), new("group", group));
+    }
 }

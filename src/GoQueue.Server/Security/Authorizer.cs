@@ -266,7 +266,7 @@ internal sealed class Authorizer(
         Error? rejection = IsOn && !producer.IsNone ? ProducerAccess.Check(metadata.Image, caller, producer) : null;
         if (rejection is { Code: not ErrorCode.MetadataUnavailable })
         {
-            metrics.Denied("producer");
+            metrics.Denied(caller, "producer");
             audit.RecordAggregated(caller, "publish", "producer id", "denied");
         }
 
@@ -282,7 +282,7 @@ internal sealed class Authorizer(
             return null;
         }
 
-        metrics.Denied("admin");
+        metrics.Denied(caller, "admin");
         audit.RecordAggregated(caller, "administrate", http.Request.Path.Value ?? string.Empty, "denied");
         return new Error(ErrorCode.PermissionDenied, $"{caller} does not have the {AccessRoles.Admin} role, which this operation requires");
     }
@@ -344,7 +344,12 @@ internal sealed class Authorizer(
     {
         string act = AccessRule.NameOf(action);
         string on = AccessRule.NameOf(kind);
-        metrics.Denied(on);
+        metrics.Denied(
+            caller,
+            on,
+            kind == ResourceKind.Topic && metadata.Image.TryGetTopic(name, out _) ? name : string.Empty,
+            kind == ResourceKind.Group && metadata.Image.TryGetGroup(name, out _) ? name : string.Empty
+        );
         name = AuditTrail.ShortName(name);
         audit.RecordAggregated(caller, act, name.Length == 0 ? on : $"{on} {name}", "denied");
         string hint =

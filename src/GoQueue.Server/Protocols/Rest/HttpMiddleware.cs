@@ -4,6 +4,7 @@ using GoQueue.Server.Configuration;
 using GoQueue.Server.Observability;
 using GoQueue.Server.Runtime;
 using GoQueue.Server.Security;
+using GoQueue.Server.Security.Tenants;
 
 namespace GoQueue.Server.Protocols.Rest;
 
@@ -43,7 +44,13 @@ internal sealed class HttpMiddleware(
         finally
         {
             connection?.RequestEnded(context);
-            metrics.Ended(context.Request.Method, RouteOf(context), context.Response.StatusCode, time.GetElapsedTime(started));
+            TimeSpan took = time.GetElapsedTime(started) - TimeSpan.FromMilliseconds(QuotaGate.WaitedMillis(context));
+            metrics.Ended(
+                context.Request.Method,
+                RouteOf(context),
+                context.Response.StatusCode,
+                took > TimeSpan.Zero ? took : TimeSpan.Zero
+            );
         }
     }
 

@@ -22,6 +22,10 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
 
     public bool IsOn => metadata.Image.Quotas.Count > 0;
 
+    /// <summary>Returns the delay that the response reports.</summary>
+    public static int WaitedMillis(HttpContext http) =>
+        int.TryParse(http.Response.Headers[Header], CultureInfo.InvariantCulture, out int millis) ? millis : 0;
+
     public TenantShare ShareOf(HttpContext http) => ShareOf(http.Caller().Tenant);
 
     public TenantShare ShareOf(string tenant) => shares.Of(tenant);
@@ -91,8 +95,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
 
         if (waited > 0 && !http.Response.HasStarted)
         {
-            _ = int.TryParse(http.Response.Headers[Header], CultureInfo.InvariantCulture, out int before);
-            http.Response.Headers[Header] = (before + waited).ToString(CultureInfo.InvariantCulture);
+            http.Response.Headers[Header] = (WaitedMillis(http) + waited).ToString(CultureInfo.InvariantCulture);
         }
 
         return null;
@@ -102,7 +105,7 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
     /// <returns>The delay of the next read.</returns>
     public ValueTask<TimeSpan> ChargeReadAsync(HttpContext http, long bytes) =>
         IsOn && bytes > 0 && quotas() is { } rates
-            ? rates.SpendAsync(SubjectsOf(http), QuotaResource.ReadRate, bytes, CancellationToken.None)
+            ? rates.SpendAsync(SubjectsOf(http), QuotaResource.ReadRate, bytes, imposesDelay: false, CancellationToken.None)
             : default;
 
     /// <summary>
@@ -121,12 +124,12 @@ internal sealed class QuotaGate(IMetadataView metadata, Func<IQuotas?> quotas, W
         CancellationToken cancellationToken
     )
     {
-        while (await rates.SpendAsync(subjects, rate, 0, cancellationToken) is var wait && wait > TimeSpan.Zero)
+        while (await rates.SpendAsync(subjects, rate, 0, imposesDelay: false, cancellationToken) is var wait && wait > TimeSpan.Zero)
         {
             await Task.Delay(Shorter(wait, IQuotas.MaxWait), time, cancellationToken); // recheck, because the quota may be raised
         }
 
-        return Shorter(await rates.SpendAsync(subjects, rate, amount, cancellationToken), IQuotas.MaxWait);
+        return Shorter(await rates.SpendAsync(subjects, rate, amount, imposesDelay: true, cancellationToken), IQuotas.MaxWait);
     }
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
