@@ -142,6 +142,7 @@ function Overview({ name, path, session }: { name: string; path: string; session
                       { name: 'Member', cell: (member) => <Said text={member.instanceId ?? member.member} /> },
                       { name: 'Address', cell: (member) => <Said text={member.clientHost} /> },
                       { name: 'Client', cell: (member) => (member.client ? <Said text={member.client} /> : 'unknown') },
+                      { name: 'Client ID', cell: (member) => <Said text={member.clientId} />, isExtra: true },
                       { name: 'Assigned partitions', cell: (member) => held(member.assignment), isExtra: true },
                     ]}
                   />

@@ -74,7 +74,9 @@ internal static class DeadLetterCommands
                     table.Add(
                         isQueue ? $"{topic.Name} (SQS)" : topic.Name,
                         count?.ToString(CultureInfo.InvariantCulture) ?? unknown,
-                        oldest > TimeSpan.Zero ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(oldest.TotalSeconds))) : "-"
+                        oldest > TimeSpan.Zero ? DurationText.Format(TimeSpan.FromSeconds(Math.Floor(oldest.TotalSeconds)))
+                            : count > 0 ? "hidden"
+                            : "-"
                     );
                     list.Add(
                         (JsonNode)

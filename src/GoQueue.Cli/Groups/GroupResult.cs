@@ -90,7 +90,7 @@ internal static class GroupResult
             .Column("MEMBER", static member => member.Id)
             .Column("INSTANCE", static member => member.InstanceId ?? "-")
             .Column("HOST", static member => member.Host)
-            .Column("CLIENT", static member => member.Client ?? "-")
+            .Column("CLIENT", static member => member.ClientId is { } id ? $"{id} ({member.Client ?? "Kafka"})" : member.Client ?? "-")
             .Column("PARTITIONS", static member => member.Assignment.Count == 0 ? "-" : string.Join(' ', member.Assignment))
             .ToTable();
         ResultTable positions = new ResultList<ConsumerGroupPosition>(group.Positions)
@@ -141,6 +141,7 @@ internal static class GroupResult
                 ["instanceId"] = member.InstanceId,
                 ["clientHost"] = member.Host,
                 ["client"] = member.Client,
+                ["clientId"] = member.ClientId,
                 ["epoch"] = member.Epoch,
                 ["topics"] = Array(member.Topics, static topic => JsonValue.Create(topic)),
                 ["assignment"] = Array(member.Assignment, static partition => new JsonObject

@@ -187,7 +187,7 @@ internal static class ScheduleCommands
                         }
                         catch (GoQueueException denied) when (denied.Code == Core.ErrorCode.PermissionDenied && session.Find(topic) is null)
                         {
-                            // As over REST, the list omits the topics to which the user may not publish.
+                            session.Notices.Info($"the schedules of topic {name} are hidden: permission denied");
                         }
                     }
 

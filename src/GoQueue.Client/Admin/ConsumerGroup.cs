@@ -84,6 +84,9 @@ public sealed record ConsumerGroupMember(
 {
     /// <summary>The client name and version reported on joining, or null if none was reported.</summary>
     public string? Client { get; init; }
+
+    /// <summary>The <c>client.id</c> of a Kafka consumer; otherwise null.</summary>
+    public string? ClientId { get; init; }
 }
 
 /// <summary>A group's committed offset and lag in one partition.</summary>

@@ -67,15 +67,27 @@ public sealed class GoQueueDeadLetters : IGoQueueDeadLetters
     private async Task<ConsumerGroupPosition> CountAllAsync(string letters, int partition, CancellationToken cancellationToken)
     {
         PartitionOffsets offsets = await GetOffsetsAsync(letters, partition, cancellationToken).ConfigureAwait(false);
-        DateTimeOffset? oldest =
-            offsets.Messages > 0 ? await FindOldestAsync(letters, partition, cancellationToken).ConfigureAwait(false) : null;
+        long count = offsets.Messages ?? 0;
+        DateTimeOffset? oldest = null;
+        try
+        {
+            if (count > 0 && (oldest = await FindOldestAsync(letters, partition, cancellationToken).ConfigureAwait(false)) is null)
+            {
+                count = 0;
+            }
+        }
+        catch (GoQueueException denied) when (denied.Code == ErrorCode.PermissionDenied)
+        {
+            // Only the age needs the consume permission.
+        }
+
         TimeSpan age = options.Time.GetUtcNow() - oldest is { Ticks: > 0 } known ? known : TimeSpan.Zero;
         return new ConsumerGroupPosition(
             new PartitionName(letters, partition),
             null,
             offsets.LogStart,
             offsets.HighWatermark,
-            oldest is null ? 0 : offsets.Messages!.Value,
+            count,
             age,
             0,
             null

@@ -94,6 +94,7 @@ internal static class GroupMapping
         )
         {
             Client = member.HasClient ? member.Client : null,
+            ClientId = member.HasClientId ? member.ClientId : null,
         };
 
     private static ConsumerGroupPosition FromWire(GroupPartition partition) =>

@@ -221,7 +221,7 @@ export async function scenarios(kit) {
     assert.equal(read.length, 5);
     await commit(first, 4);
     await open('groups/keepers');
-    assert.match(await page.getByRole('region', { name: 'Members' }).locator('tbody tr').innerText(), /127\.0\.0\.1\s+judge\/1\.0\s+stream\/0$/);
+    assert.match(await page.getByRole('region', { name: 'Members' }).locator('tbody tr').innerText(), /127\.0\.0\.1\s+judge\/1\.0\s+none\s+stream\/0$/);
     await shoot('members');
     await button('Reset offsets').click();
     await see('The group is paused during the reset. Its 1 member will resume from the new offsets.');

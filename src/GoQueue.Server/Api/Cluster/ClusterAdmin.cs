@@ -72,6 +72,8 @@ internal sealed partial class ClusterAdmin(
             return error;
         }
 
+        V1.Broker[] nodes = [.. cluster.Brokers().Select(ClusterMapping.ToWire)];
+        await collector.CompleteAsync(nodes, cancellationToken);
         ClusterHealth health = cluster.Health();
         V1.GetClusterHealthResponse response = ClusterMapping.ToWire(health);
         await times.FillAsync(cluster, health, response, cancellationToken);
@@ -85,6 +87,9 @@ internal sealed partial class ClusterAdmin(
         response.Problems.AddRange(shortages.Warnings());
         response.Problems.AddRange(disks.Problems(DiskLevel.Low));
         response.Problems.AddRange(access.OfCluster());
+        response.Problems.AddRange(
+            nodes.SelectMany(static node => node.CertificateWarnings, static (node, text) => $"node {node.Node}: {text}")
+        );
         response.Problems.AddRange(peerPort.Warnings()); // not part of Healthy: a rolling upgrade waits for that flag
         return response;
     }

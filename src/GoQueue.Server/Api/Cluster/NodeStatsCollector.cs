@@ -2,16 +2,17 @@ using Google.Protobuf;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
 using GoQueue.Server.Configuration;
+using GoQueue.Server.Configuration.Credentials;
 using GoQueue.Server.Runtime;
 using V1 = GoQueue.Contracts.V1;
 
 namespace GoQueue.Server.Api.Cluster;
 
 /// <summary>
-/// Collects each node's version and disk usage as fields of <see cref="V1.Broker"/>. The fields stay unset for nodes that do not respond,
+/// Collects each node's version, disk usage and warnings as fields of <see cref="V1.Broker"/>. The fields stay unset for nodes that do not respond,
 /// including older versions.
 /// </summary>
-internal sealed class NodeStatsCollector(ServerOptions options)
+internal sealed class NodeStatsCollector(ServerOptions options, CertificateWatch certificates)
 {
     /// <summary>A short timeout, because operators list nodes most often when one is down.</summary>
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(1);
@@ -65,6 +66,7 @@ internal sealed class NodeStatsCollector(ServerOptions options)
             Version = Product.Version,
             DiskFreeBytes = disk.AvailableFreeSpace,
             DiskBytes = disk.TotalSize,
+            CertificateWarnings = { certificates.ExpiryWarnings() },
         };
     }
 }

@@ -236,6 +236,11 @@ internal sealed class GroupMapping(IMetadataView metadata)
             wire.Client = client;
         }
 
+        if (member.Profile is { ClientId.Length: > 0 } profile)
+        {
+            wire.ClientId = profile.ClientId;
+        }
+
         if (member.InstanceId is { } instance)
         {
             wire.InstanceId = instance;

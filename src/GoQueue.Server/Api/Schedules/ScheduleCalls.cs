@@ -29,7 +29,7 @@ internal sealed class ScheduleCalls(ScheduleService schedules, ScheduleEndpoints
 
         calls
             .Unary<V1.SchedulesListRequest, V1.SchedulesListResponse>(schedules.ListAsync)
-            .Needs(AccessActions.Publish, ResourceKind.Topic);
+            .Needs(AccessActions.Describe, ResourceKind.Topic);
 
         // Unlike the gRPC method, this route can list all topics. It authorizes each topic itself.
         calls.Rest("GET /v1/schedules", ScheduleDocs.List, rest.ListAsync).NeedsNoRight();

@@ -63,7 +63,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
             || (
                 query.Text("topic") is { } name
                 && !(
-                    rest.Access.Authorize(context, AccessActions.Publish, ResourceKind.Topic, name) is { } denied
+                    rest.Access.Authorize(context, AccessActions.Describe, ResourceKind.Topic, name) is { } denied
                         ? denied
                         : rest.Topics.Describe(name)
                 ).TryGet(out only, out wrong)
@@ -75,12 +75,7 @@ internal sealed class ScheduleEndpoints(RestContext rest, BrokerPorts broker, Ob
         }
 
         TopicImage[] asked = only is null
-            ?
-            [
-                .. rest
-                    .Topics.List()
-                    .Where(topic => rest.Access.Decide(context.Caller(), AccessActions.Publish, ResourceKind.Topic, topic.Name).IsAllowed),
-            ]
+            ? [.. rest.Topics.List().Where(topic => rest.Access.IsVisible(context, ResourceKind.Topic, topic.Name))]
             : [only];
         if (
             !(await asked.QueryAllAsync(broker.Api.Schedules.ListAsync, context.RequestAborted)).TryGet(

@@ -83,11 +83,24 @@ internal sealed class CertificateWatch(ServerOptions options, IMeterFactory mete
     {
         foreach (CertificateSource source in sources)
         {
-            DateTimeOffset expires = source.Current.Expires;
             if (source.FindWorldReadableKey() is { } open)
             {
                 yield return $"the {source.Section} private key is readable by all local users; run chmod o-r {open}";
             }
+        }
+
+        foreach (string warning in ExpiryWarnings())
+        {
+            yield return warning;
+        }
+    }
+
+    /// <summary>Returns the certificates that expire soon or whose replacements cannot be used.</summary>
+    public IEnumerable<string> ExpiryWarnings()
+    {
+        foreach (CertificateSource source in sources)
+        {
+            DateTimeOffset expires = source.Current.Expires;
 
             if (source.Problem is { } problem)
             {
