@@ -97,6 +97,10 @@ export interface JobCounts extends Record<'waiting' | 'running' | 'retrying' | '
   isEstimate: boolean;
   /** Whether the dead count is a lower bound. */
   hasMoreDead: boolean;
+  /** The jobs that a poll could get now, including due retries. Absent on brokers up to 0.3.0. */
+  ready?: number;
+  /** The longest time for which a job has been ready, in milliseconds. Absent if no job is ready. */
+  oldestReadyAgeMs?: number;
 }
 
 export interface JobFilter {
@@ -192,7 +196,8 @@ export class Jobs {
   /** Counts a group's jobs by state, in one topic or in all. */
   async count(group: string, topic?: string): Promise<JobCounts> {
     const { counts } = await this.#call<{ counts: JobCounts }>('Count', { group, topic });
-    return { ...counts, ...Object.fromEntries(states.map((state) => [state, Number(counts[state])])) };
+    const names = ([...states, 'ready', 'oldestReadyAgeMs'] as const).filter((name) => counts[name] !== undefined);
+    return { ...counts, ...Object.fromEntries(names.map((name) => [name, Number(counts[name])])) };
   }
 
   /** Yields the jobs in a state from `waiting` to `dead`, by topic, partition and offset. With a job history, also `finished` or `cancelled`, newest first. */

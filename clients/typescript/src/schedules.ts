@@ -16,7 +16,7 @@ export interface Schedule {
   paused: boolean;
   /** When the schedule last published its message. */
   lastRun?: Date;
-  /** The state of the latest run that has ended. The topic needs a job history. */
+  /** The state of the latest run that has ended or is retrying. The topic needs a job history. */
   lastOutcome?: JobState;
 }
 

@@ -26,8 +26,8 @@ public sealed record ScheduleDescription(
     public DateTimeOffset? LastRun { get; init; }
 
     /// <summary>
-    /// How the latest ended run has ended: <c>finished</c>, <c>skipped</c>, <c>cancelled</c>, <c>failed</c> or <c>dead</c>. Null if the
-    /// topic's job history has no such run.
+    /// The latest result of a run: <c>finished</c>, <c>skipped</c>, <c>cancelled</c>, <c>retrying</c>, <c>failed</c> or <c>dead</c>.
+    /// Null if the topic's job history has no such run.
     /// </summary>
     public string? LastOutcome { get; init; }
 

@@ -24,7 +24,7 @@ public sealed record ScheduleDescription(
     /// <summary>When the schedule last published its message; None if that is not known.</summary>
     public UnixMillis LastRun { get; init; } = UnixMillis.None;
 
-    /// <summary>The job state in which the latest ended run has ended; null if none is known.</summary>
+    /// <summary>The job state of the latest run that has ended or is retrying; null if none is known.</summary>
     public string? LastOutcome { get; init; }
 
     internal ScheduleStatus Status { get; init; } = ScheduleStatus.None;

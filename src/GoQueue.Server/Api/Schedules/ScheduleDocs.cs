@@ -156,7 +156,7 @@ internal sealed record ScheduleAnswer
     [Description("When the schedule last published its message, in milliseconds since 1970. Null if that is not known.")]
     public required long? LastRun { get; init; }
 
-    [Description("How the latest ended run has ended: finished, skipped, cancelled, failed or dead. Null without a job history.")]
+    [Description("The latest result of a run: finished, skipped, cancelled, retrying, failed or dead. Null without a job history.")]
     public string? LastOutcome { get; init; }
 
     [Description("The user who created the schedule, or the client address if authentication is disabled. Null if unknown.")]

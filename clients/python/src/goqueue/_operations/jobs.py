@@ -2,7 +2,7 @@ import base64
 import json
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any, Literal
 
@@ -89,6 +89,10 @@ class JobCounts:
     """Whether waiting, delayed or throttled is an estimate, because the broker has not examined every message."""
     has_more_dead: bool
     """Whether dead is a lower bound."""
+    ready: int | None = field(default=None, compare=False)
+    """The jobs that a poll could get now, including due retries. None on brokers up to 0.3.0."""
+    oldest_ready_age: timedelta | None = field(default=None, compare=False)
+    """The longest time for which a job has been ready. None if no job is ready."""
 
 
 @dataclass(frozen=True)
@@ -113,7 +117,9 @@ def count_jobs(session: Session, group: str, topic: str | None = None) -> Operat
     """Counts the jobs of a shared group by state, in one topic or in all."""
     counts = (yield from session.call("GET", path("groups", group, "jobs", "counts"), query=fields(topic=topic)))["counts"]
     names = ("waiting", "running", "retrying", "delayed", "throttled", "dead", "isEstimate", "hasMoreDead")
-    return JobCounts(*(counts[name] for name in names))
+    age = counts.get("oldestReadyAgeMs")
+    values = [*(counts[name] for name in names), counts.get("ready"), None if age is None else timedelta(milliseconds=age)]
+    return JobCounts(*values)
 
 
 def list_jobs(

@@ -21,7 +21,7 @@ class Schedule:
     paused: bool = False
     last_run: datetime | None = None
     last_outcome: JobState | None = None
-    """The state of the latest run that has ended. The topic needs a job history."""
+    """The state of the latest run that has ended or is retrying. The topic needs a job history."""
 
 
 def upsert_schedule(
