@@ -24,7 +24,7 @@ export async function loadQueueProblems(signal: AbortSignal): Promise<QueueProbl
 /** Returns one sentence, or undefined if there are no problems. */
 export function summarize({ groups, total, deadLetters }: QueueProblems): string | undefined {
   const stalled = groups.filter((group) => group.activity === 'stalled').length;
-  const behind = groups.filter((group) => group.activity !== 'stalled' && group.fallingBehind).length;
+  const behind = groups.filter((group) => group.activity !== 'stalled' && (group.fallingBehind || group.deadLetterRate === 0)).length;
   const failing = groups.length - stalled - behind;
   const letters = deadLetters.reduce((sum, topic) => sum + topic.letters, 0);
   const parts = [

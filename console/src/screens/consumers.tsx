@@ -12,6 +12,8 @@ type Consumer = Proto<'ConsumerStats'>;
 const moods: Record<GroupStats['activity'], Mood> = { active: 'good', idle: 'calm', stalled: 'bad' };
 const maxConsumerRows = 200;
 
+export const readyAge = ({ oldestReadyAgeMs: age }: Pick<GroupStats, 'oldestReadyAgeMs'>) => (age === null ? '–' : duration(age));
+
 export const Activity = ({ of: group, isRebalancing }: { of: GroupStats; isRebalancing?: boolean }) => (
   <span class="chips">
     {group.paused ? <State mood="warn">paused</State> : <State mood={moods[group.activity]}>{group.activity}</State>}
@@ -33,6 +35,7 @@ const groupColumns: Column<GroupStats>[] = [
   { name: 'Consumers', cell: (group) => count(group.activeConsumers), isFigure: true, isExtra: true },
   { name: 'Lag', cell: (group) => count(group.lag) + (group.unavailablePartitions > 0 ? ' or more' : ''), isFigure: true },
   ...workColumns,
+  { name: 'Oldest ready', cell: readyAge, isFigure: true, isExtra: true },
 ];
 
 const consumerColumns: Column<Consumer>[] = [

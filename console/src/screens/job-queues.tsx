@@ -1,13 +1,16 @@
 import { address, call, Failure, part } from '../api';
+import { count } from '../format';
 import { useLive } from '../live';
-import type { GroupStatsPage, Job, JobCounts, Proto } from '../model';
+import type { GroupStats, GroupStatsPage, Job, JobCounts, Proto } from '../model';
 import { changed, go, link, type Route } from '../route';
 import { Empty, Loaded, Said, Search } from '../ui/basics';
 import { type Column, Table } from '../ui/table';
+import { readyAge } from './consumers';
 import { countedStates, jobCount, JobDetail, JobState, states } from './jobs';
 
 interface Queue {
   group: string;
+  workers: number;
   counts?: JobCounts | null;
   /** The jobs with the searched id. */
   jobs?: Job[];
@@ -43,13 +46,13 @@ async function findJobs(group: string, query: URLSearchParams, signal: AbortSign
 }
 
 /** One unavailable group must not hide the others. */
-async function loadQueue(group: string, query: URLSearchParams, signal: AbortSignal): Promise<Queue> {
+async function loadQueue({ group, activeConsumers: workers }: GroupStats, query: URLSearchParams, signal: AbortSignal): Promise<Queue> {
   try {
-    if (query.get('id')) return { group, jobs: await findJobs(group, query, signal) };
-    return { group, counts: (await countJobs(group, signal)).counts };
+    if (query.get('id')) return { group, workers, jobs: await findJobs(group, query, signal) };
+    return { group, workers, counts: (await countJobs(group, signal)).counts };
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return { group, failure: error.problem.detail };
+    return { group, workers, failure: error.problem.detail };
   }
 }
 
@@ -70,6 +73,12 @@ const countColumns = countedStates.map((state): Column<Queue> => ({
   isFigure: true,
   isExtra: state !== 'waiting' && state !== 'dead',
 }));
+
+const readyColumns: Column<Queue>[] = [
+  { name: 'Ready', cell: ({ counts }) => (typeof counts?.ready === 'number' ? count(counts.ready) : '–'), isFigure: true, isExtra: true },
+  { name: 'Oldest ready', cell: ({ counts }) => (counts ? readyAge(counts) : '–'), isFigure: true },
+  { name: 'Workers', cell: ({ workers }) => count(workers), isFigure: true, isExtra: true },
+];
 
 const matchColumn = (id: string): Column<Queue> => ({
   name: 'Job',
@@ -93,10 +102,10 @@ export function JobQueuesScreen({ route }: { route: Route }) {
     const page = await call<GroupStatsPage>(address('v1/group/stats', { search, pageToken: after, pageSize }), { signal });
     // A group that is named after a dead-letter topic only tracks redrives.
     const groups = page.groups.filter((one) => one.type === 'shared' && !one.group.endsWith('.dlq'));
-    const queues = await Promise.all(groups.map((one) => loadQueue(one.group, route.query, signal)));
+    const queues = await Promise.all(groups.map((one) => loadQueue(one, route.query, signal)));
     return { queues: queues.filter((one) => one.jobs?.length !== 0), next: page.nextPageToken };
   }, 10_000);
-  const columns = [groupColumn, ...(id ? [matchColumn(id)] : countColumns)];
+  const columns = [groupColumn, ...(id ? [matchColumn(id)] : [...countColumns, ...readyColumns])];
   const none = id ? <NotFound /> : <Empty title="No job queues were found." command="goqueue job create-queue NAME" />;
   return (
     <>

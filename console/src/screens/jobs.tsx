@@ -9,6 +9,7 @@ import { indentJson } from '../payload';
 import { changed, go, link, type Route } from '../route';
 import { Empty, Facts, Loaded, type Mood, Said, Search, State, Time } from '../ui/basics';
 import { type Column, Table } from '../ui/table';
+import { readyAge } from './consumers';
 import { type JobAction, JobActionDialog, labels } from './job-actions';
 import { Coloured, Plain } from './message';
 import { DiscardDialog, RedriveDialog } from './redrives';
@@ -149,6 +150,7 @@ export function Jobs({ group, path, route, session }: { group: string; path: str
                 </a>
               ))}
             </nav>
+            {!!shown?.ready && <p class="muted">{several(shown.ready, 'job')} ready for a worker, the oldest for {readyAge(shown)}.</p>}
             <div class="tools">
               {topics.length > 1 && (
                 <select aria-label="Topic" value={topic ?? ''} onChange={(event) => go(show({ topic: event.currentTarget.value }))}>
@@ -330,6 +332,7 @@ export function JobDetail({ job }: { job: Job }) {
         facts={[
           ['State', <JobState job={job} key="state" />],
           [job.state === 'running' ? 'Attempt' : 'Attempts', attempts(job)],
+          ...time(job.deadLetter ? 'Dead-lettered' : 'Enqueued', message?.timestampMs ?? null),
           ...time('Next run', job.nextRunMs),
           ...time('Ended', job.endedMs),
           ...optional('Worker', job.consumer),
