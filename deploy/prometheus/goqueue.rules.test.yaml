@@ -446,30 +446,6 @@ tests:
   - eval_time: 90m
     alertname: GoQueueUnprocessedMessagesDeleted
     exp_alerts: []
-- name: GoQueueDeadLetters fires
-  interval: 1m
-  input_series:
-  - series: goqueue_groups_dead_letters_total{job="goqueue",instance="n1"}
-    values: 0x10 5x5
-  alert_rule_test:
-  - eval_time: 12m
-    alertname: GoQueueDeadLetters
-    exp_alerts:
-    - exp_labels:
-        job: goqueue
-        severity: ticket
-      exp_annotations:
-        summary: 5 messages were dead-lettered in the last 10 minutes
-        runbook_url: docs/runbook.md#goqueuedeadletters
-- name: GoQueueDeadLetters stays silent
-  interval: 1m
-  input_series:
-  - series: goqueue_groups_dead_letters_total{job="goqueue",instance="n1"}
-    values: 5x20
-  alert_rule_test:
-  - eval_time: 12m
-    alertname: GoQueueDeadLetters
-    exp_alerts: []
 - name: GoQueueUploadsFailing fires
   interval: 1m
   input_series:
@@ -758,4 +734,332 @@ tests:
   alert_rule_test:
   - eval_time: 20m
     alertname: GoQueueBackupStale
+    exp_alerts: []
+- name: GoQueueNoWorkers fires
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_oldest_ready_age_seconds{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+60x20
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: GoQueueNoWorkers
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: page, group: mail, topic: mail }
+      exp_annotations:
+        summary: Group mail has ready messages in mail and no consumer
+        runbook_url: docs/runbook.md#goqueuenoworkers
+- name: GoQueueNoWorkers fires through a failover
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_oldest_ready_age_seconds{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0 60 120 stale
+  - series: goqueue_groups_oldest_ready_age_seconds{job="goqueue",instance="n2",group="mail",topic="mail"}
+    values: _x4 240+60x5
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: GoQueueNoWorkers
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: page, group: mail, topic: mail }
+      exp_annotations:
+        summary: Group mail has ready messages in mail and no consumer
+        runbook_url: docs/runbook.md#goqueuenoworkers
+- name: GoQueueNoWorkers stays silent with a consumer
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_oldest_ready_age_seconds{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+60x20
+  - series: goqueue_groups_consumers{job="goqueue",instance="n1",group="mail"}
+    values: 1x20
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: GoQueueNoWorkers
+    exp_alerts: []
+- name: GoQueueNoWorkers stays silent during a long job
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_oldest_ready_age_seconds{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+60x20
+  - series: goqueue_groups_in_flight_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 1x20
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: GoQueueNoWorkers
+    exp_alerts: []
+- name: GoQueueNoWorkers stays silent for a consumer without membership
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_oldest_ready_age_seconds{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+60x20
+  - series: goqueue_messages_acknowledged_total{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+9x20
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: GoQueueNoWorkers
+    exp_alerts: []
+- name: GoQueueJobsWaiting fires
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_oldest_ready_age_seconds{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+60x20
+  alert_rule_test:
+  - eval_time: 11m
+    alertname: GoQueueJobsWaiting
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: page, group: mail, topic: mail }
+      exp_annotations:
+        summary: Group mail has left a message in mail waiting for more than 10 minutes
+        runbook_url: docs/runbook.md#goqueuejobswaiting
+- name: GoQueueJobsWaiting stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_oldest_ready_age_seconds{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 590x20
+  alert_rule_test:
+  - eval_time: 11m
+    alertname: GoQueueJobsWaiting
+    exp_alerts: []
+- name: GoQueueJobsFailing fires
+  interval: 1m
+  input_series:
+  - series: goqueue_messages_failed_total{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0 40x20
+  - series: goqueue_groups_retrying_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0 40x20
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: GoQueueJobsFailing
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: page, group: mail, topic: mail }
+      exp_annotations:
+        summary: The messages of mail fail in group mail, and none succeeds
+        runbook_url: docs/runbook.md#goqueuejobsfailing
+- name: GoQueueJobsFailing fires without retries
+  interval: 1m
+  input_series:
+  - series: goqueue_messages_failed_total{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+9x20
+  - series: goqueue_dlq_total{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+9x20
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: GoQueueJobsFailing
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: page, group: mail, topic: mail }
+      exp_annotations:
+        summary: The messages of mail fail in group mail, and none succeeds
+        runbook_url: docs/runbook.md#goqueuejobsfailing
+- name: GoQueueJobsFailing stays silent while jobs succeed
+  interval: 1m
+  input_series:
+  - series: goqueue_messages_failed_total{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0 40x20
+  - series: goqueue_groups_retrying_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0 40x20
+  - series: goqueue_messages_acknowledged_total{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+9x20
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: GoQueueJobsFailing
+    exp_alerts: []
+- name: GoQueueJobsFailing stays silent for one bad job
+  interval: 1m
+  input_series:
+  - series: goqueue_messages_failed_total{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+2x20
+  - series: goqueue_groups_retrying_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 1x20
+  alert_rule_test:
+  - eval_time: 4m
+    alertname: GoQueueJobsFailing
+    exp_alerts: []
+- name: GoQueuePublishErrors fires
+  interval: 1m
+  input_series:
+  - series: goqueue_produce_errors_total{job="goqueue",instance="n1",topic="mail",error_type="QUOTA_EXCEEDED"}
+    values: 0+5x20
+  alert_rule_test:
+  - eval_time: 7m
+    alertname: GoQueuePublishErrors
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: page, topic: mail }
+      exp_annotations:
+        summary: More than 1% of the publishes to mail are rejected
+        runbook_url: docs/runbook.md#goqueuepublisherrors
+- name: GoQueuePublishErrors stays silent for a few errors
+  interval: 1m
+  input_series:
+  - series: goqueue_produce_errors_total{job="goqueue",instance="n1",topic="mail",error_type="OVERLOADED"}
+    values: 0+5x20
+  - series: goqueue_produce_latency_seconds_count{job="goqueue",instance="n1",topic="mail"}
+    values: 0+1000x20
+  alert_rule_test:
+  - eval_time: 7m
+    alertname: GoQueuePublishErrors
+    exp_alerts: []
+- name: GoQueuePublishErrors stays silent after one burst
+  interval: 1m
+  input_series:
+  - series: goqueue_produce_errors_total{job="goqueue",instance="n1",topic="mail",error_type="OVERLOADED"}
+    values: 0 0 500x20
+  alert_rule_test:
+  - eval_time: 7m
+    alertname: GoQueuePublishErrors
+    exp_alerts: []
+- name: GoQueueCertificateExpiresSoon fires
+  interval: 1m
+  input_series:
+  - series: goqueue_tls_certificate_expiration_timestamp_seconds{job="goqueue",instance="n1",section="tls"}
+    values: 86400x5
+  alert_rule_test:
+  - eval_time: 1m
+    alertname: GoQueueCertificateExpiresSoon
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: page, instance: n1, section: tls }
+      exp_annotations:
+        summary: The tls certificate on n1 expires within two days
+        runbook_url: docs/runbook.md#goqueuecertificateexpires
+- name: GoQueueCertificateExpiresSoon stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_tls_certificate_expiration_timestamp_seconds{job="goqueue",instance="n1",section="tls"}
+    values: 259200x5
+  alert_rule_test:
+  - eval_time: 1m
+    alertname: GoQueueCertificateExpiresSoon
+    exp_alerts: []
+- name: GoQueueDeadLetters fires
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_dead_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 5x20
+  alert_rule_test:
+  - eval_time: 15m
+    alertname: GoQueueDeadLetters
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: ticket, group: mail, topic: mail }
+      exp_annotations:
+        summary: Group mail has 5 dead letters from mail
+        runbook_url: docs/runbook.md#goqueuedeadletters
+- name: GoQueueDeadLetters stays silent after a redrive
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_dead_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 5x10 0x10
+  alert_rule_test:
+  - eval_time: 15m
+    alertname: GoQueueDeadLetters
+    exp_alerts: []
+- name: GoQueueScheduleFailing fires
+  interval: 1m
+  input_series:
+  - series: goqueue_schedule_last_run_failing{job="goqueue",instance="n1",topic="mail",schedule="daily"}
+    values: 1x10
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: GoQueueScheduleFailing
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: ticket, topic: mail, schedule: daily }
+      exp_annotations:
+        summary: The last run of schedule daily on mail has failed
+        runbook_url: docs/runbook.md#goqueueschedulefailing
+- name: GoQueueScheduleFailing stays silent after a successful retry
+  interval: 1m
+  input_series:
+  - series: goqueue_schedule_last_run_failing{job="goqueue",instance="n1",topic="mail",schedule="daily"}
+    values: 0 1 0x10
+  alert_rule_test:
+  - eval_time: 6m
+    alertname: GoQueueScheduleFailing
+    exp_alerts: []
+- name: GoQueueGroupUnstable fires
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_rebalances_total{job="goqueue",instance="n1",group="mail"}
+    values: 0+3x20
+  alert_rule_test:
+  - eval_time: 8m
+    alertname: GoQueueGroupUnstable
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: ticket, group: mail }
+      exp_annotations:
+        summary: Group mail rebalances repeatedly
+        runbook_url: docs/runbook.md#goqueuegroupunstable
+- name: GoQueueGroupUnstable stays silent after a deployment
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_rebalances_total{job="goqueue",instance="n1",group="mail"}
+    values: 0 0 10 20 30x10
+  alert_rule_test:
+  - eval_time: 8m
+    alertname: GoQueueGroupUnstable
+    exp_alerts: []
+- name: GoQueuePublishSlow fires
+  interval: 1m
+  input_series:
+  - series: goqueue_produce_latency_seconds_count{job="goqueue",instance="n1",topic="mail"}
+    values: 0+1000x20
+  - series: goqueue_produce_latency_seconds_bucket{job="goqueue",instance="n1",topic="mail",le="0.1"}
+    values: 0+980x20
+  alert_rule_test:
+  - eval_time: 12m
+    alertname: GoQueuePublishSlow
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: ticket, topic: mail }
+      exp_annotations:
+        summary: More than 1% of the publishes to mail take longer than 100 ms
+        runbook_url: docs/runbook.md#goqueuepublishslow
+- name: GoQueuePublishSlow stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_produce_latency_seconds_count{job="goqueue",instance="n1",topic="mail"}
+    values: 0+1000x20
+  - series: goqueue_produce_latency_seconds_bucket{job="goqueue",instance="n1",topic="mail",le="0.1"}
+    values: 0+995x20
+  alert_rule_test:
+  - eval_time: 12m
+    alertname: GoQueuePublishSlow
+    exp_alerts: []
+- name: GoQueueThrottled fires
+  interval: 1m
+  input_series:
+  - series: goqueue_quotas_throttle_time_seconds_total{job="goqueue",quota="publish",subject="user ann"}
+    values: 0+30x20
+  alert_rule_test:
+  - eval_time: 7m
+    alertname: GoQueueThrottled
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: ticket, quota: publish, subject: user ann }
+      exp_annotations:
+        summary: The publish quota throttles user ann
+        runbook_url: docs/runbook.md#goqueuethrottled
+- name: GoQueueThrottled stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_quotas_throttle_time_seconds_total{job="goqueue",quota="publish",subject="user ann"}
+    values: 0+1x20
+  alert_rule_test:
+  - eval_time: 7m
+    alertname: GoQueueThrottled
+    exp_alerts: []
+- name: GoQueueDenied fires
+  interval: 1m
+  input_series:
+  - series: goqueue_auth_denied_requests_total{job="goqueue",instance="n1",topic="mail",tenant="default",user="ann"}
+    values: 0+30x20
+  alert_rule_test:
+  - eval_time: 7m
+    alertname: GoQueueDenied
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: ticket, tenant: default, user: ann, topic: mail }
+      exp_annotations:
+        summary: Requests of ann are denied on mail
+        runbook_url: docs/runbook.md#goqueuedenied
+- name: GoQueueDenied stays silent
+  interval: 1m
+  input_series:
+  - series: goqueue_auth_denied_requests_total{job="goqueue",instance="n1",topic="mail",tenant="default",user="ann"}
+    values: 0 30x20
+  alert_rule_test:
+  - eval_time: 7m
+    alertname: GoQueueDenied
     exp_alerts: []

@@ -71,6 +71,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} free disk space"
           runbook_url: docs/runbook.md#goqueuediskfull
+      - alert: GoQueueCertificateExpiresSoon
+        expr: goqueue_tls_certificate_expiration_timestamp_seconds - time() < 2 * 86400
+        labels: { severity: page }
+        annotations:
+          summary: "The {{ $labels.section }} certificate on {{ $labels.instance }} expires within two days"
+          runbook_url: docs/runbook.md#goqueuecertificateexpires
   - name: goqueue-ticket
     rules:
       - alert: GoQueueUnderReplicated
@@ -125,12 +131,6 @@ groups:
         annotations:
           summary: "Retention deleted messages of {{ $labels.topic }} that group {{ $labels.group }} had not processed"
           runbook_url: docs/runbook.md#goqueueunprocessedmessagesdeleted
-      - alert: GoQueueDeadLetters
-        expr: sum by (job) (increase(goqueue_groups_dead_letters_total[10m])) > 0
-        labels: { severity: ticket }
-        annotations:
-          summary: "{{ $value | humanize }} messages were dead-lettered in the last 10 minutes"
-          runbook_url: docs/runbook.md#goqueuedeadletters
       - alert: GoQueueUploadsFailing
         expr: goqueue_tiering_failing_partitions > 0
         for: 10m
@@ -203,3 +203,89 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot load the new {{ $labels.section }} certificate"
           runbook_url: docs/runbook.md#goqueuecertificaterefused
+  # One node exports the gauges of all queues. max_over_time keeps an alert active while another node takes over.
+  - name: goqueue-queues
+    rules:
+      - alert: GoQueueNoWorkers
+        expr: >-
+          max by (job, group, topic) (max_over_time(goqueue_groups_oldest_ready_age_seconds[2m])) > 60
+          unless on (job, group) (goqueue_groups_consumers > 0)
+          unless on (job, group) (goqueue_groups_in_flight_messages > 0)
+          unless on (job, group) (increase(goqueue_messages_acknowledged_total[2m]) > 0)
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "Group {{ $labels.group }} has ready messages in {{ $labels.topic }} and no consumer"
+          runbook_url: docs/runbook.md#goqueuenoworkers
+      - alert: GoQueueJobsWaiting
+        expr: max by (job, group, topic) (max_over_time(goqueue_groups_oldest_ready_age_seconds[2m])) > 600
+        labels: { severity: page }
+        annotations:
+          summary: "Group {{ $labels.group }} has left a message in {{ $labels.topic }} waiting for more than 10 minutes"
+          runbook_url: docs/runbook.md#goqueuejobswaiting
+      - alert: GoQueueJobsFailing
+        expr: >-
+          sum by (job, group, topic) (increase(goqueue_messages_failed_total[35m])) > 2
+          and (max by (job, group, topic) (max_over_time(goqueue_groups_retrying_messages[2m])) > 2
+          or sum by (job, group, topic) (increase(goqueue_dlq_total[5m])) > 2.9)
+          unless sum by (job, group, topic) (increase(goqueue_messages_acknowledged_total[2m])) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "The messages of {{ $labels.topic }} fail in group {{ $labels.group }}, and none succeeds"
+          runbook_url: docs/runbook.md#goqueuejobsfailing
+      - alert: GoQueuePublishErrors
+        expr: >-
+          sum by (job, topic) (rate(goqueue_produce_errors_total{error_type!="NOT_LEADER"}[2m])) > 0
+          unless sum by (job, topic) (rate(goqueue_produce_errors_total{error_type!="NOT_LEADER"}[2m]))
+          <= 0.01 * sum by (job, topic) (rate(goqueue_produce_latency_seconds_count[2m]))
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "More than 1% of the publishes to {{ $labels.topic }} are rejected"
+          runbook_url: docs/runbook.md#goqueuepublisherrors
+      - alert: GoQueueDeadLetters
+        expr: max by (job, group, topic) (max_over_time(goqueue_groups_dead_messages[2m])) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: "Group {{ $labels.group }} has {{ $value }} dead letters from {{ $labels.topic }}"
+          runbook_url: docs/runbook.md#goqueuedeadletters
+      - alert: GoQueueScheduleFailing
+        expr: max by (job, topic, schedule) (max_over_time(goqueue_schedule_last_run_failing[2m])) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The last run of schedule {{ $labels.schedule }} on {{ $labels.topic }} has failed"
+          runbook_url: docs/runbook.md#goqueueschedulefailing
+      - alert: GoQueueGroupUnstable
+        expr: >-
+          sum by (job, group) (increase(goqueue_groups_rebalances_total[5m])) > 5
+          and sum by (job, group) (increase(goqueue_groups_rebalances_total[2m])) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Group {{ $labels.group }} rebalances repeatedly"
+          runbook_url: docs/runbook.md#goqueuegroupunstable
+      - alert: GoQueuePublishSlow
+        expr: >-
+          sum by (job, topic) (rate(goqueue_produce_latency_seconds_bucket{le="0.1"}[5m]))
+          < 0.99 * sum by (job, topic) (rate(goqueue_produce_latency_seconds_count[5m]))
+        for: 10m
+        labels: { severity: ticket }
+        annotations:
+          summary: "More than 1% of the publishes to {{ $labels.topic }} take longer than 100 ms"
+          runbook_url: docs/runbook.md#goqueuepublishslow
+      - alert: GoQueueThrottled
+        expr: sum by (job, subject, quota) (rate(goqueue_quotas_throttle_time_seconds_total[2m])) > 0.1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The {{ $labels.quota }} quota throttles {{ $labels.subject }}"
+          runbook_url: docs/runbook.md#goqueuethrottled
+      - alert: GoQueueDenied
+        expr: sum by (job, tenant, user, topic, group) (rate(goqueue_auth_denied_requests_total[2m])) > 0.05
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Requests of {{ $labels.user }} are denied{{ with or $labels.topic $labels.group }} on {{ . }}{{ end }}"
+          runbook_url: docs/runbook.md#goqueuedenied
