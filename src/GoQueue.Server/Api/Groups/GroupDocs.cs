@@ -155,7 +155,7 @@ internal static class GroupDocs
                 typeof(V1.GroupsDescribeResponse),
                 """
                 {"group":"billing","type":"exclusive","state":"stable","epoch":2,"assignor":"sticky","order":"none","start":"earliest","coordinator":"n1","lastRebalance":"member m-1 joined","lastRebalanceMs":1767225600000,
-                 "members":[{"member":"m-1","instanceId":null,"clientHost":"10.0.0.7","epoch":2,"topics":["orders"],"assignment":[{"topic":"orders","partition":0}],"client":"goqueue-dotnet/0.1.0"}],
+                 "members":[{"member":"m-1","instanceId":null,"clientHost":"10.0.0.7","epoch":2,"topics":["orders"],"assignment":[{"topic":"orders","partition":0}],"client":"goqueue-dotnet/0.1.0","clientId":null}],
                  "partitions":[{"topic":"orders","partition":0,"member":"m-1","committed":40,"end":42,"lag":2,"lagSeconds":1.5,"inFlight":0,"lost":0,"lagIsEstimate":false,"throttledBy":null,"error":null}]}
                 """
             ),

@@ -10,7 +10,8 @@ internal static class JobDocs
     private const string Jobs = "Jobs";
 
     private const string CountsExample = """
-        {"waiting":120,"running":4,"retrying":13,"delayed":2,"throttled":0,"dead":1,"isEstimate":false,"hasMoreDead":false}
+        {"waiting":120,"running":4,"retrying":13,"delayed":2,"throttled":0,"dead":1,"isEstimate":false,"hasMoreDead":false,
+        "ready":121,"oldestReadyAgeMs":4200}
         """;
 
     private const string JobExample = """

@@ -12,7 +12,7 @@ internal static class MonitoringDocs
     private const string Group = """
         {"group":"billing","type":"shared","activity":"active","paused":false,"fallingBehind":false,"activeConsumers":1,
         "topics":["orders"],"lag":12,"inFlight":2,"unavailablePartitions":0,
-        "publishRate":40,"ackRate":39.5,"failureRate":0.5,"deadLetterRate":0}
+        "publishRate":40,"ackRate":39.5,"failureRate":0.5,"deadLetterRate":0,"ready":9,"oldestReadyAgeMs":250,"retrying":1,"dead":0}
         """;
 
     private const string Consumer = """
