@@ -29,16 +29,23 @@ public sealed class TenantUserTests
 
         string viewer = Path.Combine(folder.Path, "viewer.key");
         await RunAsync(admin, "key", "create", "bob", "--tenant", "acme", "--role", "viewer", "--write", viewer);
-        await RunAsync(viewer, "schedule", "list");
+        await RunAsync(user, "schedule", "upsert", "orders", "daily", "--every", "24h", "-m", "secret");
+        await RunAsync(user, "topic", "create", "orders.dlq");
+        await RunAsync(user, "produce", "orders.dlq", "-m", "secret");
+        string schedules = await RunAsync(viewer, "schedule", "list", "-o", "json");
+        Assert.Contains("daily", schedules, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", schedules, StringComparison.Ordinal);
+        Assert.Matches(@"orders\.dlq\s+1\s+hidden", await RunAsync(viewer, "dlq", "list", "-o", "table"));
 
         dev.Signal("TERM");
         await dev.EndAsync();
 
-        async Task RunAsync(string keyFile, params string[] arguments)
+        async Task<string> RunAsync(string keyFile, params string[] arguments)
         {
             using InProcess cli = new();
             CommandOutcome outcome = await cli.RunAsync(["--server", server, "--key-file", keyFile, .. arguments]);
             Assert.True(outcome.Code == 0, outcome.Error);
+            return outcome.Text;
         }
     }
 }

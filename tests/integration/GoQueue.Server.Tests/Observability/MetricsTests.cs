@@ -131,6 +131,31 @@ public sealed class MetricsTests : IDisposable
     }
 
     [Fact]
+    public async Task An_active_series_displaces_an_idle_one_at_the_limit()
+    {
+        long[] values = new long[MetricFamily.MaxSeries + 1];
+        meter.CreateObservableGauge("goqueue.test.ready", Observe);
+        meter.CreateObservableCounter("goqueue.test.done", Observe);
+        Counter<long> errors = meter.CreateCounter<long>("goqueue.test.errors");
+        for (int i = 0; i < values.Length; i++)
+        {
+            errors.Add(0, Label("id", i));
+        }
+
+        await RenderAsync();
+        values[^1] = 7;
+        errors.Add(7, Label("id", MetricFamily.MaxSeries));
+        string text = await RenderAsync();
+
+        Assert.All(["ready", "done_total", "errors_total"], name =>
+            Assert.Contains($"goqueue_test_{name}{{id=\"1000\"}} 7\n", text, StringComparison.Ordinal)
+        );
+        Assert.Equal(MetricFamily.MaxSeries + 1, SampleOf("goqueue_test_ready").Count(text));
+
+        IEnumerable<Measurement<long>> Observe() => values.Select(static (value, i) => new Measurement<long>(value, Label("id", i)));
+    }
+
+    [Fact]
     public async Task Counters_of_deleted_groups_topics_and_tenants_free_their_series()
     {
         await using TestNode node = await TestNode.StartAsync();

@@ -2,8 +2,10 @@ using System.Security.Cryptography.X509Certificates;
 using GoQueue.Certificates;
 using GoQueue.Client;
 using GoQueue.Core;
+using GoQueue.Server.Api.Cluster;
 using GoQueue.Server.Tests.Fixtures;
 using GoQueue.Testing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace GoQueue.Server.Tests.Tls;
 
@@ -92,6 +94,10 @@ public sealed class ClientTlsTests : IDisposable
         Assert.Contains("is for elsewhere.example", await RefusalAsync(nameless, "https://localhost", trusting), StringComparison.Ordinal);
         await using TestNode expired = await StartAsync(authority.Write("old", TimeSpan.FromDays(3), TimeSpan.FromDays(1)));
         Assert.Contains("expired at", await RefusalAsync(expired, "https://localhost", trusting), StringComparison.Ordinal);
+        ClusterAdmin admin = expired.Host.Services.GetRequiredService<ClusterAdmin>();
+        Assert.Contains((await admin.GetHealthAsync(new(), default)).Value.Problems, static problem =>
+            problem.Contains("the tls certificate expired at", StringComparison.Ordinal)
+        );
         await using TestNode plain = await TestNode.StartAsync();
         Assert.Contains(
             "did not respond with TLS: use http://",

@@ -2,6 +2,7 @@ using System.Text;
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Purging;
 using GoQueue.Broker.Redriving;
@@ -266,6 +267,37 @@ public sealed class JobHistoryTests
             );
             Assert.Equal(new JobCounts(1, 0, 0, 0, 0, 0), await broker.Api.CountJobsAsync());
             return schedule!.LastOutcome;
+        }
+    }
+
+    [Fact]
+    public async Task A_schedule_is_failing_while_its_last_run_is_retrying()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await CreateAsync(broker);
+        TopicImage topic = broker.Topics.Describe("orders").Value;
+        using SharedBuffer run = BatchOf(broker, string.Empty, UniqueJob.ScheduleHeader);
+        (
+            await broker.Schedules.CreateAsync(topic, "pulse", new() { EveryMillis = 86_400_000 }, null, run.Span.ToArray(), default)
+        ).Require();
+        (await broker.Schedules.ControlAsync(topic, "pulse", ScheduleAction.Run, null, default)).Require();
+        Worker worker = new(broker.Groups, "billing", "orders");
+
+        Assert.Equal(("retrying", true, false), await SettleAsync(Settlement.Return));
+        Assert.Equal(("finished", false, true), await SettleAsync(Settlement.Acknowledge));
+
+        async Task<(string? Outcome, bool IsFailing, bool HasSucceeded)> SettleAsync(Settlement settlement)
+        {
+            await broker.WhileTimePassesAsync(async () =>
+                await worker.SettleAsync(settlement, [await worker.NextAsync(TimeSpan.FromHours(1))])
+            );
+            await broker.Monitor.SampleAsync(default);
+            ScheduleReport report = broker.Monitor.Latest!.Schedules[(topic.Id, "pulse")];
+            return (
+                (await broker.Schedules.GetAsync(topic, "pulse", default)).Require().LastOutcome,
+                report.IsFailing,
+                report.LastSuccess > 0
+            );
         }
     }
 

@@ -1,0 +1,68 @@
+"""Evaluates the queries of the autoscaling guide in the Prometheus at the given address."""
+
+import json
+import os
+import re
+import sys
+import time
+import urllib.parse
+import urllib.request
+from pathlib import Path
+
+HOUR = 3_600_000
+guide = Path(os.environ["GOQUEUE_ROOT"], "docs/operate/autoscaling.md").read_text()
+keda, adapter = (re.search(rf" {key}: (.*)", guide)[1] for key in ("query", "metricsQuery"))
+queries = [keda, adapter.replace("<<.LabelMatchers>>", 'group="mail"'), keda + " " + re.search("Append `(.*?)`", guide)[1]]
+
+
+def call(path, body=None):
+    data = None if body is None else json.dumps(body).encode()
+    request = urllib.request.Request(f"http://{os.environ['GOQUEUE_HTTP']}/v1/{path}", data, {"content-type": "application/json"})
+    with urllib.request.urlopen(request, timeout=30) as response:
+        return json.loads(response.read() or "null")
+
+
+def create(name, messages=({},), **settings):
+    call("topics", {"name": name, "partitions": 1, "settings": {"jobHistoryMs": HOUR}})
+    call("groups", {"group": name, "type": "shared", "settings": {"topics": [name], **settings}})
+    call(f"topics/{name}/batch", {"messages": [{"value": "x", **message} for message in messages]})
+
+
+def take(name, action=None, lease=HOUR, **fields):
+    [message] = call(f"groups/{name}/poll", {"topic": name, "max": 1, "waitMs": 20_000, "visibilityMs": lease})["messages"]
+    if action:
+        call(f"groups/{name}/{action}", {"receipts": [message["receipt"]], **fields})
+
+
+def evaluate(query, name):
+    text = urllib.parse.urlencode({"query": query.replace('"mail"', f'"{name}"')})
+    with urllib.request.urlopen(f"{sys.argv[1]}/api/v1/query?{text}", timeout=30) as response:
+        return [int(one["value"][1]) for one in json.load(response)["data"]["result"]]
+
+
+for queue in ("due", "future", "expired", "running", "paused"):
+    create(queue)
+create("delayed", [{"delayMs": HOUR}])
+create("throttled", [{}, {}], rate="1/h")
+take("due", "nack", delayMs=500)
+take("future", "nack", delayMs=HOUR)
+take("expired", lease=1000)
+take("running")
+take("throttled", "ack")
+call("groups/paused/pause", {})
+call("schedules", {"topic": "delayed", "name": "daily", "every": "24h", "message": {"value": "x"}})
+call("schedules/delayed/daily/run", {})
+take("delayed", "ack")
+create("new", [{}] * 3)  # last, so that a sample with these jobs includes everything else
+
+ready = {"new": 3, "due": 1, "expired": 1, "running": 0, "future": 0, "paused": 0, "delayed": 0, "throttled": 0}
+expected = {name: [count] for name, count in (ready | {"running": 1}).items()}
+deadline = time.monotonic() + 60
+while True:
+    seen = [{name: evaluate(query, name) for name in ready} for query in queries]
+    counts = {name: call(f"groups/{name}/jobs/counts")["counts"]["ready"] for name in ready}
+    if seen == [expected] * len(queries) and counts == ready:
+        break
+    assert time.monotonic() < deadline, (seen, counts)
+    time.sleep(0.5)
+assert evaluate(keda, "missing") == []
