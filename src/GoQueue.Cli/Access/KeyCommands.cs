@@ -105,7 +105,7 @@ internal static class KeyCommands
                     }
 
                     // Open the file first, so that a failure cannot lose the new key's secret.
-                    using FileStream? target = Open(session.Get(file));
+                    using SecretFile? target = Open(session.Get(file));
                     CreateKeyResponse made = await client.Access.CreateKeyAsync(request, session.Cancel);
                     Show(session, made, made.Key, request.Aws ? Variables(made.Key, made.AwsSecret) : made.Secret, target);
                     return ExitCode.Ok;
@@ -160,7 +160,7 @@ internal static class KeyCommands
                         request.OverlapMs = (long)time.TotalMilliseconds;
                     }
 
-                    using FileStream? target = request.DryRun ? null : Open(session.Get(file));
+                    using SecretFile? target = request.DryRun ? null : Open(session.Get(file));
                     RotateKeyResponse made = await client.Access.RotateKeyAsync(request, session.Cancel);
                     if (PlanOptions.Show(session, made))
                     {
@@ -199,7 +199,7 @@ internal static class KeyCommands
                 $"upgrade the server, and run `goqueue key revoke {key.Id}`"
             );
 
-    private static void Show(Session session, IMessage response, ApiKey key, string secret, FileStream? target)
+    private static void Show(Session session, IMessage response, ApiKey key, string secret, SecretFile? target)
     {
         if (target is null)
         {
@@ -215,7 +215,7 @@ internal static class KeyCommands
         session.Notices.Info($"key {key.Id} for user {key.User} written to {target.Name}; {use}");
     }
 
-    private static FileStream? Open(string? path)
+    private static SecretFile? Open(string? path)
     {
         if (path is null or StandardStream.Name)
         {
@@ -226,7 +226,7 @@ internal static class KeyCommands
         options.SetCreateMode(FilePermissions.OwnerOnly);
         try
         {
-            return new FileStream(path, options);
+            return new SecretFile(path, options);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -28,6 +28,10 @@ public sealed class TenantUserTests
         await RunAsync(user, "topic", "describe", "old-orders");
 
         string viewer = Path.Combine(folder.Path, "viewer.key");
+        using InProcess failed = new();
+        string[] inUnknownTenant = ["key", "create", "bob", "--tenant", "missing", "--role", "viewer", "--write", viewer];
+        Assert.NotEqual(0, (await failed.RunAsync(["--server", server, "--key-file", admin, .. inUnknownTenant])).Code);
+        Assert.False(File.Exists(viewer));
         await RunAsync(admin, "key", "create", "bob", "--tenant", "acme", "--role", "viewer", "--write", viewer);
         await RunAsync(user, "schedule", "upsert", "orders", "daily", "--every", "24h", "-m", "secret");
         await RunAsync(user, "topic", "create", "orders.dlq");
