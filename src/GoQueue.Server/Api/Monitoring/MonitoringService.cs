@@ -38,7 +38,7 @@ internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
 
         ClusterStatistics cluster = await Monitor.MeasureAsync(topic?.Id, cancellationToken);
         IEnumerable<GroupStatistics> visible = cluster.Groups.Where(one =>
-            (!request.NeedsAttention || NeedsAttention(one))
+            (!request.NeedsAttention || NeedsAttention(WithoutDeniedTopics(one, http)))
             && MayDescribe(http, one.Group)
             && !TopicsOf(one).Any(name => access.HidesLag(http.Caller(), one.Group.Name, name))
             && !RedriveGroups.IsHidden(broker.Image, one.Group.Name)
@@ -134,10 +134,16 @@ internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
 
     private V1.GroupStats ToWire(GroupStatistics group, HttpContext http) =>
         MonitoringMapping.ToWire(
-            group,
+            WithoutDeniedTopics(group, http),
             TopicsOf(group)
                 .All(topic => access.IsVisible(http, ResourceKind.Topic, broker.Api.Jobs.DeadLetterTopicOf(group.Group.Name, topic)))
         );
+
+    private GroupStatistics WithoutDeniedTopics(GroupStatistics group, HttpContext http) =>
+        group with
+        {
+            Topics = [.. group.Topics.Where(one => !access.IsHiddenByDenyRule(http.Caller(), ResourceKind.Topic, one.Topic.Name))],
+        };
 
     private bool MayDescribe(HttpContext http, GroupImage group) => access.IsVisible(http, ResourceKind.Group, group.Name);
 

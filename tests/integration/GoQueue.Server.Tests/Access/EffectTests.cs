@@ -261,6 +261,24 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     }
 
     [Fact]
+    public async Task The_statistics_of_a_group_exclude_a_denied_topic()
+    {
+        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");
+        string user = $"user-{scene.Number}";
+        string key = await Node.CreateKeyAsync(user, "operator");
+        await RunAsync(scene, "PUT", "/v1/groups/$newGroup", """{"type":"shared","settings":{"topics":["$topic"]}}""");
+        await RunAsync(scene, "POST", "/v1/topics/$topic/publish", """{"value":1}""");
+        await Eventually.TrueAsync(async () => !await HasNoLagAsync(), "the group has lag");
+
+        await Node.AddRuleAsync($$"""{"user":"{{user}}","deny":true,"actions":["all"],"resource":"topic","name":"{{scene["topic"]}}"}""");
+
+        Assert.True(await HasNoLagAsync());
+
+        async Task<bool> HasNoLagAsync() =>
+            (await SendAsync(key, scene, "GET", "/v1/group/stats?search=$newGroup")).Text.Contains("\"lag\":0,", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_filtered_group_hides_its_lag_in_a_dead_letter_topic_that_gains_an_unreadable_source()
     {
         await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
