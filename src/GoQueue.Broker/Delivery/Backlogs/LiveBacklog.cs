@@ -16,7 +16,7 @@ namespace GoQueue.Broker.Delivery.Backlogs;
 /// <param name="Scan">Null unless only the log shows which messages the group receives.</param>
 internal sealed record LiveBacklog(GroupCursor Cursor, OffsetRange Range, long Unsettled, BacklogScan? Scan)
 {
-    /// <summary>In a longer backlog, the offsets of removed duplicates count as messages.</summary>
+    /// <summary>In a longer backlog, the offsets of removed duplicates and of remote redrives count as messages.</summary>
     private const int MaxOffsetsWithGaps = 10_000;
 
     /// <summary>Sorted by offset.</summary>
@@ -84,7 +84,11 @@ internal sealed record LiveBacklog(GroupCursor Cursor, OffsetRange Range, long U
         bool hasRedrives =
             range.First < Offset.Min(state.Transactions.EndOfCommitted, partition.Memory.Appends.EndOfTargeted)
             && state.Cursors.All.Any(other => other.Key != group && HasDeadLetterTopic(other.Key));
-        return (hasGaps || hasRedrives) && !partition.Tiered.IsRemote(range.First);
+
+        // A Kafka consumer commits past such redrives only with its next message, so a short backlog is worth one download.
+        return partition.Tiered.IsRemote(range.First)
+            ? hasRedrives && image.Offsets.Contains(group) && range.Count <= MaxOffsetsWithGaps
+            : hasGaps || hasRedrives;
 
         bool HasDeadLetterTopic(GroupId id) =>
             image.TryGetGroup(id, out GroupImage? other)
