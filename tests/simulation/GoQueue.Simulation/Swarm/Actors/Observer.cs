@@ -1,10 +1,12 @@
 using GoQueue.Broker.Groups;
+using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Redriving;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
 using GoQueue.Simulation.Swarm.Ledgers;
+using GoQueue.Simulation.World;
 
 namespace GoQueue.Simulation.Swarm.Actors;
 
@@ -20,6 +22,7 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
         {
             await PauseAsync(600);
             await LookAsync(readsLog: Has(Feature.Compaction));
+            await MeasureAsync();
             if (
                 Has(Feature.Limits)
                 && (await RetryAsync(api => api.Groups.DescribeAsync(World.NameOf(Ledger.Main), default))).Partitions.Any(static one =>
@@ -86,6 +89,12 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
         await UntilAsync(() =>
             Task.FromResult(Has(Feature.Kafka) && World.KafkaIdleAt < published ? "the Kafka group does not drain" : null)
         );
+        await UntilAsync(async () =>
+            (await MeasureAsync()).FirstOrDefault(static one => one.Queue.Counts != default || one.Queue.UnavailablePartitions > 0)
+                is (string group, { } left)
+                ? $"the statistics of a drained group show work: {group} {left.Counts}"
+                : null
+        );
     }
 
     /// <summary>Retention must not wait for a message that no group will receive.</summary>
@@ -101,6 +110,7 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
         );
         Ledger.Log.AddRange(await LookAsync(readsLog: true));
         MetadataImage image = await ReadMetadataAsync();
+        long dead = 0;
         foreach (
             TopicImage topic in image
                 .Topics.Where(one => one.Id != World.Topic.Id)
@@ -114,9 +124,17 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
                 : null;
             foreach (SeenRecord record in (await ReadAsync(partition, readsLog: true)).Records)
             {
-                Ledger.AddDeadLetter(topic.Name, record, isPending: redriven?.IsDone(new Offset(record.Offset)) is not true);
+                bool isPending = redriven?.IsDone(new Offset(record.Offset)) is not true;
+                Ledger.AddDeadLetter(topic.Name, record, isPending);
+                dead += isPending && record.Headers["goqueue-dlq-source"].Split('/')[0] == World.Topic.Name ? 1 : 0;
             }
         }
+
+        await UntilAsync(async () =>
+            (await MeasureAsync()).Sum(static one => one.Queue.Dead) is var counted && counted != dead
+                ? $"the statistics show {counted} dead letters instead of {dead}"
+                : null
+        );
     }
 
     private async Task UntilAsync(Func<Task<string?>> findObstacle)
@@ -134,6 +152,27 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
 
     private Task<IReadOnlyList<GroupPartition>> DescribeAsync(string group) =>
         RetryAsync(api => api.Groups.DescribeAsync(World.NameOf(group), World.Topic.Name, default));
+
+    /// <summary>Returns what the metrics would show. A measurement loads the state of groups, so it also meets every feature.</summary>
+    private async Task<List<(string Group, SubscriptionStatistics Queue)>> MeasureAsync()
+    {
+        ClusterStatistics statistics = await RetryAsync<ClusterStatistics>(async api => await api.Monitoring.MeasureAsync(null, default));
+        List<(string Group, SubscriptionStatistics Queue)> queues =
+        [
+            .. from one in statistics.Groups from queue in one.Topics where queue.Topic.Id == World.Topic.Id select (one.Group.Name, queue),
+        ];
+        foreach ((string group, SubscriptionStatistics queue) in queues)
+        {
+            QueueCounts counts = queue.Counts;
+            SimulationFailure.Unless(
+                counts.Ready >= 0 && counts.Ready <= counts.Lag,
+                "W5",
+                $"group {group} has impossible counts: {counts}"
+            );
+        }
+
+        return queues;
+    }
 
     /// <summary>Learns of added partitions, and notes the messages that have left the log. Returns the others.</summary>
     private async Task<List<Message>> LookAsync(bool readsLog)
