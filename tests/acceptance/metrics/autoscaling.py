@@ -11,7 +11,7 @@ from pathlib import Path
 
 HOUR = 3_600_000
 guide = Path(os.environ["GOQUEUE_ROOT"], "docs/operate/autoscaling.md").read_text()
-keda, adapter = (re.search(rf" {key}: (.*)", guide)[1] for key in ("query", "metricsQuery"))
+keda, recent, adapter = re.findall(r" (?:query|metricsQuery): (.*)", guide)
 queries = [keda, adapter.replace("<<.LabelMatchers>>", 'group="mail"'), keda + " " + re.search("Append `(.*?)`", guide)[1]]
 
 
@@ -66,3 +66,8 @@ while True:
     assert time.monotonic() < deadline, (seen, counts)
     time.sleep(0.5)
 assert evaluate(keda, "missing") == []
+assert evaluate(recent, "paused") == [0]
+take("new", "ack")
+while evaluate(recent, "new") != [1]:
+    assert time.monotonic() < deadline + 30, "a delivery keeps no worker"
+    time.sleep(0.5)
