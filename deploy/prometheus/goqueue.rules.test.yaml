@@ -818,58 +818,56 @@ tests:
   - eval_time: 11m
     alertname: GoQueueJobsWaiting
     exp_alerts: []
+- name: GoQueueJobsWaiting fires for messages behind a hung worker
+  interval: 1m
+  input_series:
+  - series: goqueue_groups_blocked_seconds{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0+60x20
+  alert_rule_test:
+  - eval_time: 11m
+    alertname: GoQueueJobsWaiting
+    exp_alerts:
+    - exp_labels: { job: goqueue, severity: page, group: mail, topic: mail }
+      exp_annotations:
+        summary: Group mail has left a message in mail waiting for more than 10 minutes
+        runbook_url: docs/runbook.md#goqueuejobswaiting
 - name: GoQueueJobsFailing fires
   interval: 1m
   input_series:
-  - series: goqueue_messages_failed_total{job="goqueue",instance="n1",group="mail",topic="mail"}
-    values: 0 40x20
-  - series: goqueue_groups_retrying_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
-    values: 0 40x20
+  - series: goqueue_groups_failing{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0 1x20
+  - series: goqueue_groups_ready_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 9x20
+  - series: goqueue_groups_consumers{job="goqueue",instance="n1",group="mail"}
+    values: 1x20
   alert_rule_test:
-  - eval_time: 4m
+  - eval_time: 3m
     alertname: GoQueueJobsFailing
     exp_alerts:
     - exp_labels: { job: goqueue, severity: page, group: mail, topic: mail }
       exp_annotations:
         summary: The messages of mail fail in group mail, and none succeeds
         runbook_url: docs/runbook.md#goqueuejobsfailing
-- name: GoQueueJobsFailing fires without retries
+- name: GoQueueJobsFailing stays silent after a success
   interval: 1m
   input_series:
-  - series: goqueue_messages_failed_total{job="goqueue",instance="n1",group="mail",topic="mail"}
-    values: 0+9x20
-  - series: goqueue_dlq_total{job="goqueue",instance="n1",group="mail",topic="mail"}
-    values: 0+9x20
-  alert_rule_test:
-  - eval_time: 4m
-    alertname: GoQueueJobsFailing
-    exp_alerts:
-    - exp_labels: { job: goqueue, severity: page, group: mail, topic: mail }
-      exp_annotations:
-        summary: The messages of mail fail in group mail, and none succeeds
-        runbook_url: docs/runbook.md#goqueuejobsfailing
-- name: GoQueueJobsFailing stays silent while jobs succeed
-  interval: 1m
-  input_series:
-  - series: goqueue_messages_failed_total{job="goqueue",instance="n1",group="mail",topic="mail"}
-    values: 0 40x20
-  - series: goqueue_groups_retrying_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
-    values: 0 40x20
-  - series: goqueue_messages_acknowledged_total{job="goqueue",instance="n1",group="mail",topic="mail"}
-    values: 0+9x20
+  - series: goqueue_groups_failing{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0 1 0x20
   alert_rule_test:
   - eval_time: 4m
     alertname: GoQueueJobsFailing
     exp_alerts: []
-- name: GoQueueJobsFailing stays silent for one bad job
+- name: GoQueueJobsFailing leaves dead workers to GoQueueNoWorkers
   interval: 1m
   input_series:
-  - series: goqueue_messages_failed_total{job="goqueue",instance="n1",group="mail",topic="mail"}
-    values: 0+2x20
-  - series: goqueue_groups_retrying_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
-    values: 1x20
+  - series: goqueue_groups_failing{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 0 1x20
+  - series: goqueue_groups_ready_messages{job="goqueue",instance="n1",group="mail",topic="mail"}
+    values: 9x20
+  - series: goqueue_groups_consumers{job="goqueue",instance="n1",group="mail"}
+    values: 0x20
   alert_rule_test:
-  - eval_time: 4m
+  - eval_time: 3m
     alertname: GoQueueJobsFailing
     exp_alerts: []
 - name: GoQueuePublishErrors fires

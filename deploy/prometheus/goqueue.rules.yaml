@@ -218,17 +218,17 @@ groups:
           summary: "Group {{ $labels.group }} has ready messages in {{ $labels.topic }} and no consumer"
           runbook_url: docs/runbook.md#goqueuenoworkers
       - alert: GoQueueJobsWaiting
-        expr: max by (job, group, topic) (max_over_time(goqueue_groups_oldest_ready_age_seconds[2m])) > 600
+        expr: >-
+          max by (job, group, topic) (max_over_time(goqueue_groups_oldest_ready_age_seconds[2m])) > 600
+          or max by (job, group, topic) (max_over_time(goqueue_groups_blocked_seconds[2m])) > 600
         labels: { severity: page }
         annotations:
           summary: "Group {{ $labels.group }} has left a message in {{ $labels.topic }} waiting for more than 10 minutes"
           runbook_url: docs/runbook.md#goqueuejobswaiting
       - alert: GoQueueJobsFailing
         expr: >-
-          sum by (job, group, topic) (increase(goqueue_messages_failed_total[35m])) > 2
-          and (max by (job, group, topic) (max_over_time(goqueue_groups_retrying_messages[2m])) > 2
-          or sum by (job, group, topic) (increase(goqueue_dlq_total[5m])) > 2.9)
-          unless sum by (job, group, topic) (increase(goqueue_messages_acknowledged_total[2m])) > 0
+          max by (job, group, topic) (max_over_time(goqueue_groups_failing[1m])) > 0
+          unless on (job, group) (goqueue_groups_ready_messages > 0 unless on (job, group) goqueue_groups_consumers > 0)
         for: 1m
         labels: { severity: page }
         annotations:

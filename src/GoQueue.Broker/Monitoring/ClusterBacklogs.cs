@@ -12,9 +12,14 @@ internal sealed class ClusterBacklogs
 {
     private readonly Dictionary<(TopicPartition Partition, Guid Group), QueueCounts> backlogs = [];
     private readonly Dictionary<(Guid Group, Guid Topic), long> dead = [];
+    private readonly UnixMillis time;
 
-    public ClusterBacklogs(MetadataImage image, Dictionary<NodeId, NodeReport> reports, ClusterBacklogs? previous)
+    /// <summary>The unavailable partitions that an earlier sample has measured.</summary>
+    private readonly HashSet<TopicPartition> remembered;
+
+    public ClusterBacklogs(MetadataImage image, Dictionary<NodeId, NodeReport> reports, ClusterBacklogs? previous, UnixMillis now)
     {
+        time = now;
         foreach ((NodeId node, NodeReport report) in reports)
         {
             foreach (
@@ -31,16 +36,22 @@ internal sealed class ClusterBacklogs
             }
         }
 
+        remembered =
+        [
+            .. (previous?.Sources.Keys.Concat(previous.remembered) ?? []).Where(id =>
+                !Sources.ContainsKey(id) && image.TryGetPartition(id, out _)
+            ),
+        ];
         Partitions =
         [
             .. reports.SelectMany(report => (report.Value.Details ?? []).Where(one => Sources.GetValueOrDefault(IdOf(one)) == report.Key)),
-            .. (previous?.Partitions ?? []).Where(one => !Sources.ContainsKey(IdOf(one)) && image.TryGetPartition(IdOf(one), out _)),
+            .. (previous?.Partitions ?? []).Where(one => remembered.Contains(IdOf(one))),
         ];
         foreach (PartitionReport partition in Partitions)
         {
             foreach (BacklogReport backlog in partition.Backlogs)
             {
-                backlogs[(IdOf(partition), backlog.Group)] = backlog.Counts;
+                backlogs[(IdOf(partition), backlog.Group)] = previous?.LimitAge(IdOf(partition), backlog, now) ?? backlog.Counts;
             }
 
             foreach ((Guid group, Guid source, long messages) in partition.DeadLetters)
@@ -61,6 +72,9 @@ internal sealed class ClusterBacklogs
             .Keys.Where(key => !Sources.ContainsKey(key.Partition))
             .ToLookup(static key => key.Group, static key => key.Partition.Topic);
 
+    /// <summary>Returns false if no leader of the partition has responded since this node started.</summary>
+    public bool IsKnown(TopicPartition partition) => Sources.ContainsKey(partition) || remembered.Contains(partition);
+
     public QueueCounts? Find(GroupId group, TopicPartition partition) =>
         backlogs.TryGetValue((partition, group.Value), out QueueCounts counts) ? counts : null;
 
@@ -69,4 +83,13 @@ internal sealed class ClusterBacklogs
     private static TopicPartition IdOf(PartitionReport report) => IdOf(report.Topic, report.Partition);
 
     private static TopicPartition IdOf(Guid topic, int partition) => new(new TopicId(topic), new PartitionIndex(partition));
+
+    /// <summary>
+    /// An age grows no faster than time. A new leader knows only the timestamp of an inherited message, which can be much older.
+    /// </summary>
+    private QueueCounts LimitAge(TopicPartition partition, BacklogReport later, UnixMillis now)
+    {
+        long limit = backlogs.GetValueOrDefault((partition, later.Group)).ReadyAgeMillis + Math.Max(0, now.Value - time.Value);
+        return IsKnown(partition) ? later.Counts with { ReadyAgeMillis = Math.Min(later.Counts.ReadyAgeMillis, limit) } : later.Counts;
+    }
 }

@@ -65,7 +65,7 @@ internal sealed class ClusterMonitor : IMonitoringRequests
             isSample: false,
             cancellationToken
         );
-        ClusterBacklogs backlogs = new(metadata.Image, reports, latest?.Backlogs);
+        ClusterBacklogs backlogs = new(metadata.Image, reports, latest?.Backlogs, UnixMillis.From(environment.Time));
         return reports.Values.Any(static report => report.Details is null)
             ? null
             : topic
@@ -114,7 +114,8 @@ internal sealed class ClusterMonitor : IMonitoringRequests
         );
         history.Record(snapshot, UnixMillis.From(environment.Time), environment.Time.GetElapsedTime(sampledAt ?? now, now));
         sampledAt = now;
-        latest = new ClusterSample(snapshot, latest);
+        GroupStatistics[] groups = [.. snapshot.Groups.Select(WithTrends)];
+        latest = new ClusterSample(snapshot, groups, latest);
         reporter.SampledReaders = latest.Queues.ToLookup(static one => one.Statistics.Topic.Id, static one => one.Group.Id);
 
         // Every node exports every counter from zero, so that a rate includes the first events after a leader change.
@@ -128,7 +129,7 @@ internal sealed class ClusterMonitor : IMonitoringRequests
             environment.Metrics.Delayed.Skipped(snapshot.Image.NameOf(topic), schedule, 0);
         }
 
-        environment.Metrics.Monitoring.SetGroups([.. snapshot.Groups.Select(WithTrends)]);
+        environment.Metrics.Monitoring.SetGroups(groups);
     }
 
     /// <param name="isSample">Whether the consumers are counted but not listed. Needs format level 3 and no topic.</param>
@@ -139,7 +140,8 @@ internal sealed class ClusterMonitor : IMonitoringRequests
             .. metadata.Image.Brokers.Where(static broker => !broker.IsFenced).Select(static broker => broker.Node).Union([self]),
         ];
         Dictionary<NodeId, NodeReport> reports = await QueryAsync(nodes, topic, isSample, cancellationToken);
-        return new ClusterSnapshot(metadata.Image, reports, topic, latest?.Backlogs);
+        MetadataImage image = metadata.Image;
+        return new ClusterSnapshot(image, reports, topic, new(image, reports, latest?.Backlogs, UnixMillis.From(environment.Time)));
     }
 
     private async Task<Dictionary<NodeId, NodeReport>> QueryAsync(

@@ -1,3 +1,4 @@
+using GoQueue.Broker.Delivery;
 using GoQueue.Core;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Brokers;
@@ -13,10 +14,12 @@ internal sealed class ClusterSample
     /// <summary>The nodes of release 0.3.0 or earlier, which export the lag of their own partitions.</summary>
     private readonly HashSet<NodeId> older;
 
-    public ClusterSample(ClusterSnapshot snapshot, ClusterSample? previous)
+    /// <param name="groups">The groups of the snapshot, with their trends.</param>
+    public ClusterSample(ClusterSnapshot snapshot, GroupStatistics[] groups, ClusterSample? previous)
     {
         Backlogs = snapshot.Backlogs;
-        Queues = [.. snapshot.Groups.SelectMany(static group => group.Topics, static (group, topic) => (group.Group, topic))];
+        Queues = [.. groups.SelectMany(static group => group.Topics, static (group, topic) => (group.Group, topic))];
+        Complete = Array.FindAll(Queues, one => one.Statistics.Topic.PartitionIds().All(Backlogs.IsKnown));
         responders = [.. snapshot.Reports.Keys];
         older =
         [
@@ -35,6 +38,9 @@ internal sealed class ClusterSample
     public ClusterBacklogs Backlogs { get; }
 
     public (GroupImage Group, SubscriptionStatistics Statistics)[] Queues { get; }
+
+    /// <summary>The queues whose partitions are all known. A partial count would make an autoscaler stop workers.</summary>
+    public (GroupImage Group, SubscriptionStatistics Statistics)[] Complete { get; }
 
     public Dictionary<(TopicId Topic, string Name), ScheduleReport> Schedules { get; } = [];
 

@@ -16,10 +16,10 @@ internal sealed class ClusterSnapshot
     private readonly HashSet<SubscriptionReport> withoutDetails;
 
     /// <param name="only">The topic to which the reports are restricted.</param>
-    public ClusterSnapshot(MetadataImage image, Dictionary<NodeId, NodeReport> reports, TopicId? only, ClusterBacklogs? previous = null)
+    public ClusterSnapshot(MetadataImage image, Dictionary<NodeId, NodeReport> reports, TopicId? only, ClusterBacklogs backlogs)
     {
         Image = image;
-        Backlogs = new ClusterBacklogs(image, reports, previous);
+        Backlogs = backlogs;
         withoutDetails =
         [
             .. reports

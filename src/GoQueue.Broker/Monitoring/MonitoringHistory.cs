@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -26,6 +27,7 @@ internal sealed class MonitoringHistory(UnixMillis started, int maxPoints)
 
     /// <summary>The publish rate of a topic is stored under the default group id.</summary>
     private readonly Dictionary<(GroupId Group, TopicId Topic), TimeSeries> series = [];
+    private readonly Dictionary<(GroupId Group, TopicId Topic), QueueProgress> progress = [];
     private int first;
     private int last = -1;
 
@@ -61,6 +63,12 @@ internal sealed class MonitoringHistory(UnixMillis started, int maxPoints)
                     (GroupId, TopicId) key = (group.Group.Id, topic.Topic.Id);
                     long lastKnown = topic.UnavailablePartitions > 0 ? series.GetValueOrDefault(key)?.At(last).Lag ?? 0 : 0;
                     values[key] = (Math.Max(topic.Lag, lastKnown), settled.GetValueOrDefault(key).DividedBy(seconds));
+                    (CollectionsMarshal.GetValueRefOrAddDefault(progress, key, out _) ??= new()).Add(
+                        topic.Counts,
+                        settled.GetValueOrDefault(key),
+                        group.Group.IsPaused,
+                        elapsed
+                    );
                 }
             }
 
@@ -121,20 +129,12 @@ internal sealed class MonitoringHistory(UnixMillis started, int maxPoints)
             MessageRates rates = sum.DividedBy(Math.Min(StepsPerWindow, last + 1));
             double significant = Math.Max(MinLagGrowth, rates.Published * Window.TotalSeconds / 10);
             bool isGrowing = Math.Min(sampled - oneWindowAgo, oneWindowAgo - twoWindowsAgo) >= significant;
-            bool makesNoProgress = hadBacklog && rates.Acknowledged == 0;
-            double failures = 0;
-            for (int step = last; makesNoProgress && step >= first; step--)
+            QueueProgress? since = progress.GetValueOrDefault((group, topic));
+            return new LagTrend(rates, hadBacklog && rates.Acknowledged == 0, hadBacklog && isGrowing)
             {
-                MessageRates then = consumed.At(step).Rates;
-                if (then.Acknowledged > 0)
-                {
-                    break;
-                }
-
-                failures += then.Failed * Step.TotalSeconds;
-            }
-
-            return new LagTrend(rates, makesNoProgress, hadBacklog && isGrowing) { FailuresSinceSuccess = (long)Math.Round(failures) };
+                IsFailing = since?.IsFailing ?? false,
+                Blocked = since?.Blocked ?? TimeSpan.Zero,
+            };
         }
     }
 
@@ -156,6 +156,7 @@ internal sealed class MonitoringHistory(UnixMillis started, int maxPoints)
             if (!image.TryGetTopic(key.Topic, out _) || (key.Group != default && !image.TryGetGroup(key.Group, out _)))
             {
                 series.Remove(key);
+                progress.Remove(key);
                 continue;
             }
 

@@ -29,6 +29,10 @@ internal sealed class QueueMetrics(
         Gauge("in.flight.messages", null, "Messages that consumers hold.", static queue => queue.InFlight);
         Gauge("retrying.messages", null, "Failed messages that wait for their next attempt.", static queue => queue.Counts.Retrying);
         Gauge("dead.messages", null, "Dead letters that were neither redriven nor discarded.", static queue => queue.Dead);
+        Gauge("failing", null, "1 while messages keep failing and none succeeds.", static queue => queue.Trend.IsFailing ? 1 : 0);
+        Gauge("blocked", "ms", "How long messages have waited behind messages in flight that do not end.", static queue =>
+            (long)queue.Trend.Blocked.TotalMilliseconds
+        );
         Counter("messages.consumed", "Deliveries, or the advance of a Kafka group's offsets.", (group, counters) =>
             metadata.Image.Offsets.Contains(group.Id) ? counters.Totals.Committed : counters.Deliveries
         );
@@ -87,7 +91,7 @@ internal sealed class QueueMetrics(
     private IEnumerable<(GroupImage Group, SubscriptionStatistics Statistics)> QueuesOf(ClusterSample? sample, bool hasRedrives)
     {
         MetadataImage image = metadata.Image;
-        return (sample?.Queues ?? []).Where(one =>
+        return (sample?.Complete ?? []).Where(one =>
             image.TryGetGroup(one.Group.Id, out _)
             && image.TryGetTopic(one.Statistics.Topic.Id, out _)
             && (hasRedrives || !RedriveGroups.IsHidden(image, one.Group.Name))

@@ -26,7 +26,11 @@ internal sealed class ReadyMessages(PartitionLoop partition, GroupId id, Deliver
     private volatile Arrival? arrival;
 
     /// <summary>The last time at which nothing was ready. A pause, a limit or an open transaction therefore adds no age.</summary>
-    private long noneReadyAt;
+    /// <remarks>An earlier leader may have held the backlog back until now if the group has limits or key order.</remarks>
+    private long noneReadyAt =
+        services.SettingsOf(id).HasGroupLimits() || services.SettingsOf(id).HasKeyLimits() || services.OrderOf(id) == GroupOrder.Key
+            ? partition.Memory.Appends.Started.Value
+            : 0;
 
     /// <summary>Returns the result of the last refresh. Without one, the whole backlog is lag.</summary>
     public QueueCounts CountsAt(UnixMillis now, long unsettled) =>
@@ -66,15 +70,10 @@ internal sealed class ReadyMessages(PartitionLoop partition, GroupId id, Deliver
         Measured result = new(counts, 0);
         if (!roles.IsDeadLetterQueue(group, roles.Image.NameOf(partition.Partition.Topic)))
         {
-            OffsetRange[] unleased = [.. BacklogScan.Without(live.Range, live.Expired.Concat(running))];
             counts = counts with
             {
-                Retrying = Math.Min(
-                    lag,
-                    FailuresIn(live.Cursor, unleased)
-                        .Where(static run => run.Kind == FailureKind.Failed)
-                        .Sum(static run => run.End - run.First)
-                ),
+                Retrying = Math.Min(lag, CountFailed(live, live.Expired.Concat(running))),
+                Failed = Math.Min(lag, CountFailed(live, live.Expired)),
             };
             result =
                 lag > 0 && await MayDeliverAsync(group, delivery, jobs)
@@ -88,6 +87,11 @@ internal sealed class ReadyMessages(PartitionLoop partition, GroupId id, Deliver
             noneReadyAt = now.Value;
         }
     }
+
+    private static long CountFailed(LiveBacklog live, IEnumerable<OffsetRange> excluded) =>
+        FailuresIn(live.Cursor, BacklogScan.Without(live.Range, excluded))
+            .Where(static run => run.Kind == FailureKind.Failed)
+            .Sum(static run => run.End - run.First);
 
     /// <summary>Returns the failed ranges, cut to the given ranges.</summary>
     private static IEnumerable<FailedMessages> FailuresIn(GroupCursor cursor, IEnumerable<OffsetRange> ranges) =>

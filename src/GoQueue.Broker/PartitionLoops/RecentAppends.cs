@@ -26,8 +26,12 @@ internal sealed class RecentAppends(TimeProvider time)
     /// <summary>Whether the log was empty when this node became its leader.</summary>
     public bool IsComplete { get; private set; }
 
+    /// <summary>When this node became the leader.</summary>
+    public UnixMillis Started { get; private set; }
+
     public void Begin(Offset end)
     {
+        Started = UnixMillis.From(time);
         marks = [];
         IsComplete = end == Offset.Zero;
         Volatile.Write(ref endOfTtl, end.Value);

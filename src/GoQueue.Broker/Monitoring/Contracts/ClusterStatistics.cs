@@ -23,9 +23,6 @@ public sealed record GroupStatistics(
     IReadOnlyList<ConsumerStatistics> Consumers
 )
 {
-    /// <summary>Fewer jobs in a backoff are more likely bad jobs than an outage.</summary>
-    private const int MinFailingJobs = 3;
-
     /// <summary>The members of an exclusive group, or the consumers of a shared group that made a request in the last minute.</summary>
     public int ActiveConsumers =>
         Group.Type == GroupType.Exclusive ? Group.Members.Count : UnlistedConsumers + Consumers.Count(static one => one.IsActive);
@@ -44,9 +41,7 @@ public sealed record GroupStatistics(
         bool isWorking = HasRunningJobs(topic) || (Group.Type == GroupType.Shared && ActiveConsumers > 0);
         bool hasWork =
             topic.Counts.ReadyAgeMillis >= MonitoringHistory.Window.TotalMilliseconds || topic.InFlight > 0 || topic.Lag > topic.Counts.Lag;
-        bool isFailing =
-            (topic.Trend.Rates.Failed > 0 && (topic.Counts.Retrying > 0 || hasWork))
-            || Math.Min(topic.Counts.Retrying, topic.Trend.FailuresSinceSuccess) >= MinFailingJobs;
+        bool isFailing = topic.Trend.IsFailing || (topic.Trend.Rates.Failed > 0 && (topic.Counts.Retrying > 0 || hasWork));
         return topic.Trend.MakesNoProgress && !Group.IsPaused && (isFailing || topic.IsOverdue || (hasWork && !isWorking));
     }
 
@@ -58,8 +53,8 @@ public sealed record GroupStatistics(
 /// <param name="UnavailablePartitions">Partitions for which only the last known counts are included.</param>
 public sealed record SubscriptionStatistics(TopicImage Topic, long Lag, long InFlight, int UnavailablePartitions)
 {
-    /// <summary>The age at which a ready message needs attention, as in the alert GoQueueJobsWaiting.</summary>
-    private const long MaxReadyAgeMillis = 600_000;
+    /// <summary>The wait after which a message needs attention, as in the alert GoQueueJobsWaiting.</summary>
+    private const long MaxWaitMillis = 600_000;
 
     public LagTrend Trend { get; init; }
 
@@ -69,7 +64,7 @@ public sealed record SubscriptionStatistics(TopicImage Topic, long Lag, long InF
     /// <summary>The dead letters that were neither redriven nor discarded.</summary>
     public long Dead { get; init; }
 
-    public bool IsOverdue => Counts.ReadyAgeMillis > MaxReadyAgeMillis;
+    public bool IsOverdue => Math.Max(Counts.ReadyAgeMillis, Trend.Blocked.TotalMilliseconds) > MaxWaitMillis;
 }
 
 /// <param name="Rates">Averages over the last minute.</param>
@@ -77,8 +72,11 @@ public sealed record SubscriptionStatistics(TopicImage Topic, long Lag, long InF
 /// <param name="IsFallingBehind">The lag grew in each of the last two minutes, by at least a tenth of the published messages.</param>
 public readonly record struct LagTrend(MessageRates Rates, bool MakesNoProgress, bool IsFallingBehind)
 {
-    /// <summary>The failed deliveries since the last acknowledgement, within the history. Zero while the group makes progress.</summary>
-    public long FailuresSinceSuccess { get; init; }
+    /// <inheritdoc cref="QueueProgress.IsFailing"/>
+    public bool IsFailing { get; init; }
+
+    /// <inheritdoc cref="QueueProgress.Blocked"/>
+    public TimeSpan Blocked { get; init; }
 }
 
 public enum ActivityState

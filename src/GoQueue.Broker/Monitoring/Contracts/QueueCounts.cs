@@ -7,6 +7,9 @@ namespace GoQueue.Broker.Monitoring;
 /// <param name="Retrying">The failed messages that wait for their next attempt. Those that are due are also ready.</param>
 public readonly record struct QueueCounts(long Lag, long Ready, long ReadyAgeMillis, long InFlight, long Retrying)
 {
+    /// <summary>The unsettled messages that have failed, including those that are in flight again.</summary>
+    public long Failed { get; init; }
+
     public QueueCounts Plus(QueueCounts other) =>
         new(
             Lag + other.Lag,
@@ -14,5 +17,8 @@ public readonly record struct QueueCounts(long Lag, long Ready, long ReadyAgeMil
             Math.Max(ReadyAgeMillis, other.ReadyAgeMillis),
             InFlight + other.InFlight,
             Retrying + other.Retrying
-        );
+        )
+        {
+            Failed = Failed + other.Failed,
+        };
 }

@@ -74,7 +74,8 @@ public sealed class ClusterMonitorTests
         };
 
         Assert.Empty(local.Consumers);
-        Assert.Equal(2, Assert.Single(new ClusterSnapshot(broker.Metadata.Image, reports, null).Groups).ActiveConsumers);
+        ClusterBacklogs backlogs = new(broker.Metadata.Image, reports, null, default);
+        Assert.Equal(2, Assert.Single(new ClusterSnapshot(broker.Metadata.Image, reports, null, backlogs).Groups).ActiveConsumers);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using GoQueue.Broker.Monitoring;
 using GoQueue.Broker.Redriving;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Storage.Directories;
 using GoQueue.Testing;
@@ -38,11 +39,11 @@ public sealed class ReadyMessageTests
         IReadOnlyList<Delivered> jobs = await worker.PollAsync();
         await worker.SettleAsync(Settlement.Return, jobs.Take(1), Hour);
         await worker.SettleAsync(Settlement.Return, jobs.Skip(1), Minute);
-        Assert.Equal(new QueueCounts(2, 0, 0, 0, 2), (await QueueAsync(broker)).Counts);
+        Assert.Equal(new QueueCounts(2, 0, 0, 0, 2) { Failed = 2 }, (await QueueAsync(broker)).Counts);
 
         broker.Time.Advance(1.5 * Minute);
 
-        Assert.Equal(new QueueCounts(2, 1, 30_000, 0, 2), (await QueueAsync(broker)).Counts);
+        Assert.Equal(new QueueCounts(2, 1, 30_000, 0, 2) { Failed = 2 }, (await QueueAsync(broker)).Counts);
     }
 
     [Fact]
@@ -153,20 +154,84 @@ public sealed class ReadyMessageTests
         await StartAsync(broker, DeclaredGroups.OfOrders, "a=1", "b=2");
         NodeReport report = (await broker.Monitor.CollectAsync(null, isSample: true, default)).Reports.Values.Single();
 
-        ClusterSnapshot both = new(
-            broker.Metadata.Image,
-            new() { [new NodeId("n2")] = NodeReport.Read(report.Write())!, [new NodeId("n3")] = report },
-            null
-        );
-        ClusterSnapshot none = new(broker.Metadata.Image, [], null, both.Backlogs);
+        ClusterSnapshot both = SnapshotOf(broker, null, NodeReport.Read(report.Write())!, report);
+        ClusterSnapshot none = SnapshotOf(broker, both);
 
         Assert.All([both, none], static one => Assert.Equal(new QueueCounts(2, 2, 0, 0, 0), one.Groups[0].Topics[0].Counts));
+    }
+
+    [Fact]
+    public async Task A_queue_has_no_gauges_until_each_of_its_partitions_was_measured()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await StartAsync(broker, DeclaredGroups.OfOrders, "a=1");
+        ClusterSnapshot measured = await broker.Monitor.CollectAsync(null, isSample: true, default);
+
+        Assert.Equal(0, Exported(SnapshotOf(broker, SnapshotOf(broker, null))));
+        Assert.Equal(1, Exported(SnapshotOf(broker, SnapshotOf(broker, measured))));
+
+        static int Exported(ClusterSnapshot snapshot) => new ClusterSample(snapshot, [.. snapshot.Groups], null).Complete.Length;
+    }
+
+    [Fact]
+    public async Task The_old_timestamp_that_a_new_leader_reports_adds_no_age()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await StartAsync(broker, DeclaredGroups.OfOrders, "a=1");
+        ClusterSnapshot before = await broker.Monitor.CollectAsync(null, isSample: true, default);
+        NodeReport report = before.Reports.Values.Single();
+        PartitionReport partition = report.Details!.Single();
+        BacklogReport inherited = partition.Backlogs.Single() with { Counts = new(1, 1, 86_400_000, 0, 0) };
+        broker.Time.Advance(Minute);
+
+        ClusterSnapshot after = SnapshotOf(broker, before, report with { Details = [partition with { Backlogs = [inherited] }] });
+
+        Assert.Equal(60_000, after.Groups[0].Topics[0].Counts.ReadyAgeMillis);
+    }
+
+    [Fact]
+    public async Task The_backlog_of_a_limited_group_has_no_age_after_a_restart()
+    {
+        VirtualDisk disk = new();
+        await using (TestBroker before = TestBroker.Open(disk))
+        {
+            TopicPartition orders = await before.CreateAsync("orders");
+            await before.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Concurrency = 1 });
+            using RecordBatchBuilder builder = new();
+            Assert.True(builder.TryAppend(new UnixMillis(UnixMillis.From(before.Time).Value - 1_800_000), [], "old"u8, int.MaxValue));
+            await before.PublishAsync(orders, builder.Build());
+        }
+
+        await using TestBroker broker = TestBroker.Open(disk);
+        await Eventually.TrueAsync(async () => (await QueueAsync(broker)).Counts.Ready == 1, "the job is ready");
+
+        Assert.Equal(0, (await QueueAsync(broker)).Counts.ReadyAgeMillis);
+    }
+
+    [Fact]
+    public async Task A_hung_worker_that_blocks_a_key_stalls_its_group()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition orders = await broker.CreateAsync("orders");
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders, order: GroupOrder.Key);
+        await broker.PublishAsync(orders, Batches.Keyed("a=1", "a=2"));
+        Assert.Single(await new Worker(broker.Groups, "billing", "orders").PollAsync(max: 1, Hour));
+
+        for (int i = 0; i < 62; i++)
+        {
+            Assert.False((await QueueAsync(broker)).IsOverdue);
+            await broker.Monitor.SampleAsync(default);
+            broker.Time.Advance(MonitoringHistory.Step);
+        }
+
+        Assert.Equal(ActivityState.Stalled, Assert.Single((await broker.Monitor.MeasureAsync(null, default)).Groups).Activity);
     }
 
     [Fact]
     public async Task One_node_exports_the_gauges_and_a_successor_needs_no_new_sample()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync();
         string[] nodes = ["n1", "n2", "n3"];
         await Task.WhenAll(nodes.Select(node => cluster[node].Broker.Services.Monitor.SampleAsync(default)));
         string first = Assert.Single(nodes, Exports);
@@ -176,6 +241,19 @@ public sealed class ReadyMessageTests
         Assert.NotEqual(first, Assert.Single(nodes, Exports));
 
         bool Exports(string node) => cluster[node].Broker.Services.Monitor.Latest!.IsExportedBy(new NodeId(node), cluster.Metadata.Image);
+    }
+
+    private static ClusterSnapshot SnapshotOf(TestBroker broker, ClusterSnapshot? previous, params NodeReport[] ofNodes)
+    {
+        Dictionary<NodeId, NodeReport> reports = ofNodes
+            .Index()
+            .ToDictionary(static one => new NodeId($"n{one.Index}"), static one => one.Item);
+        return new(
+            broker.Metadata.Image,
+            reports,
+            null,
+            new(broker.Metadata.Image, reports, previous?.Backlogs, UnixMillis.From(broker.Time))
+        );
     }
 
     private static async Task<Worker> StartAsync(TestBroker broker, GroupSettings settings, params string[] jobs)
