@@ -66,6 +66,7 @@ internal static class OrderRules
                 double from = Math.Min(one.Call.Start, other.Call.Start);
                 bool mayHaveEnded =
                     other.Call.End >= other.Until - Ledger.Skew
+                    || (first.Uses(Feature.Sqs) && first.Message != second.Message && first.Message.DeletedAt < one.Until)
                     || related
                         .SelectMany(static account => account.Message.Entries)
                         .Where(static entry => entry is { Group: Ledger.Main, Step: not (Step.Delivered or Step.Reported) })
