@@ -33,9 +33,27 @@ internal sealed class BackoffQueue : PriorityQueue<MessageRun, TimeSpan>
     public IEnumerable<OffsetRange> DueAfter(TimeSpan time) =>
         UnorderedItems.Where(one => one.Priority > time).Select(static one => new OffsetRange(one.Element.First, one.Element.End));
 
-    /// <summary>Ends the backoff of the runs that start below the position.</summary>
-    public void EndBelow(Offset position) =>
-        Replace([.. UnorderedItems.Select(one => (one.Element, one.Element.First < position ? TimeSpan.Zero : one.Priority))]);
+    /// <summary>Ends the backoff of the messages below the position, and marks the retries so that no consumer receives them early.</summary>
+    public void RetireBelow(Offset position)
+    {
+        List<(MessageRun, TimeSpan)> all = [];
+        foreach ((MessageRun run, TimeSpan until) in UnorderedItems)
+        {
+            int below = (int)Math.Clamp(position - run.First, 0, run.Count);
+            if (below > 0)
+            {
+                bool isRetry = run.History is { IsDeferred: true, IsRejected: false };
+                all.Add((run with { Count = below, History = run.History with { IsRetired = isRetry } }, TimeSpan.Zero));
+            }
+
+            if (below < run.Count)
+            {
+                all.Add((run.Skip(below), until));
+            }
+        }
+
+        Replace(all);
+    }
 
     /// <summary>Ends the backoff of the obsolete messages.</summary>
     public void End(ObsoleteOffsets obsolete)

@@ -435,7 +435,7 @@ internal sealed class GroupDelivery : IHeldMessages
 
             if (retires)
             {
-                leases.Backoffs.EndBelow(request.RetriesBelow);
+                leases.Backoffs.RetireBelow(request.RetriesBelow);
             }
 
             if (!request.IsSweep)

@@ -152,13 +152,16 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
             IsExpired(run.First) ? Expired
             : run.History.IsDeferred ? Retired
             : Overdue ??= [];
-        if (runs is [.., var last] && last.End == run.First && last.History == run.History)
+
+        // A message whose dead letter fails is retried as usual.
+        DeliveryAttempts history = run.History with { IsRetired = false };
+        if (runs is [.., var last] && last.End == run.First && last.History == history)
         {
             runs[^1] = last with { Count = last.Count + run.Count };
         }
         else
         {
-            runs.Add(run);
+            runs.Add(run with { History = history });
         }
 
         Count += run.Count;
@@ -170,7 +173,10 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
         Count += exhausted.Messages;
     }
 
-    private Offset DroppedBelow(in DeliveryAttempts attempts) => attempts.IsDeferred ? retriesBelow : overdueBelow;
+    private Offset DroppedBelow(in DeliveryAttempts attempts) =>
+        attempts.IsRetired ? DeliveryState.NeverReached
+        : attempts.IsDeferred ? retriesBelow
+        : overdueBelow;
 
     private bool IsExpired(Offset message) => expired?.Contains(message) is true;
 }
