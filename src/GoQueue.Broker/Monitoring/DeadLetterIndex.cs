@@ -12,6 +12,7 @@ using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions;
+using GoQueue.Partitions.Cursors;
 
 namespace GoQueue.Broker.Monitoring;
 
@@ -38,15 +39,21 @@ internal sealed class DeadLetterIndex(PartitionLoop partition, DeliveryServices 
             return null;
         }
 
-        List<Run> runs = await ExtendAsync(new OffsetRange(first, end), redrives);
+        Scan scan = await ExtendAsync(new OffsetRange(first, end), redrives);
+        List<Run> runs =
+            scan.Runs is [.., var last] && scan.End < end
+                ? [.. scan.Runs, last with { First = scan.End, End = end, HasGaps = true }]
+                : scan.Runs;
         Result<long[]> counts = await partition.InspectAsync(state =>
-            runs.Select(
-                    (run, i) =>
-                        PendingIn(state)
-                            .Count(Offset.Max(first, run.First), i + 1 < runs.Count ? runs[i + 1].First : Offset.Max(end, run.First))
+        {
+            GroupCursor cursor = image.Offsets.CursorOf(redrives, partition.Partition, state);
+            return runs.Select(run =>
+                    run.End <= first ? 0
+                    : run.HasGaps ? new GroupBacklog(state, cursor).Count(Offset.Max(first, run.First), run.End)
+                    : cursor.CountUnsettledOffsets(new OffsetRange(Offset.Max(first, run.First), run.End))
                 )
-                .ToArray()
-        );
+                .ToArray();
+        });
         return counts.IsOk
             ?
             [
@@ -76,7 +83,7 @@ internal sealed class DeadLetterIndex(PartitionLoop partition, DeliveryServices 
     private static string NameIn(string? header) =>
         header?.Length <= TopicName.MaxStoredLength ? TenantName.Unqualified(header) : string.Empty;
 
-    private async ValueTask<List<Run>> ExtendAsync(OffsetRange pending, GroupId redrives)
+    private async ValueTask<Scan> ExtendAsync(OffsetRange pending, GroupId redrives)
     {
         Scan known =
             scanned is var last && last.First <= pending.First && pending.First < last.End
@@ -95,25 +102,32 @@ internal sealed class DeadLetterIndex(PartitionLoop partition, DeliveryServices 
             }
         }
 
-        scanned = new Scan(pending.First, next, runs);
-        return runs;
+        return scanned = new Scan(pending.First, next, runs);
 
         bool Add(in Record record, in RecordBatchHeader batch)
         {
             DeadLetterHeaders headers = DeadLetterHeaders.Of(record);
-            Run run = new(record.Offset, NameIn(headers.Group), NameIn(headers.Source));
-            if (runs is not [.., var previous] || previous with { First = run.First } != run)
+            next = record.Offset.Next;
+            Run run = new(record.Offset, next, NameIn(headers.Group), NameIn(headers.Source), HasGaps: false);
+            if (
+                runs is [.., var previous]
+                && (previous.Group, previous.Source) == (run.Group, run.Source)
+                && (previous.End == run.First || runs.Count >= MaxRuns / 2)
+            )
+            {
+                runs[^1] = previous with { End = next, HasGaps = previous.HasGaps || previous.End != run.First };
+            }
+            else
             {
                 runs.Add(run);
             }
 
-            next = record.Offset.Next;
             return runs.Count < MaxRuns;
         }
     }
 
-    /// <summary>A run ends where the next one begins.</summary>
-    private readonly record struct Run(Offset First, string Group, string Source);
+    /// <param name="HasGaps">Whether some offsets hold no message. The partition state can then give only an approximate count.</param>
+    private readonly record struct Run(Offset First, Offset End, string Group, string Source, bool HasGaps);
 
     private sealed record Scan(Offset First, Offset End, List<Run> Runs);
 }
