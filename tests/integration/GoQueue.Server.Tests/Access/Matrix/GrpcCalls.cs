@@ -46,7 +46,7 @@ internal static class GrpcCalls
             Producers,
             """{"topic":"$topic","name":"$schedule","rule":{"everyMs":7200000},"message":{"value":"YQ=="}}"""
         ),
-        Method("Schedules/List", Producers, """{"topic":"$topic"}""").Read().With("schedule"),
+        Method("Schedules/List", AnyRole, """{"topic":"$topic"}""").Read().With("schedule"),
         Method("Schedules/Get", Producers, """{"topic":"$topic","name":"$schedule"}""").Read(),
         Method("Schedules/Delete", Producers, """{"topic":"$topic","name":"$schedule"}"""),
         Method("Schedules/Pause", Producers, """{"topic":"$topic","name":"$schedule"}"""),

@@ -52,7 +52,7 @@ internal static partial class RestCalls
         Route("POST /v1/schedules", Producers, """{"topic":"$topic","name":"new","every":"1d","message":{"value":"a"}}"""),
         Route("PUT /v1/schedules/{topic}/{schedule}", Producers, """{"every":"2h","message":{"value":"a"}}"""),
         Route("GET /v1/schedules", Authenticated).With("schedule"),
-        Route("GET /v1/schedules?topic=$topic", Producers).With("schedule"),
+        Route("GET /v1/schedules?topic=$topic", AnyRole).With("schedule"),
         Route("GET /v1/schedules/next?every=1d", Authenticated),
         Route("GET /v1/schedules/{topic}/{schedule}", Producers),
         Route("GET /v1/schedules/{topic}/{schedule}/next", AnyRole),
