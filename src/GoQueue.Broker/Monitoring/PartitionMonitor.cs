@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery;
 using GoQueue.Broker.Delivery.Leasing;
@@ -18,7 +17,7 @@ internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliver
 {
     private volatile Measurement? last;
     private volatile DeadLetterReport[] dead = [];
-    private volatile ImmutableDictionary<string, Schedule> schedules = ImmutableDictionary<string, Schedule>.Empty;
+    private volatile Dictionary<string, Schedule> schedules = []; // replaced, never changed
 
     public LeaderEpoch Epoch { get; } = loop.LeadingEpoch;
 
@@ -100,10 +99,10 @@ internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliver
     /// <summary>Queries the job history only for the schedules whose outcome may have changed.</summary>
     private async Task RefreshSchedulesAsync(Measurement measured)
     {
-        ImmutableDictionary<string, Schedule> current = schedules.Clear();
+        Dictionary<string, Schedule> current = [];
         foreach (RecurringSchedule schedule in measured.Schedules)
         {
-            Schedule known = CollectionExtensions.GetValueOrDefault(schedules, schedule.Name)
+            Schedule known = schedules.GetValueOrDefault(schedule.Name)
                 ?? new(new(schedule.Name, IsFailing: false, -1), null, Offset.None, IsFinal: false);
             if (
                 loop.Topic.JobHistoryMillis > 0
@@ -121,7 +120,7 @@ internal sealed class PartitionMonitor(PartitionLoop loop, DeliveryTable deliver
                 known = new(report, schedule, measured.Version.End, !runs.HasPending && runs.LastSuccess >= schedule.LastRun);
             }
 
-            current = current.SetItem(schedule.Name, known);
+            current[schedule.Name] = known;
         }
 
         schedules = current;
