@@ -46,6 +46,7 @@ internal sealed class DeliveryLimiter(
     private (DeliveryLimit Limit, TimeSpan At) denial;
     private TimeSpan? unsavedRate; // when the bucket of a slow group-wide rate is full again
     private RateBucket spent = RateBucket.Full; // this partition's share of a slow rate with a burst
+    private PermitRequest? unanswered; // its rate tokens may have been granted, or not returned; guarded by calls
     private bool isReporting;
     private bool isWaiting;
     private bool isAbandoned;
@@ -271,10 +272,11 @@ internal sealed class DeliveryLimiter(
         await calls.WaitAsync();
         try
         {
+            await RepeatUnansweredAsync();
             PermitRequest request;
             lock (gate)
             {
-                if (isAbandoned || IsBackingOff)
+                if (isAbandoned || IsBackingOff || unanswered is not null)
                 {
                     IsBlocked |= wanted > 0;
                     return PermitGrant.Unavailable;
@@ -294,11 +296,38 @@ internal sealed class DeliveryLimiter(
 
             PermitGrant grant = await services.Permits.SendAsync(request);
             Apply(grant, wanted);
+            if (grant == PermitGrant.Unavailable && services.SettingsOf(group).Rate is not null)
+            {
+                unanswered = request;
+            }
+
             return grant;
         }
         finally
         {
             calls.Release();
+        }
+    }
+
+    /// <summary>Lets the coordinator take back the tokens of a grant that did not arrive.</summary>
+    private async ValueTask RepeatUnansweredAsync()
+    {
+        PermitRequest request;
+        lock (gate)
+        {
+            if (unanswered is null || isAbandoned || IsBackingOff)
+            {
+                return;
+            }
+
+            request = NewRequest(unanswered.Usage with { Held = Held }) with { Unused = unanswered.Unused, Lanes = unanswered.Lanes };
+        }
+
+        PermitGrant grant = await services.Permits.SendAsync(request);
+        Apply(grant, wanted: 0);
+        if (grant != PermitGrant.Unavailable)
+        {
+            unanswered = null;
         }
     }
 

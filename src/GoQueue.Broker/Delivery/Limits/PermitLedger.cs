@@ -53,14 +53,20 @@ internal sealed class PermitLedger(TimeProvider time)
         lock (gate)
         {
             TimeSpan now = Now;
-            if (!TryRecord(request.Partition, request.Usage))
+
+            // A leader repeats a request that it got no response to, and wants nothing. The original can arrive later.
+            Entry last = entries.GetValueOrDefault(request.Partition);
+            bool isRepeated = last.Request == (request.Usage.Epoch, request.Usage.Sequence);
+            if ((isRepeated && request.Wanted > 0) || !TryRecord(request.Partition, request.Usage))
             {
                 return PermitGrant.Unavailable;
             }
 
             priorities.Observe(request.Partition, request.Lanes, request.Wanted, weights, now);
-            bucket.Refund(request, settings.Rate, now);
+            bucket.Refund(isRepeated ? request with { Unused = last.Granted } : request, settings.Rate, now);
             int granted = Math.Min(request.Wanted, Available(settings, now));
+            ref Entry entry = ref CollectionsMarshal.GetValueRefOrNullRef(entries, request.Partition);
+            entry = entry with { Request = (request.Usage.Epoch, request.Usage.Sequence), Granted = granted };
             if (granted > 0)
             {
                 if (settings.Rate is { } rate)
@@ -68,14 +74,12 @@ internal sealed class PermitLedger(TimeProvider time)
                     bucket.Take(request, rate, granted, now);
                 }
 
-                entries[request.Partition] = new Entry(
-                    request.Usage with
-                    {
-                        Held = request.Usage.Held + granted,
-                    },
-                    ++grants,
-                    request.MetadataVersion
-                );
+                entry = entry with
+                {
+                    Usage = request.Usage with { Held = request.Usage.Held + granted },
+                    LastGrant = ++grants,
+                    MetadataVersion = request.MetadataVersion,
+                };
                 held += granted;
                 priorities.Charge(request.Partition, granted, now);
                 turns.Remove(request.Partition);
@@ -221,5 +225,13 @@ internal sealed class PermitLedger(TimeProvider time)
         return true;
     }
 
-    private readonly record struct Entry(PermitUsage Usage, long LastGrant, long MetadataVersion);
+    /// <param name="Request">Identifies the partition's last request.</param>
+    /// <param name="Granted">The permits in the response to that request.</param>
+    private readonly record struct Entry(
+        PermitUsage Usage,
+        long LastGrant,
+        long MetadataVersion,
+        (LeaderEpoch Epoch, long Sequence)? Request,
+        int Granted
+    );
 }

@@ -7,6 +7,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.Registration;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Groups;
@@ -350,6 +351,47 @@ public sealed class DeliveryLimitTests
         // The wait is shorter than that of a new coordinator. The lease in the offline partition still counts.
         Worker worker = new(api.Groups, "billing", "refunds");
         Assert.Equal("a", Assert.Single(await worker.PollAsync(wait: TimeSpan.FromSeconds(9))).Value);
+    }
+
+    [Fact]
+    public async Task A_lost_permit_response_costs_no_rate_token()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        string leader = new Coordinators(new NodeId("n1")).Of(cluster.Metadata.Image, "billing").Value == "n1" ? "n2" : "n1";
+        await cluster.CreateAsync(null, 1, leader);
+        await cluster[leader].PublishAsync(Batches.Of("a", "b", "c", "d"));
+        BrokerApi api = cluster[leader].Broker.Api;
+        await api.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders with { Rate = Hourly with { Burst = 3 } });
+        int responses = 0;
+        cluster[leader].Peers.LosesAnswer = kind =>
+            Task.FromResult(kind == PeerMessageKind.GroupPermits && Interlocked.Increment(ref responses) <= 2);
+
+        IReadOnlyList<Delivered> jobs = await new Worker(api.Groups, "billing", "orders").PollAsync(wait: Long);
+
+        Assert.Equal(["a", "b", "c"], jobs.Select(static job => job.Value));
+    }
+
+    [Fact]
+    public void A_repeated_permit_request_returns_its_tokens_once()
+    {
+        PermitLedger ledger = new(TimeProvider.System);
+        GroupSettings settings = DeclaredGroups.OfOrders with { Rate = Hourly with { Burst = 5 } };
+
+        Assert.Equal(4, Exchange(sequence: 1, wanted: 4));
+        Exchange(sequence: 2, wanted: 0, unused: 1);
+        Exchange(sequence: 2, wanted: 0, unused: 1);
+        Exchange(sequence: 3, wanted: 0); // overtakes its original
+        Assert.Equal(0, Exchange(sequence: 3, wanted: 5));
+        Assert.Equal(2, Exchange(sequence: 4, wanted: 5));
+        Exchange(sequence: 4, wanted: 0);
+        Exchange(sequence: 4, wanted: 0);
+        Assert.Equal(2, Exchange(sequence: 5, wanted: 5));
+
+        int Exchange(long sequence, int wanted, int unused = 0)
+        {
+            PermitRequest request = new(default, default, 0, new PermitUsage(default, sequence, 0)) { Wanted = wanted, Unused = unused };
+            return ledger.Exchange(request, settings, LaneWeights.Default).Messages;
+        }
     }
 
     [Fact]
