@@ -83,7 +83,7 @@ internal sealed class ClusterMonitor : IMonitoringRequests
 
     public IReadOnlyList<HistorySample> TopicHistory(TopicId topic, Func<GroupId, bool> includes) => history.OfTopic(topic, includes);
 
-    public IReadOnlyList<HistorySample> GroupHistory(GroupId group) => history.OfGroup(group);
+    public IReadOnlyList<HistorySample> GroupHistory(GroupId group, Func<TopicId, bool> includes) => history.OfGroup(group, includes);
 
     public async Task RunAsync(CancellationToken stopping)
     {

@@ -94,11 +94,15 @@ internal sealed class MonitoringHistory(UnixMillis started, int maxPoints)
         }
     }
 
-    public HistorySample[] OfGroup(GroupId group)
+    public HistorySample[] OfGroup(GroupId group, Func<TopicId, bool> includes)
     {
         lock (gate)
         {
-            return Sum(series.Keys.Where(key => key.Group == group).SelectMany(static key => new[] { key, (default, key.Topic) }));
+            return Sum(
+                series
+                    .Keys.Where(key => key.Group == group && includes(key.Topic))
+                    .SelectMany(static key => new[] { key, (default, key.Topic) })
+            );
         }
     }
 

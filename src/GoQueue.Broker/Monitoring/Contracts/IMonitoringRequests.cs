@@ -22,6 +22,6 @@ public interface IMonitoringRequests
     /// <summary>Returns the samples of a topic, summed over the selected groups.</summary>
     IReadOnlyList<HistorySample> TopicHistory(TopicId topic, Func<GroupId, bool> includes);
 
-    /// <summary>Returns the samples of a group, summed over its topics.</summary>
-    IReadOnlyList<HistorySample> GroupHistory(GroupId group);
+    /// <summary>Returns the samples of a group, summed over the included topics.</summary>
+    IReadOnlyList<HistorySample> GroupHistory(GroupId group, Func<TopicId, bool> includes);
 }

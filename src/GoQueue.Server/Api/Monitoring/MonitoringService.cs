@@ -1,3 +1,4 @@
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
@@ -70,7 +71,7 @@ internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
             : new V1.ListConsumersResponse
             {
                 Stats = ToWire(group, http),
-                Consumers = { group.Consumers.Select(MonitoringMapping.ToWire) },
+                Consumers = { VisibleConsumersOf(group, http).Select(MonitoringMapping.ToWire) },
             };
     }
 
@@ -127,7 +128,9 @@ internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
         IReadOnlyList<string> topics = group.Settings is { Topics.Count: > 0 } declared ? declared.Topics : [access.ToInternal(http, "*")];
         return access.AuthorizeLag(http, group.Name, topics) is { } denied
             ? denied
-            : new V1.GetGroupHistoryResponse { Points = { Monitor.GroupHistory(group.Id).Select(MonitoringMapping.ToWire) } };
+            : new V1.GetGroupHistoryResponse { Points = { Monitor.GroupHistory(group.Id, Includes).Select(MonitoringMapping.ToWire) } };
+
+        bool Includes(TopicId id) => broker.Image.TryGetTopic(id, out TopicImage? topic) && !IsDenied(http, topic.Name);
     }
 
     private static IEnumerable<string> TopicsOf(GroupStatistics group) => group.Topics.Select(static topic => topic.Topic.Name);
@@ -142,8 +145,14 @@ internal sealed class MonitoringService(BrokerPorts broker, Authorizer access)
     private GroupStatistics WithoutDeniedTopics(GroupStatistics group, HttpContext http) =>
         group with
         {
-            Topics = [.. group.Topics.Where(one => !access.IsHiddenByDenyRule(http.Caller(), ResourceKind.Topic, one.Topic.Name))],
+            Topics = [.. group.Topics.Where(one => !IsDenied(http, one.Topic.Name))],
         };
+
+    /// <summary>The counts of a consumer are not kept by topic.</summary>
+    private IReadOnlyList<ConsumerStatistics> VisibleConsumersOf(GroupStatistics group, HttpContext http) =>
+        TopicsOf(group).Any(topic => IsDenied(http, topic)) ? [] : group.Consumers;
+
+    private bool IsDenied(HttpContext http, string topic) => access.IsHiddenByDenyRule(http.Caller(), ResourceKind.Topic, topic);
 
     private bool MayDescribe(HttpContext http, GroupImage group) => access.IsVisible(http, ResourceKind.Group, group.Name);
 

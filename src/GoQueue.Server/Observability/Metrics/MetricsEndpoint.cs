@@ -3,6 +3,7 @@ using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Runtime;
+using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Observability.Metrics;
 
@@ -13,10 +14,12 @@ internal sealed class MetricsEndpoint
     private const string OpenMetricsType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
     private readonly MetricCollector collector;
+    private readonly Authorizer? access; // null if the metrics need no authentication
 
-    public MetricsEndpoint(MetricCollector collector, ServerOptions options, BrokerPorts broker)
+    public MetricsEndpoint(MetricCollector collector, ServerOptions options, BrokerPorts broker, Authorizer access)
     {
         this.collector = collector;
+        this.access = options.Access.AreMetricsOpen ? null : access;
         collector.IsDeleted = labels => broker.IfOpen is { } running && IsDeleted(running, labels);
         ProcessMetrics.AddTo(collector, options.NodeId.Value);
     }
@@ -42,10 +45,26 @@ internal sealed class MetricsEndpoint
             .Contains("application/openmetrics-text", StringComparison.OrdinalIgnoreCase);
         response.ContentType = isOpenMetrics ? OpenMetricsType : PrometheusType;
         response.Headers.XContentTypeOptions = "nosniff";
-        if (HttpMethods.IsGet(context.Request.Method))
+        if (!HttpMethods.IsGet(context.Request.Method))
+        {
+            return;
+        }
+
+        if (access is not { Policy.HasDenyRules: true })
         {
             await collector.WriteAsync(response.Body, isOpenMetrics, context.RequestAborted);
+            return;
         }
+
+        using MemoryStream scrape = new();
+        await collector.WriteAsync(scrape, isOpenMetrics, context.RequestAborted);
+        scrape.Position = 0;
+        await HiddenSeries.CopyVisibleAsync(
+            scrape,
+            response.Body,
+            (kind, name) => access.IsHiddenByDenyRule(context.Caller(), kind, name),
+            context.RequestAborted
+        );
     }
 
     private static bool IsDeleted(RunningBroker broker, KeyValuePair<string, object?>[] labels) =>

@@ -13,21 +13,19 @@ namespace GoQueue.Server.Tests.Access;
 
 /// <summary>Requests whose effect reaches a resource that they do not name, and marks that only the broker may write.</summary>
 [Trait("Speed", "Slow")]
-public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantCluster>
+public sealed class EffectTests(TenantCluster cluster) : SceneTests(cluster), IClassFixture<TenantCluster>
 {
-    private SecureNode Node => cluster.Node;
-
     [Fact]
     public async Task A_consumer_repeats_its_declaration_but_needs_the_alter_permission_to_change_it()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "newGroup");
         const string Declared = """{"settings":{"topics":["$topic"],"maxAttempts":3}}""";
         const string Changed = """{"settings":{"topics":["$topic"],"maxAttempts":4}}""";
 
-        Assert.Null(await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "PUT", "/v1/groups/$newGroup", Declared));
-        Assert.Null(await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "PUT", "/v1/groups/$newGroup", Declared));
-        Assert.Equal(Reply.Denied, await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "PUT", "/v1/groups/$newGroup", Changed));
-        Assert.Null(await ErrorAsync(cluster.Keys[Roles.Operator], scene, "PUT", "/v1/groups/$newGroup", Changed));
+        Assert.Null(await ErrorAsync(Cluster.Keys[Roles.Consumer], scene, "PUT", "/v1/groups/$newGroup", Declared));
+        Assert.Null(await ErrorAsync(Cluster.Keys[Roles.Consumer], scene, "PUT", "/v1/groups/$newGroup", Declared));
+        Assert.Equal(Reply.Denied, await ErrorAsync(Cluster.Keys[Roles.Consumer], scene, "PUT", "/v1/groups/$newGroup", Changed));
+        Assert.Null(await ErrorAsync(Cluster.Keys[Roles.Operator], scene, "PUT", "/v1/groups/$newGroup", Changed));
     }
 
     [Theory]
@@ -35,7 +33,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [InlineData("PATCH")]
     public async Task The_settings_of_an_undeclared_group_need_rights_on_the_topics_that_it_has_read(string method)
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("group");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("group");
         string key = await DeniedKeyAsync(scene, scene["topic"], "operator", "consumer");
 
         Reply reply = await SendAsync(key, scene, method, "/v1/groups/$group", """{"settings":{"filter":"false"}}""");
@@ -49,7 +47,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [InlineData("purge", """{"topic":"$topic"}""")]
     public async Task The_describe_permission_on_a_topic_does_not_allow_moving_offsets_in_it(string call, string body)
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "idleGroup");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "idleGroup");
         string user = $"user-{scene.Number}";
         string key = await Node.CreateKeyAsync(user, "viewer");
         await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["alter"],"resource":"group","name":"{{scene["idleGroup"]}}"}""");
@@ -62,7 +60,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task The_create_permission_does_not_allow_naming_the_dead_letter_topic_of_another_topic()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
         string user = $"user-{scene.Number}";
         string key = await Node.CreateKeyAsync(user, "viewer");
         await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
@@ -86,7 +84,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task An_operator_cannot_route_dead_letters_or_restore_a_topic_to_a_name_that_it_may_read()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("group", "deletedTopic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("group", "deletedTopic");
         string key = await Node.CreateKeyAsync("curious", "operator");
         await Node.AddRuleAsync("""{"user":"curious","actions":["consume"],"resource":"topic","name":"curious-*"}""");
 
@@ -104,7 +102,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_poll_of_an_undeclared_topic_locks_the_owner_out_of_a_group_only_under_a_deny_ACL()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
         const string Change = """{"settings":{"maxAttempts":5}}""";
         string user = $"user-{scene.Number}";
         string key = await Node.CreateKeyAsync(user);
@@ -130,7 +128,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_poll_of_an_undeclared_topic_adds_no_source_to_the_dead_letter_topic_of_a_group()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
         string user = $"user-{scene.Number}";
         string key = await Node.CreateKeyAsync(user, "operator");
         await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["consume"],"resource":"topic","name":"{{scene["newTopic"]}}*"}""");
@@ -164,158 +162,16 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     }
 
     [Fact]
-    public async Task An_operator_cannot_apply_a_filter_to_a_topic_that_it_may_not_read()
-    {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");
-        const string Filtered = """{"settings":{"filter":"key.startsWith('4')"}}""";
-        const string Reset = """{"topic":"$topic","to":"earliest"}""";
-        string key = cluster.Keys[Roles.Operator];
-
-        Assert.Equal(Reply.Denied, await ErrorAsync(key, scene, "PUT", "/v1/groups/$newGroup", Filtered));
-        await RunAsync(scene, "PUT", "/v1/groups/$newGroup", Filtered);
-        Assert.Equal(Reply.Denied, await ErrorAsync(key, scene, "POST", "/v1/groups/$newGroup/reset-offsets", Reset));
-    }
-
-    [Fact]
-    public async Task The_consumers_of_a_group_cannot_apply_its_filter_to_a_topic_that_its_author_may_not_read()
-    {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
-        string key = await DeniedKeyAsync(scene, scene["topic"], "operator", "consumer");
-        await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
-        Assert.Equal(Reply.Denied, await DeclareAsync("[]"));
-        Assert.Null(await DeclareAsync("""["$newTopic"]"""));
-        Assert.Equal(Reply.Denied, await DeclareAsync("[]"));
-
-        foreach (
-            (string call, string body) in (ValueTuple<string, string>[])
-                [
-                    ("poll", """{"topic":"$topic"}"""),
-                    ("join", """{"topics":["$topic"],"type":"shared"}"""),
-                    ("commit", """{"type":"shared","offsets":[{"topic":"$topic","partition":0,"offset":0}]}"""),
-                    ("reset-offsets", """{"topic":"$topic","to":"earliest"}"""),
-                ]
-        )
-        {
-            Assert.Equal(
-                (call, Reply.Denied),
-                (call, await ErrorAsync(Node.AdminKey, scene, "POST", $"/v1/groups/$newGroup/{call}", body))
-            );
-        }
-
-        Assert.Null(await ErrorAsync(key, scene, "POST", "/v1/groups/$newGroup/poll", """{"topic":"$newTopic"}"""));
-
-        Task<string?> DeclareAsync(string topics) =>
-            ErrorAsync(
-                key,
-                scene,
-                "PUT",
-                "/v1/groups/$newGroup",
-                $$$"""{"type":"shared","settings":{"topics":{{{topics}}},"filter":"key == '4'"}}"""
-            );
-    }
-
-    [Fact]
-    public async Task A_later_deny_ACL_hides_the_lag_of_a_filtered_group()
-    {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");
-        string user = $"user-{scene.Number}";
-        string key = await Node.CreateKeyAsync(user, "operator", "consumer");
-        Assert.Null(
-            await ErrorAsync(
-                key,
-                scene,
-                "PUT",
-                "/v1/groups/$newGroup",
-                """{"type":"shared","settings":{"topics":["$topic"],"filter":"key == '4'"}}"""
-            )
-        );
-        await RunAsync(scene, "POST", "/v1/groups/$newGroup/poll", """{"topic":"$topic"}""");
-        await Eventually.TrueAsync(async () => await OutletsAsync() == 7, "every response has the lag");
-
-        await Node.AddRuleAsync(
-            $$"""{"user":"{{user}}","deny":true,"actions":["consume"],"resource":"topic","name":"{{scene["topic"]}}"}"""
-        );
-
-        Assert.Equal(0, await OutletsAsync());
-        Assert.Equal(Reply.Denied, await ErrorAsync(key, scene, "POST", "/v1/groups/$newGroup/purge", """{"topic":"$topic"}"""));
-
-        async Task<int> OutletsAsync()
-        {
-            (string Path, string Text)[] outlets =
-            [
-                ("groups/$newGroup", "\"lag\""),
-                ("groups/$newGroup", "key =="),
-                ("groups/$newGroup/consumers", "\"lag\""),
-                ("groups/$newGroup/history", "\"points\""),
-                ("group/stats?topic=$topic", scene["newGroup"]),
-                ("priority/stats?topic=$topic", scene["newGroup"]),
-                ("reliability/stats?topic=$topic", scene["newGroup"]),
-            ];
-            bool[] shown = await Task.WhenAll(
-                outlets.Select(async one =>
-                    (await SendAsync(key, scene, "GET", $"/v1/{one.Path}")).Text.Contains(one.Text, StringComparison.Ordinal)
-                )
-            );
-            return shown.Count(static isShown => isShown);
-        }
-    }
-
-    [Fact]
-    public async Task The_statistics_of_a_group_exclude_a_denied_topic()
-    {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");
-        string user = $"user-{scene.Number}";
-        string key = await Node.CreateKeyAsync(user, "operator");
-        await RunAsync(scene, "PUT", "/v1/groups/$newGroup", """{"type":"shared","settings":{"topics":["$topic"]}}""");
-        await RunAsync(scene, "POST", "/v1/topics/$topic/publish", """{"value":1}""");
-        await Eventually.TrueAsync(async () => !await HasNoLagAsync(), "the group has lag");
-
-        await Node.AddRuleAsync($$"""{"user":"{{user}}","deny":true,"actions":["all"],"resource":"topic","name":"{{scene["topic"]}}"}""");
-
-        Assert.True(await HasNoLagAsync());
-
-        async Task<bool> HasNoLagAsync() =>
-            (await SendAsync(key, scene, "GET", "/v1/group/stats?search=$newGroup")).Text.Contains("\"lag\":0,", StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_filtered_group_hides_its_lag_in_a_dead_letter_topic_that_gains_an_unreadable_source()
-    {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
-        string user = $"user-{scene.Number}";
-        string key = await Node.CreateKeyAsync(user, "operator");
-        await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["consume"],"resource":"topic","name":"{{scene["newTopic"]}}*"}""");
-        await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic.dlq","partitions":1}""");
-        Assert.Null(
-            await ErrorAsync(
-                key,
-                scene,
-                "PUT",
-                "/v1/groups/$newGroup",
-                """{"settings":{"topics":["$newTopic.dlq"],"filter":"key == '4'"}}"""
-            )
-        );
-        Assert.Equal(1, await PartitionsAsync());
-
-        await RunAsync(scene, "PUT", "/v1/groups/$newGroup-b", """{"settings":{"topics":["$topic"],"deadLetterTopic":"$newTopic.dlq"}}""");
-
-        Assert.Equal(0, await PartitionsAsync());
-
-        async Task<int> PartitionsAsync() =>
-            (await Build(scene, "GET", "/v1/groups/$newGroup", null).RunAsync(Node, key)).GetProperty("partitions").GetArrayLength();
-    }
-
-    [Fact]
     public async Task A_trace_omits_a_group_on_which_the_caller_has_no_permission()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("newTopic", "newGroup");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("newTopic", "newGroup");
         string user = $"user-{scene.Number}";
         string key = await Node.CreateKeyAsync(user);
         await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["consume"],"resource":"topic","name":"{{scene["newTopic"]}}"}""");
         await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1,"tracing":"100%"}""");
         await RunAsync(scene, "POST", "/v1/topics/$newTopic/publish", """{"key":"traced-key","value":"a"}""");
         await RunAsync(scene, "POST", "/v1/groups/$newGroup/poll", """{"topic":"$newTopic","waitMs":20000}""");
-        await Eventually.TrueAsync(() => ShowsAsync(cluster.Keys[Roles.Consumer], scene["newGroup"]), "the lease is traced");
+        await Eventually.TrueAsync(() => ShowsAsync(Cluster.Keys[Roles.Consumer], scene["newGroup"]), "the lease is traced");
 
         Assert.Equal((true, false), (await ShowsAsync(key, "traced-key"), await ShowsAsync(key, scene["newGroup"])));
 
@@ -326,21 +182,21 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_new_dead_letter_topic_does_not_show_the_redrives_of_a_deleted_namesake()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("deadLetters");
         string path = $"/v1/redrives/{(await RunAsync(scene, "POST", "/v1/redrives", """{"topic":"$deadLetters"}""")).GetProperty("id")}";
-        Assert.Null(await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "GET", path));
+        Assert.Null(await ErrorAsync(Cluster.Keys[Roles.Consumer], scene, "GET", path));
 
         await RunAsync(scene, "DELETE", "/v1/topics/$deadLetters?now=true");
         await RunAsync(scene, "POST", "/v1/topics", """{"name":"$deadLetters","partitions":1}""");
 
-        Assert.Equal("UNKNOWN_JOB", await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "GET", path));
+        Assert.Equal("UNKNOWN_JOB", await ErrorAsync(Cluster.Keys[Roles.Consumer], scene, "GET", path));
         Assert.Null(await ErrorAsync(Node.AdminKey, scene, "GET", path));
     }
 
     [Fact]
     public async Task Cluster_health_lists_a_deny_ACL_for_a_tenant_that_does_not_exist()
     {
-        await using Scene scene = cluster.DefaultScene();
+        await using Scene scene = Cluster.DefaultScene();
         long id = await Node.AddRuleAsync("""{"user":"unused","deny":true,"actions":["consume"],"resource":"topic","name":"acm/orders"}""");
 
         Assert.Contains(
@@ -354,7 +210,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_new_topic_does_not_show_the_traces_of_a_deleted_namesake()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("newTopic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("newTopic");
         const string Create = """{"name":"$newTopic","partitions":1,"tracing":"100%"}""";
         await RunAsync(scene, "POST", "/v1/topics", Create);
         await RunAsync(scene, "POST", "/v1/topics/$newTopic/publish", """{"key":"former-key","value":"a"}""");
@@ -366,7 +222,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
         Assert.False(await ShowsKeyAsync());
 
         async Task<bool> ShowsKeyAsync() =>
-            (await SendAsync(cluster.Keys[Roles.Consumer], scene, "GET", "/v1/traces/search?topic=$newTopic")).Text.Contains(
+            (await SendAsync(Cluster.Keys[Roles.Consumer], scene, "GET", "/v1/traces/search?topic=$newTopic")).Text.Contains(
                 "former-key",
                 StringComparison.Ordinal
             );
@@ -375,7 +231,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_user_of_the_default_tenant_cannot_have_the_name_of_another_tenant_s_user()
     {
-        await using Scene scene = cluster.DefaultScene();
+        await using Scene scene = Cluster.DefaultScene();
         string key = await Node.CreateKeyAsync($"ci{scene.Number}/job", "viewer");
         Assert.Null(await ErrorAsync(key, scene, "GET", "/v1/topics"));
 
@@ -393,32 +249,14 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [InlineData("POST", "/v1/groups/$group/reset-offsets", """{"topic":"$topic","planned":[null]}""", "INVALID_ARGUMENT")]
     public async Task A_null_in_a_list_is_rejected(string method, string path, string body, string error)
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("group");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("group");
         Assert.Equal(error, await ErrorAsync(Node.AdminKey, scene, method, path, body));
-    }
-
-    [Theory]
-    [InlineData("PUT", "$newGroup", """{"settings":{"topics":["$topic"],"filter":"key.startsWith('4')"}}""")]
-    [InlineData("PATCH", "$group", """{"settings":{"topics":["$topic"],"filter":"key.startsWith('4')"}}""")]
-    public async Task A_filter_needs_the_consume_permission_because_the_lag_reveals_its_matches(string method, string group, string body)
-    {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("group", "newGroup");
-        string user = $"user-{scene.Number}";
-        string key = await Node.CreateKeyAsync(user, "operator");
-        await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["consume"],"resource":"group","name":"{{scene["group"]}}"}""");
-
-        Assert.Equal(Reply.Denied, await ErrorAsync(key, scene, method, $"/v1/groups/{group}", body));
-        await Node.AddRuleAsync($$"""{"user":"{{user}}","actions":["consume"],"resource":"topic","name":"{{scene["topic"]}}"}""");
-        Assert.Null(await ErrorAsync(key, scene, method, $"/v1/groups/{group}", body));
-        Assert.Null(
-            await ErrorAsync(cluster.Keys[Roles.Operator], scene, "PATCH", $"/v1/groups/{group}", """{"settings":{"maxAttempts":4}}""")
-        );
     }
 
     [Fact]
     public async Task A_deny_ACL_follows_messages_into_a_named_dead_letter_topic_and_outlives_the_group()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("receipt", "newTopic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("receipt", "newTopic");
         await RunAsync(scene, "PATCH", "/v1/groups/$group", """{"settings":{"deadLetterTopic":"$newTopic.dlq"}}""");
         await RunAsync(scene, "POST", "/v1/groups/$group/reject", """{"receipts":["$receipt"]}""");
         const string Read = "/v1/topics/$newTopic.dlq/partitions/0/messages";
@@ -429,7 +267,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
         await RunAsync(scene, "DELETE", "/v1/groups/$group");
 
         Assert.Equal(Reply.Denied, await ErrorAsync(await DeniedKeyAsync(scene, scene["topic"], "consumer"), scene, "GET", Read));
-        Assert.Null(await ErrorAsync(cluster.Keys[Roles.Consumer], scene, "GET", Read));
+        Assert.Null(await ErrorAsync(Cluster.Keys[Roles.Consumer], scene, "GET", Read));
         JsonElement plan = await RunAsync(scene, "POST", "/v1/redrives", """{"topic":"$newTopic.dlq"}""");
         Assert.Equal(scene["topic"], plan.GetProperty("targets")[0].GetProperty("topic").GetString());
     }
@@ -437,7 +275,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_redrive_or_restore_to_another_topic_needs_the_same_deny_ACLs_there()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "deletedTopic", "newTopic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("deadLetters", "deletedTopic", "newTopic");
         await DeniedKeyAsync(scene, scene["topic"]);
         await DeniedKeyAsync(scene, scene["deletedTopic"]);
         (string Path, string Body)[] copies =
@@ -461,7 +299,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_running_redrive_to_another_topic_fails_when_a_deny_ACL_is_added_to_its_source()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "newTopic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("deadLetters", "newTopic");
         await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
         JsonElement plan = await RunAsync(
             scene,
@@ -484,18 +322,18 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_user_cannot_remove_a_member_that_consumes_a_denied_topic()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("member");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("member");
         string key = await DeniedKeyAsync(scene, scene["topic"], "operator", "consumer");
         const string Leave = """{"member":"$member"}""";
 
         Assert.Equal(Reply.Denied, await ErrorAsync(key, scene, "POST", "/v1/groups/$memberGroup/leave", Leave));
-        Assert.Null(await ErrorAsync(cluster.Outsider, scene, "POST", "/v1/groups/$memberGroup/leave", Leave));
+        Assert.Null(await ErrorAsync(Cluster.Outsider, scene, "POST", "/v1/groups/$memberGroup/leave", Leave));
     }
 
     [Fact]
     public async Task A_producer_reads_the_message_of_a_schedule_only_if_it_wrote_the_message()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "schedule");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "schedule");
         string producer = await Node.CreateKeyAsync($"user-{scene.Number}", "producer");
         string reader = await Node.CreateKeyAsync($"reader-{scene.Number}", "producer", "consumer");
         const string Route = "/v1/schedules/$topic/$schedule";
@@ -519,7 +357,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_user_cannot_replace_a_member_that_consumes_a_denied_topic()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "newTopic", "newGroup");
         string key = await DeniedKeyAsync(scene, scene["topic"], "consumer");
         const string Join = "/v1/groups/$newGroup/join";
         await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
@@ -558,7 +396,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_Kafka_client_that_is_denied_only_consume_cannot_remove_a_member_and_is_audited()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "newGroup");
         string user = $"user-{scene.Number}";
         string topic = scene["topic"];
         await Node.AddRuleAsync($$"""{"user":"{{user}}","deny":true,"actions":["consume"],"resource":"topic","name":"{{topic}}"}""");
@@ -583,7 +421,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_redrive_follows_a_copied_source_header_only_to_a_real_or_named_source()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("deadLetters", "newTopic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("deadLetters", "newTopic");
         await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
         await RunAsync(
             scene,
@@ -609,7 +447,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_result_needs_the_consume_permission_on_its_group()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("newTopic", "newGroup");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("newTopic", "newGroup");
         await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1,"jobHistoryMs":3600000}""");
         await RunAsync(scene, "POST", "/v1/topics/$newTopic/publish", """{"value":"a","messageId":"a"}""");
         JsonElement polled = await RunAsync(scene, "POST", "/v1/groups/$newGroup/poll", """{"topic":"$newTopic","waitMs":30000}""");
@@ -637,7 +475,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_forged_link_does_not_reveal_the_key_of_a_denied_message_in_a_trace()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "newTopic");
         string key = await DeniedKeyAsync(scene, scene["topic"], "consumer");
         await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1,"tracing":"100%"}""");
         await RunAsync(scene, "POST", "/v1/topics/$newTopic/publish", """{"value":"a","headers":{"goqueue-dlq-source":"$topic/0/0"}}""");
@@ -658,7 +496,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_client_cannot_publish_a_batch_with_the_mark_of_a_targeted_redrive()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic");
         byte[] batch = KafkaCalls.Batch();
         TargetedBatch.Mark(batch);
         Request[] requests =
@@ -681,7 +519,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task The_audit_log_has_the_true_result_of_Kafka_requests_and_no_credentials()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newTopic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "newTopic");
         string key = await DeniedKeyAsync(scene, scene["topic"], "operator");
         await RunAsync(scene, "POST", "/v1/topics", """{"name":"$newTopic","partitions":1}""");
 
@@ -753,7 +591,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [InlineData("""{"group":"$newGroup","settings":{"deadLetterTopic":"TOPIC-$number-X.dlq"}}""", "differs only in case")]
     public async Task A_declaration_rejects_a_value_that_is_ambiguous_or_cannot_work(string definition, string cause)
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic", "newGroup");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic", "newGroup");
         string json = Request.Expand(definition, name => name == "number" ? $"{scene.Number}" : scene[name]);
         Request[] requests =
         [
@@ -779,7 +617,7 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task A_denied_topic_cannot_be_restored_into_another_tenant()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("deletedTopic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("deletedTopic");
         await DeniedKeyAsync(scene, scene["deletedTopic"]);
         Assert.Equal(
             Reply.Denied,
@@ -790,9 +628,9 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
     [Fact]
     public async Task The_audit_log_shortens_long_names_and_marks_a_dry_run()
     {
-        await using Scene scene = await cluster.DefaultScene().WithAsync("topic");
+        await using Scene scene = await Cluster.DefaultScene().WithAsync("topic");
         string body = $$"""{"name":"{{new string('x', 100_000)}}"}""";
-        Reply denied = await new RestRequest("POST", "/v1/topics", body).SendAsync(Node, cluster.Keys[Roles.NoRole]);
+        Reply denied = await new RestRequest("POST", "/v1/topics", body).SendAsync(Node, Cluster.Keys[Roles.NoRole]);
         await RunAsync(scene, "DELETE", "/v1/topics/$topic?dryRun=true");
 
         await Eventually.TrueAsync(
@@ -802,23 +640,4 @@ public sealed class EffectTests(TenantCluster cluster) : IClassFixture<TenantClu
         Assert.InRange(denied.Text.Length, 1, 2000);
         Assert.All(Node.AuditLines(), static line => Assert.InRange(line.Length, 1, 50_000));
     }
-
-    private async Task<string> DeniedKeyAsync(Scene scene, string topic, params string[] roles)
-    {
-        string user = $"user-{scene.Number}";
-        await Node.AddRuleAsync($$"""{"user":"{{user}}","deny":true,"actions":["all"],"resource":"topic","name":"{{topic}}"}""");
-        return await Node.CreateKeyAsync(user, roles);
-    }
-
-    private static RestRequest Build(Scene scene, string method, string path, string? body) =>
-        new(method, Request.Expand(path, name => scene[name]), body is null ? null : Request.Expand(body, name => scene[name]));
-
-    private Task<JsonElement> RunAsync(Scene scene, string method, string path, string? body = null) =>
-        Build(scene, method, path, body).RunAsync(Node, Node.AdminKey);
-
-    private Task<Reply> SendAsync(string key, Scene scene, string method, string path, string? body = null) =>
-        Build(scene, method, path, body).SendAsync(Node, key);
-
-    private async Task<string?> ErrorAsync(string key, Scene scene, string method, string path, string? body = null) =>
-        (await SendAsync(key, scene, method, path, body)).Error;
 }

@@ -90,7 +90,7 @@ public sealed class ClusterMonitorTests
 
         GroupStatistics billing = await BillingAsync(broker.Monitor);
         (long, MessageRates)[] expected = [(30, new MessageRates(5, 2, 1, 0)), (30, default)];
-        Assert.Equal(expected, Values(broker.Monitor.GroupHistory(billing.Group.Id)));
+        Assert.Equal(expected, Values(broker.Monitor.GroupHistory(billing.Group.Id, static _ => true)));
         Assert.Equal(expected, Values(broker.Monitor.TopicHistory(orders.Topic, static _ => true)));
         Assert.Equal(expected, Values(broker.Monitor.ClusterHistory()));
         Assert.Equal((0, new MessageRates(5, 0, 0, 0)), Values(broker.Monitor.TopicHistory(orders.Topic, static _ => false))[0]);
