@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using GoQueue.Broker.Delivery.Activity;
 using GoQueue.Core;
 using GoQueue.Metadata;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Monitoring;
@@ -67,6 +68,7 @@ internal sealed class MonitoringHistory(UnixMillis started, int maxPoints)
                         topic.Counts,
                         settled.GetValueOrDefault(key),
                         group.Group.IsPaused,
+                        group.Group is { Order: GroupOrder.Key, Settings: null or { Rate: null, KeyRate: null } },
                         elapsed
                     );
                 }

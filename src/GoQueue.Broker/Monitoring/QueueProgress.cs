@@ -6,11 +6,13 @@ internal sealed class QueueProgress
     /// <summary>Fewer failing messages are more likely bad messages than an outage.</summary>
     private const int MinFailingMessages = 3;
 
+    private static readonly TimeSpan MinOutage = TimeSpan.FromMinutes(2);
+
     /// <summary>An outage whose messages are all dead ends after this time without a failure.</summary>
     private static readonly TimeSpan DeadOutageTimeout = TimeSpan.FromMinutes(5);
 
     private QueueCounts last;
-    private TimeSpan sinceSuccess;
+    private TimeSpan sinceFirstFailure;
     private TimeSpan sinceFailure;
     private double failures;
 
@@ -20,25 +22,31 @@ internal sealed class QueueProgress
     /// <summary>The messages that have arrived. With key order, they can wait behind a single failed message.</summary>
     private double arrived;
 
-    /// <summary>Whether messages have kept failing for a minute without an acknowledgement.</summary>
+    /// <summary>Whether several messages wait for their keys, and every key waits for a retry.</summary>
+    private bool isBehindRetries;
+
+    /// <summary>Whether messages have kept failing without an acknowledgement.</summary>
     public bool IsFailing =>
-        sinceSuccess >= MonitoringHistory.Window && Math.Min(failures, Math.Max(newlyFailed, arrived)) >= MinFailingMessages;
+        sinceFirstFailure >= MinOutage && (isBehindRetries || Math.Min(failures, Math.Max(newlyFailed, arrived)) >= MinFailingMessages);
 
     /// <summary>How long messages have waited behind messages in flight, without an acknowledgement or a failure.</summary>
     public TimeSpan Blocked { get; private set; }
 
     /// <param name="settled">The numbers of messages since the previous sample.</param>
-    public void Add(QueueCounts now, MessageRates settled, bool isPaused, TimeSpan elapsed)
+    /// <param name="waitsOnlyForKeys">Whether the group has key order and no rate limit.</param>
+    public void Add(QueueCounts now, MessageRates settled, bool isPaused, bool waitsOnlyForKeys, TimeSpan elapsed)
     {
         sinceFailure = settled.Failed > 0 ? TimeSpan.Zero : sinceFailure + elapsed;
-        sinceSuccess += elapsed;
         failures += settled.Failed;
+        sinceFirstFailure = failures + now.Failed > 0 ? sinceFirstFailure + elapsed : TimeSpan.Zero;
+        isBehindRetries =
+            waitsOnlyForKeys && now is { Retrying: > 0, InFlight: 0, Ready: 0 } && now.Lag - now.Retrying >= MinFailingMessages;
         double failed = now.Failed - last.Failed + settled.DeadLettered;
         double added = now.Lag - last.Lag + settled.DeadLettered;
         if (settled.Acknowledged > 0 || isPaused || (now.Failed == 0 && sinceFailure >= DeadOutageTimeout))
         {
             // The order within an interval is unknown, so each acknowledgement cancels one failed message.
-            sinceSuccess = TimeSpan.Zero;
+            sinceFirstFailure = TimeSpan.Zero;
             failures = Math.Max(0, settled.Failed - settled.Acknowledged);
             newlyFailed = Math.Max(0, failed - settled.Acknowledged);
             arrived = 0;
