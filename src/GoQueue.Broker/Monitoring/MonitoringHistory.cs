@@ -138,6 +138,7 @@ internal sealed class MonitoringHistory(UnixMillis started, int maxPoints)
             QueueProgress? since = progress.GetValueOrDefault((group, topic));
             return new LagTrend(rates, hadBacklog && rates.Acknowledged == 0, hadBacklog && isGrowing)
             {
+                HasManyFailures = since?.HasManyFailures ?? false,
                 IsFailing = since?.IsFailing ?? false,
                 Blocked = since?.Blocked ?? TimeSpan.Zero,
             };

@@ -25,9 +25,11 @@ internal sealed class QueueProgress
     /// <summary>Whether several messages wait for their keys, and every key waits for a retry.</summary>
     private bool isBehindRetries;
 
+    /// <summary>Whether enough messages have failed since the last acknowledgement to suggest an outage.</summary>
+    public bool HasManyFailures => isBehindRetries || Math.Min(failures, Math.Max(newlyFailed, arrived)) >= MinFailingMessages;
+
     /// <summary>Whether messages have kept failing without an acknowledgement.</summary>
-    public bool IsFailing =>
-        sinceFirstFailure >= MinOutage && (isBehindRetries || Math.Min(failures, Math.Max(newlyFailed, arrived)) >= MinFailingMessages);
+    public bool IsFailing => HasManyFailures && sinceFirstFailure >= MinOutage;
 
     /// <summary>How long messages have waited behind messages in flight, without an acknowledgement or a failure.</summary>
     public TimeSpan Blocked { get; private set; }

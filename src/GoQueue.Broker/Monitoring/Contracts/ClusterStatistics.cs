@@ -41,7 +41,7 @@ public sealed record GroupStatistics(
         bool isWorking = HasRunningJobs(topic) || (Group.Type == GroupType.Shared && ActiveConsumers > 0);
         bool hasWork =
             topic.Counts.ReadyAgeMillis >= MonitoringHistory.Window.TotalMilliseconds || topic.InFlight > 0 || topic.Lag > topic.Counts.Lag;
-        bool isFailing = topic.Trend.IsFailing || (topic.Trend.Rates.Failed > 0 && (topic.Counts.Retrying > 0 || hasWork));
+        bool isFailing = topic.Trend.HasManyFailures || (topic.Trend.Rates.Failed > 0 && (topic.Counts.Retrying > 0 || hasWork));
         return topic.Trend.MakesNoProgress && !Group.IsPaused && (isFailing || topic.IsOverdue || (hasWork && !isWorking));
     }
 
@@ -74,6 +74,9 @@ public readonly record struct LagTrend(MessageRates Rates, bool MakesNoProgress,
 {
     /// <inheritdoc cref="QueueProgress.IsFailing"/>
     public bool IsFailing { get; init; }
+
+    /// <summary>Like <see cref="IsFailing"/>, without a minimum duration.</summary>
+    public bool HasManyFailures { get; init; }
 
     /// <inheritdoc cref="QueueProgress.Blocked"/>
     public TimeSpan Blocked { get; init; }

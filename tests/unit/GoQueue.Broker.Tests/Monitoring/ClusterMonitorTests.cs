@@ -57,6 +57,22 @@ public sealed class ClusterMonitorTests
     }
 
     [Fact]
+    public async Task A_group_whose_jobs_have_all_failed_is_stalled_after_a_minute_and_failing_after_two()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        (TopicPartition orders, Worker worker) = await StartAsync(broker);
+        await broker.PublishAsync(orders, Batches.Of("a", "b", "c"));
+        await worker.SettleAsync(Settlement.Return, await worker.PollAsync(), TimeSpan.FromHours(1));
+
+        await SampleAsync(broker, OverAMinute);
+        GroupStatistics early = await BillingAsync(broker.Monitor);
+        Assert.Equal((ActivityState.Stalled, false), (early.Activity, Assert.Single(early.Topics).Trend.IsFailing));
+
+        await SampleAsync(broker, OverAMinute);
+        Assert.True(Assert.Single((await BillingAsync(broker.Monitor)).Topics).Trend.IsFailing);
+    }
+
+    [Fact]
     public async Task A_sample_counts_each_active_consumer_once_without_listing_it()
     {
         await using TestBroker broker = TestBroker.Open();
