@@ -27,14 +27,14 @@ internal static partial class HiddenSeries
     }
 
     private static bool NamesHidden(Match label, Func<ResourceKind, string, bool> isHidden) =>
-        label.Groups[1].ValueSpan switch
+        label.Groups["name"].ValueSpan switch
         {
-            "topic" => isHidden(ResourceKind.Topic, Regex.Unescape(label.Groups[2].Value)),
-            "group" => isHidden(ResourceKind.Group, Regex.Unescape(label.Groups[2].Value)),
+            "topic" => isHidden(ResourceKind.Topic, Regex.Unescape(label.Groups["value"].Value)),
+            "group" => isHidden(ResourceKind.Group, Regex.Unescape(label.Groups["value"].Value)),
             _ => false,
         };
 
     /// <summary>Matches the name and the escaped value of a label that is not empty.</summary>
-    [GeneratedRegex("""[{,](\w+)="((?:[^"\\]|\\.)+)["]""", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
+    [GeneratedRegex("""[{,](?<name>\w+)="(?<value>(?:[^"\\]|\\.)+)["]""", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Label();
 }
