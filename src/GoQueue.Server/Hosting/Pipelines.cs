@@ -64,6 +64,7 @@ internal static class Pipelines
 
         MetricsEndpoint metrics = app.Services.GetRequiredService<MetricsEndpoint>();
         bool isOpen = app.Services.GetRequiredService<AccessOptions>().AreMetricsOpen;
+        Authorizer authorizer = app.Services.GetRequiredService<Authorizer>();
         app.Run(async context =>
         {
             if (!isOpen && await access.CheckMetricsAsync(context) is { } rejection)
@@ -72,7 +73,12 @@ internal static class Pipelines
                 return;
             }
 
-            await metrics.HandleAsync(context);
+            await metrics.HandleAsync(
+                context,
+                isOpen || !authorizer.Policy.HasDenyRules
+                    ? null
+                    : (kind, name) => authorizer.IsHiddenByDenyRule(context.Caller(), kind, name)
+            );
         });
     }
 

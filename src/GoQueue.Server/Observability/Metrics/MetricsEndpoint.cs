@@ -1,9 +1,9 @@
 using GoQueue.Metadata;
+using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Configuration;
 using GoQueue.Server.Runtime;
-using GoQueue.Server.Security;
 
 namespace GoQueue.Server.Observability.Metrics;
 
@@ -14,17 +14,16 @@ internal sealed class MetricsEndpoint
     private const string OpenMetricsType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
     private readonly MetricCollector collector;
-    private readonly Authorizer? access; // null if the metrics need no authentication
 
-    public MetricsEndpoint(MetricCollector collector, ServerOptions options, BrokerPorts broker, Authorizer access)
+    public MetricsEndpoint(MetricCollector collector, ServerOptions options, BrokerPorts broker)
     {
         this.collector = collector;
-        this.access = options.Access.AreMetricsOpen ? null : access;
         collector.IsDeleted = labels => broker.IfOpen is { } running && IsDeleted(running, labels);
         ProcessMetrics.AddTo(collector, options.NodeId.Value);
     }
 
-    public async Task HandleAsync(HttpContext context)
+    /// <param name="isHidden">Null if the caller may see all topics and groups.</param>
+    public async Task HandleAsync(HttpContext context, Func<ResourceKind, string, bool>? isHidden)
     {
         HttpResponse response = context.Response;
         if (context.Request.Path != "/metrics")
@@ -50,7 +49,7 @@ internal sealed class MetricsEndpoint
             return;
         }
 
-        if (access is not { Policy.HasDenyRules: true })
+        if (isHidden is null)
         {
             await collector.WriteAsync(response.Body, isOpenMetrics, context.RequestAborted);
             return;
@@ -59,12 +58,7 @@ internal sealed class MetricsEndpoint
         using MemoryStream scrape = new();
         await collector.WriteAsync(scrape, isOpenMetrics, context.RequestAborted);
         scrape.Position = 0;
-        await HiddenSeries.CopyVisibleAsync(
-            scrape,
-            response.Body,
-            (kind, name) => access.IsHiddenByDenyRule(context.Caller(), kind, name),
-            context.RequestAborted
-        );
+        await HiddenSeries.CopyVisibleAsync(scrape, response.Body, isHidden, context.RequestAborted);
     }
 
     private static bool IsDeleted(RunningBroker broker, KeyValuePair<string, object?>[] labels) =>
