@@ -262,4 +262,12 @@ internal static class FeatureLevel
 
     // A move task has a UUID, and a redrive policy can be compact or name its own queue.
     public const byte SqsRedriveForms = FormatLevel.Four;
+
+    // Level 5: the next release.
+
+    // A job has a run id, and a request can name it.
+    public const byte RunIds = FormatLevel.Five;
+
+    // A group can be a job queue or an observer, and can store which settings a declaration has named.
+    public const byte MergedDeclarations = FormatLevel.Five;
 }

@@ -21,9 +21,12 @@ public static class FormatLevel
     /// <summary>Level 4: the formats that docs/releases/0.3.0.md lists.</summary>
     public const byte Four = 4;
 
+    /// <summary>Level 5: the formats of the release after 0.3.0, which CHANGELOG.md lists.</summary>
+    public const byte Five = 5;
+
     /// <summary>
     /// The level of this program. It rises at most once between two releases. A new command, field or message declares the level that
     /// it needs in <c>FeatureLevel</c>.
     /// </summary>
-    public const byte Newest = Four;
+    public const byte Newest = Five;
 }
