@@ -26,6 +26,16 @@ public static class CommandLevel
         return command.BasedOn is null ? level : Math.Max(level, FeatureLevel.Administration);
     }
 
+    /// <summary>Returns the lowest level at which all programs can read the settings of a group.</summary>
+    public static byte Of(GroupSettings settings) =>
+        settings switch
+        {
+            { IsJobQueue: true } or { IsObserver: true } or { DeclaredFields: not null } => FeatureLevel.MergedDeclarations,
+            { Queue: not null } => FeatureLevel.SqsQueues,
+            { Rate.Burst: > 0 } or { KeyRate.Burst: > 0 } => FeatureLevel.DurableRates,
+            _ => FeatureLevel.DeclaredGroups,
+        };
+
     /// <summary>
     /// Adapts a command to the cluster's format level by dropping fields that the caller did not request. If it still does not fit, returns
     /// <c>InvalidArgument</c> with the nodes to upgrade.
@@ -108,9 +118,7 @@ public static class CommandLevel
             AlterPartitionsCommand or AlterInSyncCommand or ReportLossCommand or SetReassignmentRateCommand => FormatLevel.First,
             RecordLossCommand or ClearLossCommand => FeatureLevel.LossEvents,
 
-            DeclareGroupCommand { Settings.Queue: not null } => FeatureLevel.SqsQueues,
-            DeclareGroupCommand { Settings: { Rate.Burst: > 0 } or { KeyRate.Burst: > 0 } } => FeatureLevel.DurableRates,
-            DeclareGroupCommand => FeatureLevel.DeclaredGroups,
+            DeclareGroupCommand declare => Of(declare.Settings),
             RebalanceGroupCommand rebalance when rebalance.Joined.Any(HasIdentity) => FeatureLevel.MemberIdentities,
             UpdateMembersCommand update when update.Members.Any(static one => HasIdentity(one) || one.Profile is null) =>
                 FeatureLevel.MemberIdentities,

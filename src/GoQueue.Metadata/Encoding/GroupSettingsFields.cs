@@ -91,6 +91,13 @@ internal static class GroupSettingsFields
             static (ref from, group) => group with { KeyRate = ReadBurst(ref from, group.KeyRate) }
         ),
         new(static group => group.Queue is not null, WriteQueue, ReadQueue),
+        new(static group => group.IsJobQueue, null, static (ref _, group) => group with { IsJobQueue = true }),
+        new(static group => group.IsObserver, null, static (ref _, group) => group with { IsObserver = true }),
+        new(
+            static group => group.DeclaredFields is not null,
+            static (to, group) => MemberSessionFields.WriteTexts(to, group.DeclaredFields!),
+            static (ref from, group) => group with { DeclaredFields = MemberSessionFields.ReadTexts(ref from, GroupSettings.MaxProperties) }
+        ),
     ];
 
     public static ReadOnlySpan<byte> Encode(GroupSettings settings)

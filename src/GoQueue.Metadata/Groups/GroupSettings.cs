@@ -22,6 +22,20 @@ public sealed record GroupSettings
 
     public static readonly GroupSettings Empty = new();
 
+    /// <summary>The default retry schedule of a job queue: 10 attempts over about 3 days. The clients repeat it for older clusters.</summary>
+    public static readonly IReadOnlyList<int> JobQueueRetryMillis =
+    [
+        10_000,
+        60_000,
+        300_000,
+        1_800_000,
+        7_200_000,
+        21_600_000,
+        43_200_000,
+        86_400_000,
+        86_400_000,
+    ];
+
     /// <summary>The topic names and patterns that the group subscribes to, whether or not it has consumers.</summary>
     public IReadOnlyList<string> Topics { get; init; } = [];
 
@@ -69,6 +83,18 @@ public sealed record GroupSettings
 
     /// <summary>Null unless the group serves an SQS queue.</summary>
     public QueueSettings? Queue { get; init; }
+
+    /// <summary>Whether a declaration that omits the retry schedule or the durable leases gets the defaults of a job queue.</summary>
+    public bool IsJobQueue { get; init; }
+
+    /// <summary>Whether the group only watches jobs, so that it never counts for the uniqueness of a job.</summary>
+    public bool IsObserver { get; init; }
+
+    /// <summary>
+    /// The API names of the settings that the last declaration has named, except those that were altered since. Null unless that
+    /// declaration was a merge.
+    /// </summary>
+    public IReadOnlyList<string>? DeclaredFields { get; init; }
 
     /// <summary>ASCII names and values that a protocol listener stores with the group. The broker does not interpret them.</summary>
     public ImmutableSortedDictionary<string, string> Properties { get; init; } =
@@ -147,6 +173,11 @@ public sealed record GroupSettings
         {
             yield return $"use at most {MaxProperties} properties of at most {MaxPropertyLength} ASCII characters";
         }
+
+        if (DeclaredFields is { } fields && (fields.Count > MaxProperties || !fields.All(IsPropertyText)))
+        {
+            yield return $"a declaration names at most {MaxProperties} settings of at most {MaxPropertyLength} ASCII characters";
+        }
     }
 
     private IEnumerable<string> FindDeliveryProblems(GroupType type)
@@ -169,6 +200,11 @@ public sealed record GroupSettings
         if (RetryScheduleMillis.Count > MaxRetryDelays || RetryScheduleMillis.Any(static delay => delay is < 0 or > LongestRetryMillis))
         {
             yield return $"a retry schedule has at most {MaxRetryDelays} delays, each of 0 to {LongestRetryMillis} ms (7d)";
+        }
+
+        if (IsJobQueue && (type == GroupType.Exclusive || Queue is not null))
+        {
+            yield return "a job queue must be a shared group that serves no SQS queue";
         }
 
         if (type == GroupType.Exclusive && (DurableLeases || VisibilityMillis is not null))
