@@ -43,7 +43,7 @@ export interface ConsumerOptions {
   maxInFlight?: number;
   /** The lease duration (visibility timeout) in ms. The consumer renews leases while its process is running. Default: the declared group's setting, or 30,000. */
   visibility?: number;
-  /** How long the consumer keeps renewing the lease of a message, in ms. Default 30 minutes. */
+  /** How long the consumer keeps renewing the lease of a message, in ms; 0 disables renewal. Default 30 minutes. In `run`, a `handlerTimeout` replaces this limit. */
   renewFor?: number;
   /** The time after which `run` aborts a message's signal and fails its attempt, in ms. Default: none, so `renewFor` is the limit. */
   handlerTimeout?: number;
@@ -127,6 +127,7 @@ export class Consumer implements AsyncIterable<LeasedMessage> {
     options.signal?.addEventListener('abort', stop, { once: true });
     if (options.signal?.aborted) stop();
     this.#ready.checkInterval = handlerCheckInterval;
+    if (this.#options.handlerTimeout < Infinity && this.#options.renewFor > 0) this.#leases.renewFor = Infinity;
     try {
       while (!this.#stopping.signal.aborted) {
         const freeSlots = this.#options.concurrency - running.size;

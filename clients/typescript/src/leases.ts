@@ -207,7 +207,7 @@ export class Leases {
     readonly connection: Connection,
     readonly group: string,
     public visibility: number,
-    readonly renewFor: number,
+    public renewFor: number,
     readonly onFreed: () => void,
   ) {
     setMaxListeners(0, this.#closed.signal);

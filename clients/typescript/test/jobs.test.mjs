@@ -107,3 +107,15 @@ test('invalid settings are named', async () => {
   await assert.rejects(admin.declareGroup('g', { topics: 't', start: 'newest' }), /start is 'newest'/);
   await assert.rejects(schedules.upsert('t', 's', { every: 1000, startAt: new Date('x') }, { value: '' }), /startAt/);
 });
+
+test('a lease is renewed beyond renewFor while its handler is within handlerTimeout', async () => {
+  const { client } = broker;
+  const topic = await broker.topic();
+  const job = await client.jobs.enqueue(topic, { value: 'long' });
+  const consumer = client.consumer({ group: topic, topics: topic, renewFor: 1, handlerTimeout: 600_000 });
+  const renewed = until(async () => (await job.get().catch(() => undefined))?.progress === 'renewed', 'a renewal');
+  const running = consumer.run((message) => (message.reportProgress('renewed'), renewed));
+  await renewed;
+  consumer.stop();
+  await running;
+});

@@ -17,7 +17,7 @@ internal static class CancellationCheck
         bool isDue =
             now - run.CheckedAt >= MaxAge.Ticks
             && run.ExpiresAt != LeaseRun.Never
-            && now - run.ReceivedAt < context.Options.RenewFor.Ticks
+            && now - run.ReceivedAt < context.RenewFor.Ticks
             && run.IsOpen(message.Offset)
             && !run.HasEnded(message.Offset, now);
         return isDue ? RenewAsync(context, run, stop) : Task.CompletedTask;

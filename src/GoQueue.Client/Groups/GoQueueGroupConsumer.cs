@@ -227,6 +227,8 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
 
         hasFlushTimedOut = false;
         context.WaitsForTopics = context.Options.WaitForTopics ?? hasHandler;
+        bool isLimitedByTimeout = runsHandlers && context.Options is { HandlerTimeout: not null, RenewFor.Ticks: > 0 };
+        context.RenewFor = isLimitedByTimeout ? TimeSpan.MaxValue : context.Options.RenewFor;
         if (renewing.IsCompleted && membership is null)
         {
             renewing = Task.Run(RenewAsync);
@@ -249,14 +251,14 @@ public sealed class GoQueueGroupConsumer : IGoQueueGroupConsumer, IAsyncDisposab
             // Any poll response can shorten the visibility timeout, so the wait is bounded.
             TimeSpan wait = TimeSpan.FromMilliseconds(Math.Clamp(((context.Visibility / 4) - waited).TotalMilliseconds, 1, 250));
             await Task.Delay(wait, context.Client.Time, disposing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            context.Leases.Progress.Send(context.Clock.Ticks, context.Visibility, context.Options.RenewFor);
+            context.Leases.Progress.Send(context.Clock.Ticks, context.Visibility, context.RenewFor);
             waited = TimeSpan.FromTicks(context.Clock.Ticks - renewedAt);
             if (waited >= context.Visibility / 4)
             {
                 (renewedAt, waited) = (context.Clock.Ticks, TimeSpan.Zero);
-                context.Leases.Renew(renewedAt, context.Visibility, context.Options.RenewFor);
+                context.Leases.Renew(renewedAt, context.Visibility, context.RenewFor);
                 if (
-                    context.Options.RenewFor is { Ticks: > 0 and var limit }
+                    context.RenewFor is { Ticks: > 0 and var limit }
                     && context.Leases.FindHeldSince(context.Clock.Ticks - limit) is { } overdue
                 )
                 {

@@ -92,7 +92,7 @@ public sealed record GroupConsumerOptions
 
     /// <summary>
     /// How long the consumer keeps renewing the lease of an unsettled message. After that, the lease expires and the message is
-    /// redelivered. Default 30 minutes. Zero disables renewal.
+    /// redelivered. Default 30 minutes. Zero disables renewal. For a handler, a <see cref="HandlerTimeout"/> replaces this limit.
     /// </summary>
     public TimeSpan RenewFor { get; init; } = TimeSpan.FromMinutes(30);
 

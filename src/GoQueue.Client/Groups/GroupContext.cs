@@ -32,6 +32,9 @@ internal sealed class GroupContext(GoQueueClientOptions client, GroupConsumerOpt
     /// <summary>Whether the current enumeration or run waits for missing topics.</summary>
     public bool WaitsForTopics { get; set; }
 
+    /// <summary>How long the current enumeration or run renews a lease.</summary>
+    public TimeSpan RenewFor { get; set; } = options.RenewFor;
+
     /// <summary>Whether the broker keeps the order of each key, because this consumer or the group's creator requested it.</summary>
     public bool KeepsKeyOrder { get; set; } = options.KeepKeyOrder;
 

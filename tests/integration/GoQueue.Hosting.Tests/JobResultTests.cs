@@ -51,6 +51,36 @@ public sealed class JobResultTests : HostTest
     }
 
     [Fact]
+    public async Task A_lease_is_renewed_beyond_the_renewal_limit_while_its_handler_is_within_the_timeout()
+    {
+        await CreateQueueAsync();
+        JobHandle job = await Jobs.EnqueueAsync("orders", Order);
+        await using GoQueueGroupConsumer worker = Broker.Client.CreateGroupConsumer(
+            new()
+            {
+                Group = "orders",
+                Topics = ["orders"],
+                RenewFor = TimeSpan.FromTicks(1),
+                HandlerTimeout = TimeSpan.FromHours(1),
+            }
+        );
+        using CancellationTokenSource stop = new();
+
+        Task working = worker.RunAsync(
+            (message, _) =>
+            {
+                message.ReportProgress("renewed");
+                return Eventually.TrueAsync(async () => (await job.GetAsync(CancellationToken.None)).HasProgress, "a renewal has arrived");
+            },
+            stop.Token
+        );
+
+        Assert.Null(await job.ResultAsync(Deadline));
+        await stop.CancelAsync();
+        await working;
+    }
+
+    [Fact]
     public async Task A_dead_unique_job_can_be_redriven()
     {
         await CreateQueueAsync();
