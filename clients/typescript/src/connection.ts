@@ -40,7 +40,7 @@ export class Connection {
   readonly #nodes: Channel[];
   readonly #options: ClientOptions;
   readonly #requestTimeout: number;
-  readonly #level = new ClusterLevel(this);
+  #level = new ClusterLevel(this);
   #current = 0;
   #outage: string | undefined;
 
@@ -83,6 +83,14 @@ export class Connection {
         if (failures >= this.#nodes.length) await pause(wait * (0.5 + Math.random() / 2), undefined, options.signal ? { signal: options.signal } : {}).catch(() => options.signal?.throwIfAborted());
       }
     }
+  }
+
+  /** Returns a connection to the same cluster with its own sockets. The caller closes it. */
+  sibling(): Connection {
+    const sibling = new Connection(this.#options);
+    sibling.#level = this.#level;
+    sibling.#current = this.#current;
+    return sibling;
   }
 
   get readsEarlyResponses(): boolean {

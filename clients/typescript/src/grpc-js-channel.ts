@@ -10,6 +10,7 @@ const channelOptions: grpc.ChannelOptions = {
   'grpc.keepalive_time_ms': pingInterval,
   'grpc.keepalive_timeout_ms': pingTimeout,
   'grpc.max_receive_message_length': -1, // Each request limits its response, but a single larger message is still returned.
+  'grpc.use_local_subchannel_pool': 1, // Otherwise all channels to an address share one connection.
 };
 
 const unchanged = (bytes: Buffer) => bytes;
@@ -83,7 +84,7 @@ export class GrpcJsChannel implements Channel {
     const error = new GoQueueError('UNREACHABLE', `${this.#address} did not complete a connection within ${this.#connectTimeout} ms`, false);
     this.#connectTimeout = Math.min(this.#connectTimeout * 2, maxConnectTimeout);
     this.#client.close();
-    this.#client = new grpc.Client(this.#address, this.#credentials, { ...channelOptions, 'grpc.use_local_subchannel_pool': 1 });
+    this.#client = new grpc.Client(this.#address, this.#credentials, channelOptions);
     return error;
   }
 }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Admin } from './admin';
-import type { CallOptions, Connection } from './connection';
+import type { Connection } from './connection';
 import type { DeadLetters, RedriveResult } from './dead-letters';
 import { GoQueueError, ignoring } from './errors';
 import { JobHandle } from './job-handle';
@@ -10,6 +10,7 @@ import { wholeNumber } from './options';
 import { Producer } from './producer';
 import { readable } from './text';
 import { abortable } from './time';
+import { WaitConnections } from './wait-connections';
 
 /**
  * `finished`: acknowledged; without a job history, also skipped. `skipped`: expired, filtered, purged or deleted. `failed`: failed permanently,
@@ -161,6 +162,7 @@ export class Jobs {
   readonly #admin: Admin;
   readonly #deadLetters: DeadLetters;
   readonly #producer: Producer;
+  readonly #waits: WaitConnections;
   readonly #longPolls = new Set<AbortController>();
 
   /** @internal */
@@ -169,6 +171,7 @@ export class Jobs {
     this.#admin = admin;
     this.#deadLetters = deadLetters;
     this.#producer = new Producer(connection, {});
+    this.#waits = new WaitConnections(connection);
   }
 
   /**
@@ -218,7 +221,9 @@ export class Jobs {
     const call = new AbortController();
     if (waitMs) this.#longPolls.add(call);
     try {
-      const response = this.#call<{ job: WireJob }>('Get', { group, topic, ...address, waitMs }, { ...options, signal: call.signal });
+      const send = (connection: Connection) =>
+        connection.call<{ job: WireJob }>('Jobs', 'Get', { group, topic, ...address, waitMs }, { ...options, signal: call.signal, isRepeatable: true });
+      const response = waitMs === undefined ? send(this.#connection) : this.#waits.use(send);
       return jobOf((await abortable(response, options.signal)).job);
     } finally {
       this.#longPolls.delete(call);
@@ -274,6 +279,7 @@ export class Jobs {
   /** @internal An open long poll would keep the process running. */
   close(): Promise<void> {
     this.#longPolls.forEach((call) => call.abort(new Error('the client is closed')));
+    this.#waits.close();
     return this.#producer.close();
   }
 
@@ -294,8 +300,8 @@ export class Jobs {
     return all;
   }
 
-  #call<T>(method: string, request: object, options: Partial<CallOptions> = {}): Promise<T> {
-    return this.#connection.call<T>('Jobs', method, request, { ...options, isRepeatable: true });
+  #call<T>(method: string, request: object): Promise<T> {
+    return this.#connection.call<T>('Jobs', method, request, { isRepeatable: true });
   }
 }
 

@@ -19,6 +19,7 @@ import httpx
 from ._connection_string import parse_connection_string
 from ._errors import GoQueueError, parse_error
 from ._features import NEWEST_LEVEL, Feature, feature_of, feature_of_unknown_route, level_of_version
+from ._result_waits import RESULT_WAIT
 from ._time import Duration, seconds
 
 T = TypeVar("T")
@@ -94,6 +95,7 @@ class Session:
         idempotent: bool = True,
         wait: float = 0,
         retry: bool = True,
+        is_result_wait: bool = False,
         attempt_seconds: float = FIRST_ATTEMPT_SECONDS,
         on_headers: Callable[[httpx.Headers], None] | None = None,
     ) -> Operation[Any]:
@@ -108,7 +110,9 @@ class Session:
             node = self._current
             remaining = max(0.1, deadline - time.monotonic())
             limit = min(remaining, attempt_seconds + wait) if idempotent else remaining
-            response = yield self._request(method, self._urls[node] + route, query, content, limit)
+            request = self._request(method, self._urls[node] + route, query, content, limit)
+            request.extensions = {**request.extensions, RESULT_WAIT: is_result_wait}
+            response = yield request
             if on_headers is not None and isinstance(response, httpx.Response):
                 on_headers(response.headers)
             try:

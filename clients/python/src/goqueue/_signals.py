@@ -10,6 +10,7 @@ from typing import Any
 # SIGTERM must still end a process that has other work. The process gets this long to exit by itself after its workers have stopped.
 _EXIT_SECONDS = 5
 
+# The running workers of all threads.
 _stops: list[Callable[[], None]] = []
 _received = threading.Event()
 # The previous actions of the signals that a blocking worker handles.
@@ -18,39 +19,61 @@ _replaced: dict[signal.Signals, Any] = {}
 
 def _restore_in_child() -> None:
     """A forked process has no worker, so the inherited handlers would ignore its signals."""
-    for number, action in _replaced.items():
-        signal.signal(number, action)
-    if signal.getsignal(signal.SIGTERM) is _drain:
-        signal.signal(signal.SIGTERM, signal.SIG_DFL)
-    _replaced.clear()
+    _stops.clear()
+    _received.clear()
+    _restore_replaced()
+    _release_sigterm()
 
 
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_restore_in_child)
 
 
+def _is_main_thread() -> bool:
+    return threading.current_thread() is threading.main_thread()
+
+
+def _restore_replaced() -> None:
+    while _replaced:
+        signal.signal(*_replaced.popitem())
+
+
+def _release_sigterm() -> None:
+    if signal.getsignal(signal.SIGTERM) is _drain:
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+
+
+def _stop_all() -> None:
+    _release_sigterm()
+    for stop in list(_stops):
+        stop()
+
+
 def _drain(*_: object) -> None:
     _received.set()
-    signal.signal(signal.SIGTERM, signal.SIG_DFL)
-    for stop in _stops:
-        stop()
+    _stop_all()
+    if not _stops:
+        signal.raise_signal(signal.SIGTERM)
+
+
+def claim_sigterm() -> None:
+    """Makes SIGTERM drain the workers of all threads, unless the process has a handler of its own. Only the main thread can do that."""
+    if _is_main_thread() and not _received.is_set() and signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
+        signal.signal(signal.SIGTERM, _drain)
 
 
 @contextmanager
 def drain_on_sigterm(stop: Callable[[], None]) -> Iterator[None]:
-    """Makes SIGTERM drain an asyncio worker, unless the process has a handler of its own."""
-    if threading.current_thread() is not threading.main_thread() or signal.getsignal(signal.SIGTERM) not in (signal.SIG_DFL, _drain):
-        yield
-        return
-
+    """Registers a running worker."""
     _stops.append(stop)
-    signal.signal(signal.SIGTERM, _drain)
+    claim_sigterm()
+    if _received.is_set():
+        stop()
     try:
         yield
     finally:
-        _stops.remove(stop)
-        if not _stops and signal.getsignal(signal.SIGTERM) is _drain:
-            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        if stop in _stops:  # A fork clears the list.
+            _stops.remove(stop)
         if not _stops and _received.is_set():
             timer = threading.Timer(_EXIT_SECONDS, os.kill, (os.getpid(), signal.SIGTERM))
             timer.daemon = True
@@ -59,20 +82,21 @@ def drain_on_sigterm(stop: Callable[[], None]) -> Iterator[None]:
 
 @contextmanager
 def stop_on_signals(stop: Callable[[], None]) -> Iterator[None]:
-    """The first signal stops a blocking worker. A second signal has its previous effect."""
-    numbers = (signal.SIGINT, signal.SIGTERM) if threading.current_thread() is threading.main_thread() else ()
-    previous = {number: signal.getsignal(number) or signal.SIG_DFL for number in numbers}
+    """While a blocking worker runs on the main thread, the first signal stops all workers. A second signal has its previous effect."""
+    if not _is_main_thread():
+        yield
+        return
 
     def finish(*_: object) -> None:
         stop()
-        for number, action in previous.items():
-            signal.signal(number, action)
-            _replaced.pop(number, None)
+        _restore_replaced()
+        _stop_all()
 
-    _replaced.update(previous)
-    for number in numbers:
+    for number in (signal.SIGINT, signal.SIGTERM):
+        _replaced[number] = signal.getsignal(number) or signal.SIG_DFL
         signal.signal(number, finish)
     try:
         yield
     finally:
-        finish()
+        stop()
+        _restore_replaced()

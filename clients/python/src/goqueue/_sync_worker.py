@@ -27,7 +27,10 @@ class Worker:
         self._worker.stop()
 
     def run(self, handler: Handler) -> None:
-        """Processes messages until stop() is called or, on the main thread, until SIGINT or SIGTERM. See AsyncWorker.run."""
+        """Processes messages until stop() is called or until SIGTERM. See AsyncWorker.run.
+
+        While a worker runs on the main thread, SIGINT and SIGTERM stop the workers of all threads.
+        """
         if inspect.iscoroutinefunction(handler):
             raise TypeError("the handler is a coroutine function; use AsyncClient.worker")
         if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):

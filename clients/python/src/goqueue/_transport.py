@@ -1,14 +1,18 @@
 """Runs operations over httpx, and turns them into methods."""
 
 import asyncio
+import importlib
 import inspect
 import os
+import threading
 import time
 from collections.abc import Callable, Coroutine
+from contextlib import suppress
 from typing import Any, Concatenate, Generic, ParamSpec, TypeVar, cast
 
 import httpx
 
+from ._result_waits import MAX_LOOKUPS, RESULT_WAIT, ResultWaits
 from ._session import Operation, Session, T
 
 P = ParamSpec("P")
@@ -36,6 +40,7 @@ class PerProcess(Generic[T]):
 class Transport:
     def __init__(self, session: Session) -> None:
         self._http = PerProcess(lambda: httpx.Client(verify=session.tls or True, limits=_LIMITS))
+        self._waits = PerProcess(lambda: (ResultWaits(), threading.Semaphore(MAX_LOOKUPS)))
 
     @property
     def http(self) -> httpx.Client:
@@ -47,7 +52,7 @@ class Transport:
             try:
                 step = operation.send(outcome)
                 if isinstance(step, httpx.Request):
-                    outcome = self.http.send(step)
+                    outcome = self._send(step)
                 else:
                     time.sleep(step)
             except httpx.TransportError as error:
@@ -55,10 +60,22 @@ class Transport:
             except StopIteration as finished:
                 return cast(T, finished.value)
 
+    def _send(self, request: httpx.Request) -> httpx.Response:
+        if not request.extensions.get(RESULT_WAIT):
+            return self.http.send(request)
+        waits, connections = self._waits.get()
+        with waits.queued(request), connections:
+            waits.begin_turn(request)
+            return self.http.send(request)
+
 
 class AsyncTransport:
     def __init__(self, session: Session) -> None:
+        # Older versions of anyio use their backend while another thread is still importing it. This import waits for that thread.
+        with suppress(ImportError):
+            importlib.import_module("anyio._backends._asyncio")
         self._http = PerProcess(lambda: httpx.AsyncClient(verify=session.tls or True, limits=_LIMITS))
+        self._waits = PerProcess(lambda: (ResultWaits(), asyncio.Semaphore(MAX_LOOKUPS)))
 
     @property
     def http(self) -> httpx.AsyncClient:
@@ -70,13 +87,22 @@ class AsyncTransport:
             try:
                 step = operation.send(outcome)
                 if isinstance(step, httpx.Request):
-                    outcome = await self.http.send(step)
+                    outcome = await self._send(step)
                 else:
                     await asyncio.sleep(step)
             except httpx.TransportError as error:
                 outcome = error
             except StopIteration as finished:
                 return cast(T, finished.value)
+
+    async def _send(self, request: httpx.Request) -> httpx.Response:
+        if not request.extensions.get(RESULT_WAIT):
+            return await self.http.send(request)
+        waits, connections = self._waits.get()
+        with waits.queued(request):
+            async with connections:
+                waits.begin_turn(request)
+                return await self.http.send(request)
 
 
 def sync_method(operation: Callable[Concatenate[Any, P], Operation[T]]) -> Callable[Concatenate[Any, P], T]:

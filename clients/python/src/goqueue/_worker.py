@@ -17,7 +17,7 @@ from ._prefetch import MAX_WAIT_SECONDS, PrefetchQueue
 from ._router import UnknownTypes
 from ._session import FIRST_ATTEMPT_SECONDS, Session, T, fields, log, path
 from ._settler import Settler
-from ._signals import drain_on_sigterm
+from ._signals import claim_sigterm, drain_on_sigterm
 from ._time import Duration, millis, seconds
 from ._transport import AsyncTransport, P
 
@@ -99,6 +99,7 @@ class AsyncWorker:
         self._session = session
         self._options = options
         self._stopping = False
+        claim_sigterm()  # The worker may run on another thread.
 
     def stop(self) -> None:
         """Starts a graceful stop. Any thread or signal handler can call this method."""
@@ -107,7 +108,7 @@ class AsyncWorker:
     async def run(self, handler: AsyncHandler) -> None:
         """Processes messages until stop() is called or the task is cancelled, then waits for the running handlers.
 
-        On the main thread, SIGTERM also stops the worker, unless the application handles that signal.
+        SIGTERM also stops the worker if the main thread has created or run any worker, unless the application handles that signal.
 
         The worker acknowledges a message when its handler returns. If the handler raises an exception, the broker redelivers the message.
         The worker waits while the broker is down. While a topic does not exist, the worker continues with its other topics.

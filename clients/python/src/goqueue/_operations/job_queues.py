@@ -116,7 +116,7 @@ def enqueue(
 
 def get(scope: JobScope) -> Operation[Job]:
     """Returns the job's current state. Fails with UNKNOWN_JOB, also after the job's history has expired."""
-    return poll_job(scope.session, scope.group, scope.topic, scope.address, 0, retry=True)
+    return poll_job(scope.session, scope.group, scope.topic, scope.address, 0)
 
 
 def cancel(scope: JobScope) -> Operation[JobResult]:
@@ -143,7 +143,7 @@ def _await_end(scope: JobScope, timeout: float) -> Operation[Job]:
     while True:
         wait, cause = min(max(deadline - time.monotonic(), 0), _LONG_POLL_SECONDS), None
         try:
-            job = yield from poll_job(scope.session, scope.group, scope.topic, scope.address, wait, retry=False)
+            job = yield from poll_job(scope.session, scope.group, scope.topic, scope.address, wait, is_result_wait=True)
             if job.state not in _PENDING_STATES:
                 return job
         except GoQueueError as error:

@@ -150,12 +150,15 @@ def get_job(
     wait: how long to wait for the end of a pending job, at most 30 seconds. The call then returns the pending job.
     """
     address = fields(message_id=message_id) | (_position(position) if position else {})
-    return poll_job(session, group, topic, address, seconds("wait", wait), retry=True)
+    return poll_job(session, group, topic, address, seconds("wait", wait))
 
 
-def poll_job(session: Session, group: str, topic: str, address: dict[str, Any], wait: float, *, retry: bool) -> Operation[Job]:
-    query = address | fields(wait_ms=millis("wait", wait) or None)
-    return _job((yield from session.call("GET", path("groups", group, "topics", topic, "job"), query=query, wait=wait, retry=retry)))
+def poll_job(
+    session: Session, group: str, topic: str, address: dict[str, Any], wait: float, *, is_result_wait: bool = False
+) -> Operation[Job]:
+    """A result wait retries the lookup itself."""
+    route, query = path("groups", group, "topics", topic, "job"), address | fields(wait_ms=millis("wait", wait) or None)
+    return _job((yield from session.call("GET", route, query=query, wait=wait, retry=not is_result_wait, is_result_wait=is_result_wait)))
 
 
 def run_job_now(
