@@ -9,17 +9,17 @@ const mailer = client.consumer({ group: 'mail-invoice', topics: 'mail-invoice' }
 
 const rendering = renderer.run(async (message) => {
   const file = `${message.text}.pdf`;
+  await client.jobs.enqueue('mail-invoice', { messageId: message.text, value: file }, { unique: true, token: file });
   message.setResult({ file });
-  await client.transaction('renderer-1', async (transaction) => {
-    await transaction.publish('mail-invoice', { messageId: message.messageId, value: file });
-    await transaction.ack(message);
-  });
 });
-const mailing = mailer.run((message) => message.setResult(`mailed ${message.text}`));
+const mailing = mailer.run((message) => console.log(`mailed ${message.text}`));
 
-const job = await client.jobs.enqueue('render-invoice', { value: 'invoice-42' });
-await job.result(60_000);
-console.log(await client.jobs.handle('mail-invoice', job.id).result(60_000));
+// The second pass repeats the first step, as a crash or a redrive can. The invoice is mailed once.
+for (let pass = 1; pass <= 2; pass++) {
+  const job = await client.jobs.enqueue('render-invoice', { messageId: 'invoice-42', value: 'invoice-42' }, { unique: true });
+  await job.result(60_000);
+  await client.jobs.handle('mail-invoice', job.id).result(60_000);
+}
 
 renderer.stop();
 mailer.stop();

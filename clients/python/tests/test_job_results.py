@@ -141,3 +141,12 @@ def test_result_continues_after_an_outage(url: str, outcome: dict[str, object], 
 def test_dead_lettering_waits_for_a_slow_page(url: str) -> None:
     request = next(jobs.dead_letter_jobs(Session(url, None, None, 60), "g", "t", state="waiting"))
     assert request.extensions["timeout"]["read"] > 30
+
+
+def test_a_token_stays_a_duplicate_after_its_run_has_ended(client: Client, queue: str) -> None:
+    client.enqueue(queue, "a", message_id="u", unique=True, token="first").cancel()
+    repeated, other = (client.enqueue(queue, "a", message_id="u", unique=True, token=token) for token in ("first", "second"))
+    assert (repeated.duplicate, repeated.get().state, other.duplicate) == (True, "cancelled", False)
+    for unique, token in ((True, ""), (False, "first")):
+        with pytest.raises(ValueError, match="token"):
+            client.enqueue(queue, "a", message_id="u", unique=unique, token=token)

@@ -5,7 +5,7 @@ import type { DeadLetters, RedriveResult } from './dead-letters';
 import { GoQueueError, ignoring } from './errors';
 import { JobHandle } from './job-handle';
 import { createQueue, type QueueOptions } from './job-queue';
-import type { OutgoingMessage, Priority } from './messages';
+import { withToken, type OutgoingMessage, type Priority } from './messages';
 import { wholeNumber } from './options';
 import { Producer } from './producer';
 import { readable } from './text';
@@ -66,6 +66,8 @@ export interface EnqueueOptions {
   group?: string;
   /** Makes the message's id a duplicate exactly while its job is pending. */
   unique?: boolean;
+  /** Identifies one run of a unique job. The same id and token are a duplicate even after that run has ended. Default: a random token. */
+  token?: string | undefined;
   /** The delay in ms. */
   delay?: number;
 }
@@ -184,9 +186,9 @@ export class Jobs {
 
   /** Publishes a job. Generates an id unless the message has one. */
   async enqueue<T = unknown>(topic: string, message: OutgoingMessage, options: EnqueueOptions = {}): Promise<JobHandle<T>> {
-    const { group = topic, unique = message.unique ?? false, delay } = options;
-    if (unique && !message.messageId) throw new TypeError('a unique message needs a messageId');
-    const job = { ...message, unique, messageId: message.messageId || randomUUID() };
+    const { group = topic, unique = message.unique ?? false, token, delay } = options;
+    if (token !== undefined && !unique) throw new TypeError('a token needs unique: true');
+    const job = { ...(unique ? withToken(message, token) : message), unique: false, messageId: message.messageId || randomUUID() };
     const { isDuplicate, partition, offset } = await (delay === undefined ? this.#producer.send(topic, job) : this.#producer.sendLater(topic, job, { delay }));
     return new JobHandle(this, group, topic, job.messageId, isDuplicate, offset < 0n ? undefined : { partition, offset });
   }

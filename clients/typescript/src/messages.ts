@@ -3,6 +3,7 @@ import { wholeNumber } from './options';
 import { readable } from './text';
 
 export const uniqueHeader = 'goqueue-unique';
+const maxTokenBytes = 255;
 
 export type Bytes = string | Uint8Array;
 export type Priority = 'critical' | 'high' | 'normal' | 'low' | 'background';
@@ -113,13 +114,18 @@ function bytes(data: Bytes): Uint8Array {
   throw new TypeError(`keys, values and headers must be strings or bytes, not ${typeof data}; use JSON.stringify for an object`);
 }
 
+/** Converts `unique` into its header. The token tells a retry of this publish from a new job with the same id. */
+export function withToken(message: OutgoingMessage, token: string = randomUUID()): OutgoingMessage {
+  if (!message.messageId) throw new TypeError('a unique message needs a messageId');
+  if (typeof token !== 'string' || !token || Buffer.byteLength(token) > maxTokenBytes) throw new TypeError(`token must be a string of 1 to ${maxTokenBytes} bytes`);
+  return { ...message, unique: false, headers: { ...message.headers, [uniqueHeader]: `${token}:${message.messageId}` } };
+}
+
 export function toWire(message: OutgoingMessage, messageId: string | undefined): { messageId: string; [field: string]: unknown } {
   if (message.value === undefined) throw new TypeError('a message needs a value; null is a tombstone');
   if (message.priority !== undefined && !priorities.has(message.priority)) throw new TypeError(`priority '${message.priority}' is not one of ${[...priorities].join(', ')}`);
   if (message.maxAttempts === 0) throw new RangeError('maxAttempts is 0; it must be a whole number from 1 to 1000');
-  if (message.unique && !message.messageId) throw new TypeError('a unique message needs a messageId');
-  // The random token tells a retry of this publish from a new job with the same id.
-  const headers = message.unique ? { ...message.headers, [uniqueHeader]: `${randomUUID()}:${message.messageId}` } : message.headers;
+  const { headers } = message.unique ? withToken(message) : message;
   return {
     ...(message.key == null ? {} : { key: bytes(message.key) }),
     ...(message.value === null ? {} : { value: bytes(message.value) }),

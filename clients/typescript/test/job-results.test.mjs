@@ -153,3 +153,13 @@ test('a signal or closing the client ends the wait for a result', { timeout: 10_
   await client.close();
   await ended;
 });
+
+test('a token stays a duplicate after its run has ended', async () => {
+  const { name, jobs } = await queue();
+  const enqueue = (token, unique = true) => jobs.enqueue(name, { value: 'a', messageId: 'u' }, { unique, token });
+  await (await enqueue('first')).cancel();
+  const [repeated, other] = [await enqueue('first'), await enqueue('second')];
+  assert.deepEqual([repeated.isDuplicate, (await repeated.get()).state, other.isDuplicate], [true, 'cancelled', false]);
+  await assert.rejects(enqueue(''), /token/);
+  await assert.rejects(enqueue('first', false), /token/);
+});

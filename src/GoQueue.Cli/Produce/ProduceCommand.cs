@@ -91,7 +91,7 @@ internal sealed class ProduceCommand
         if (options.IsDelayed(session, out DateTimeOffset? at, out TimeSpan after))
         {
             Func<ProducerMessage, long, ProducerMessage> withId = (message, number) =>
-                WithId(message, session.Get(options.MessageId), number, source.Total == 1);
+                WithToken(WithId(message, session.Get(options.MessageId), number, source.Total == 1), session.Get(options.UniqueToken));
             return await new DelayedSending(session, client, session.Get(topic), at, after, session.Get(options.ScheduleKey)).RunAsync(
                 template,
                 session.Get(options.Priority),
@@ -147,6 +147,7 @@ internal sealed class ProduceCommand
         OpenLoopPacer? pacer = session.Get(options.Rate) is { } rate ? new OpenLoopPacer(Stopwatch.GetTimestamp(), rate) : null;
         PriorityLane? priority = session.Get(options.Priority);
         string? ids = session.Get(options.MessageId);
+        string? token = session.Get(options.UniqueToken);
         long number = 0;
         await foreach (OutgoingMessage message in messages)
         {
@@ -161,7 +162,7 @@ internal sealed class ProduceCommand
             }
 
             session.Cancel.ThrowIfCancellationRequested();
-            ProducerMessage sent = WithId(message.Onto(template, priority), ids, number, isSingle);
+            ProducerMessage sent = WithToken(WithId(message.Onto(template, priority), ids, number, isSingle), token);
 
             if (!producer.TryEnqueue(name, sent))
             {
@@ -181,6 +182,9 @@ internal sealed class ProduceCommand
             {
                 MessageId = isSingle ? ids : string.Create(CultureInfo.InvariantCulture, $"{ids}/{number}"),
             };
+
+    private static ProducerMessage WithToken(in ProducerMessage message, string? token) =>
+        token is null ? message : message.WithUniqueToken(token);
 
     private ExitCode Report(Session session, DeliveryTally tally, TimeSpan elapsed, Exception? failure)
     {

@@ -95,6 +95,9 @@ internal sealed class ProduceOptions
     public Option<bool> Unique { get; } =
         OptionOf.Flag("--unique", "Treat a message ID as a duplicate exactly while its job is pending. Requires a job history.");
 
+    public Option<string?> UniqueToken { get; } =
+        OptionOf.Text("--unique-token", "With --unique: the same ID and token are a duplicate even after the job has ended.", "TOKEN");
+
     public Option<string?> IdColumn { get; } =
         OptionOf.Text("--id-column", "With --input csv or tsv: the column that contains the message ID.", "NAME");
 
@@ -190,6 +193,7 @@ internal sealed class ProduceOptions
             Key,
             MessageId,
             Unique,
+            UniqueToken,
             KeySeparator,
             Tombstone,
             Headers,
@@ -286,6 +290,11 @@ internal sealed class ProduceOptions
         if (session.Get(Unique) && !session.IsGiven(MessageId) && !session.IsGiven(IdColumn) && session.Get(Form) != InputForm.Json)
         {
             throw CommandFailure.Usage("--unique requires a message ID", "add --message-id or --id-column");
+        }
+
+        if (session.IsGiven(UniqueToken) && !session.Get(Unique))
+        {
+            throw CommandFailure.Usage("--unique-token requires --unique", "add --unique");
         }
 
         session.Exclusive(MessageId, IdColumn);

@@ -57,6 +57,11 @@ public sealed class GoQueueJobs : IGoQueueJobs
     {
         string id = message.MessageId ?? Guid.NewGuid().ToString("N");
         ProducerMessage job = message with { IsUnique = message.IsUnique || options?.IsUnique == true };
+        if (options?.Token is { } token)
+        {
+            job = job.IsUnique ? job.WithUniqueToken(token) : throw new ArgumentException("Token requires IsUnique", nameof(options));
+        }
+
         job = job.WithToken() with { MessageId = id };
         bool isDuplicate;
         JobPosition origin = new();

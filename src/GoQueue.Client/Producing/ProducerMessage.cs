@@ -81,6 +81,14 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
             value is null ? default(ReadOnlyMemory<byte>?) : value.AsMemory()
         );
 
+    /// <summary>Returns this message as one run of a unique job. The result has the job's header instead of <see cref="IsUnique"/>.</summary>
+    /// <param name="token">1 to 255 bytes in UTF-8. The same id and token are a duplicate even after the run has ended.</param>
+    /// <exception cref="GoQueueException">The message has no id, or the token is invalid.</exception>
+    public ProducerMessage WithUniqueToken(string token) =>
+        RecordId.Check(token) is null
+            ? WithUniqueHeader(UniqueJob.ToHeader(token, UniqueId))
+            : throw new GoQueueException(Core.ErrorCode.InvalidArgument, $"a token must have 1 to {RecordId.MaxBytes} bytes");
+
     /// <summary>The headers to be stored. Each call gives a unique message a new token, so a retry must reuse the result.</summary>
     internal ReadOnlyMemory<RecordHeader> AllHeaders => IsUnique ? WithToken().WithAttemptLimit : WithAttemptLimit;
 
@@ -97,7 +105,7 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
             : Headers;
 
     /// <summary>Converts <see cref="IsUnique"/> into its header, so that the broker recognizes the retries of one publish.</summary>
-    internal ProducerMessage WithToken() => IsUnique ? WithUniqueHeader(UniqueJob.ToHeader(Guid.NewGuid().ToString("N"), UniqueId)) : this;
+    internal ProducerMessage WithToken() => IsUnique ? WithUniqueToken(Guid.NewGuid().ToString("N")) : this;
 
     /// <summary>Converts <see cref="IsUnique"/> into the header of a unique schedule.</summary>
     internal ProducerMessage ForSchedule() => IsUnique ? WithUniqueHeader(UniqueJob.ScheduleHeader) : this;

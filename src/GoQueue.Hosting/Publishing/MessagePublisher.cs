@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using GoQueue.Client;
-using GoQueue.Core.Records;
 
 namespace GoQueue.Hosting;
 
@@ -51,8 +50,7 @@ internal sealed class MessagePublisher(
         if (message.IsUnique)
         {
             // The retries share one token, so that the job runs once even if it ends between two of them.
-            RecordHeader token = UniqueJob.ToHeader(Guid.NewGuid().ToString("N"), message.MessageId);
-            message = message with { IsUnique = false, Headers = (RecordHeader[])[.. message.Headers.Span, token] };
+            message = message.WithUniqueToken(Guid.NewGuid().ToString("N"));
         }
 
         long started = Stopwatch.GetTimestamp();

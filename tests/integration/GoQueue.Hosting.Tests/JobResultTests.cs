@@ -81,6 +81,23 @@ public sealed class JobResultTests : HostTest
     }
 
     [Fact]
+    public async Task A_token_stays_a_duplicate_after_its_run_has_ended()
+    {
+        await CreateQueueAsync();
+        await (await EnqueueAsync("first")).CancelAsync();
+
+        JobHandle repeated = await EnqueueAsync("first");
+
+        Assert.Equal((true, JobState.Cancelled), (repeated.IsDuplicate, (await repeated.GetAsync()).State));
+        Assert.False((await EnqueueAsync("second")).IsDuplicate);
+        await Assert.ThrowsAsync<GoQueueException>(() => EnqueueAsync(""));
+        await Assert.ThrowsAsync<ArgumentException>(() => EnqueueAsync("first", isUnique: false));
+
+        Task<JobHandle> EnqueueAsync(string token, bool isUnique = true) =>
+            Jobs.EnqueueAsync("orders", Order with { MessageId = "sync" }, new() { IsUnique = isUnique, Token = token });
+    }
+
+    [Fact]
     public async Task A_dead_unique_job_can_be_redriven()
     {
         await CreateQueueAsync();

@@ -80,12 +80,14 @@ public sealed class JobCommandTests(RunningBroker broker)
     {
         string queue = await CreateQueueAsync();
         string[] produce = ["produce", queue, "-m", "run", "--unique", "--message-id", "sync"];
+        string[] withToken = [.. produce, "--unique-token", "first"];
         Assert.Equal(2, (await broker.RunAsync(produce[..^2])).Code);
-        await broker.RunAsync(produce);
+        await broker.RunAsync(withToken);
         Assert.Equal(1, (await JsonAsync(produce)).GetProperty("duplicates").GetInt32());
         await broker.RunAsync("job", "cancel", queue, queue, "--id", "sync");
         Assert.Equal(1, (await broker.RunAsync("job", "get", queue, queue, "--id", "sync", "--wait", "1m")).Code);
         Assert.Contains("sync", (await broker.RunAsync("job", "list", queue, "--state", "cancelled")).Text, StringComparison.Ordinal);
+        Assert.Equal(1, (await JsonAsync(withToken)).GetProperty("duplicates").GetInt32());
         await broker.RunAsync(produce);
         string plain = await broker.CreateTopicAsync("--deduplication-window", "0");
         using TempFolder folder = new();

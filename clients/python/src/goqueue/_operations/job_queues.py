@@ -10,7 +10,7 @@ from .._messages import Headers, Priority
 from .._session import Operation, Session, fields, ignoring, path
 from .._time import Duration, millis, seconds
 from .jobs import Job, JobResult, cancel_one, poll_job
-from .publishing import publish
+from .publishing import publish, unique_header
 from .topics import create_topic
 
 _RETRY_SECONDS = (10, 60, 5 * 60, 30 * 60, 2 * 3600, 6 * 3600, 12 * 3600, 24 * 3600, 24 * 3600)
@@ -89,6 +89,7 @@ def enqueue(
     group: str | None = None,
     message_id: str | None = None,
     unique: bool = False,
+    token: str | None = None,
     delay: Duration | None = None,
     key: str | bytes | None = None,
     headers: Headers | None = None,
@@ -96,13 +97,20 @@ def enqueue(
     fairness_key: str | None = None,
     max_attempts: int | None = None,
 ) -> Operation[JobScope]:
-    """Publishes a job as `publish` does, and returns a handle that follows the job in `group`. The default group has the topic's name."""
+    """Publishes a job as `publish` does, and returns a handle that follows the job in `group`. The default group has the topic's name.
+
+    token: identifies one run of a unique job. The same id and token are a duplicate even after that run has ended.
+    """
+    if token is not None:
+        if not unique:
+            raise ValueError("a token needs unique=True")
+        headers = {**(headers or {}), **unique_header(token, message_id)}
     stored = yield from publish(
         session,
         topic,
         value,
         message_id=message_id or None,
-        unique=unique,
+        unique=unique and token is None,
         delay=delay,
         key=key,
         headers=headers,

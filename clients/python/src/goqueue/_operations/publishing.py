@@ -10,6 +10,8 @@ from .._session import Operation, Session, path
 from .._time import Duration
 from .transactions import OpenTransaction
 
+_MAX_TOKEN_BYTES = 255
+
 
 def publish(
     scope: Session | OpenTransaction,
@@ -87,11 +89,17 @@ def _record(results: dict[int, PublishResult | GoQueueError], outcomes: dict[int
 def _with_id(message: OutgoingMessage) -> dict[str, Any]:
     body: dict[str, Any] = {"messageId": uuid.uuid4().hex} | encode(message)
     if message.unique:
-        if not message.message_id:
-            raise ValueError("a unique message needs a message_id")
-        # The random token tells a retry of this publish from a new job with the same id.
-        body["headers"]["goqueue-unique"] = f"{uuid.uuid4().hex}:{message.message_id}"
+        body["headers"] |= unique_header(uuid.uuid4().hex, message.message_id)
     return body
+
+
+def unique_header(token: str, message_id: str | None) -> dict[str, str]:
+    """The token tells a retry of a publish from a new job with the same id."""
+    if not message_id:
+        raise ValueError("a unique message needs a message_id")
+    if not isinstance(token, str) or not 1 <= len(token.encode()) <= _MAX_TOKEN_BYTES:
+        raise ValueError(f"token must be a string of 1 to {_MAX_TOKEN_BYTES} bytes")
+    return {"goqueue-unique": f"{token}:{message_id}"}
 
 
 def _result(topic: str, body: dict[str, Any], wire: dict[str, Any]) -> PublishResult:
