@@ -25,6 +25,10 @@ def test_create_queue_is_idempotent_and_rejects_a_different_topic_or_group(clien
     client.declare_group(name, f"*{name}", max_attempts=3)
     client.create_queue(name)
     assert job.get().max_attempts == 3
+    client.declare_group(name, name, merge=True)
+    assert job.get().max_attempts == 3
+    client.declare_group(name, name)
+    assert job.get().max_attempts == 10
     with pytest.raises(GoQueueError, match="set its jobHistoryMs"):
         client.create_queue(client.create_topic(f"{name}-plain").name)
     with pytest.raises(GoQueueError, match="add the topic"):

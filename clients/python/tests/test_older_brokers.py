@@ -1,7 +1,11 @@
+import json
+from typing import Any
+
 import httpx
 import pytest
 
 from goqueue import GoQueueError
+from goqueue._operations.groups import declare_group
 from goqueue._operations.job_queues import create_queue
 from goqueue._operations.publishing import publish
 from goqueue._session import Session
@@ -17,8 +21,11 @@ def run(operation, node, level, sent):
     request = next(operation)
     while True:
         sent.append(request.method)
+        response = httpx.Response(200, json=node if request.url.path == "/v1/session" else {"formatLevel": level})
+        if request.url.path == "/v1/topics/orders":
+            response = httpx.Response(404, json={"code": "UNKNOWN_TOPIC", "detail": "no such topic", "retriable": False})
         try:
-            request = operation.send(httpx.Response(200, json=node if request.url.path == "/v1/session" else {"formatLevel": level}))
+            request = operation.send(response)
         except StopIteration:
             return
 
@@ -40,6 +47,26 @@ def test_a_cluster_at_level_4_is_asked_once(node):
     for _ in range(2):
         run(OPERATIONS[2](session), node, 4, sent)
     assert sent == ["GET", "POST", "POST"]
+
+
+@pytest.mark.parametrize("option", ["merge", "observer", "job_queue"])
+def test_a_cluster_at_level_4_gets_no_declaration_that_needs_level_5(option: str) -> None:
+    options: dict[str, Any] = {option: True}
+    sent: list[str] = []
+    with pytest.raises(GoQueueError, match=r"INVALID_ARGUMENT: .* needs GoQueue 0\.4\.0"):
+        run(declare_group(Session("localhost", None, None, 5), "g", "t", **options), {"version": "0.4.0", "formatLevel": 4}, 4, sent)
+    assert set(sent) == {"GET"}
+
+
+@pytest.mark.parametrize(("level", "mark"), [(4, None), (5, True)])
+def test_a_queue_is_marked_only_from_level_5_and_an_existing_topic_is_not_created(level: int, mark: bool | None) -> None:
+    operation = create_queue(Session("localhost", None, None, 5), "orders")
+    body = {"version": "0.4.0", "formatLevel": level, "name": "orders", "partitions": [], "settings": {"jobHistoryMs": 1}}
+    request = next(operation)
+    while isinstance(request, httpx.Request) and request.method == "GET":
+        request = operation.send(httpx.Response(200, json=body))
+    assert isinstance(request, httpx.Request)
+    assert (request.url.path, json.loads(request.content)["settings"].get("jobQueue")) == ("/v1/groups", mark)
 
 
 def test_an_unknown_job_route_names_the_version():

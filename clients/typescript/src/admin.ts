@@ -100,9 +100,10 @@ export class Admin {
     return topicOf((await this.#connection.call<{ topic: WireTopic }>('GoQueue', 'CreateTopic', request, { isRepeatable: false })).topic);
   }
 
-  /** Creates a topic, or returns the existing topic unchanged. */
+  /** Creates a topic, or returns the existing topic unchanged, which needs no create permission. */
   async createTopicIfNotExists(name: string, options: TopicSettings & { partitions?: number } = {}): Promise<Topic> {
-    return (await ignoring('TOPIC_ALREADY_EXISTS', this.createTopic(name, options))) ?? this.getTopic(name);
+    const existing = await ignoring('UNKNOWN_TOPIC', this.getTopic(name));
+    return existing ?? (await ignoring('TOPIC_ALREADY_EXISTS', this.createTopic(name, options))) ?? this.getTopic(name);
   }
 
   async getTopic(name: string): Promise<Topic> {
@@ -117,7 +118,7 @@ export class Admin {
     await this.#connection.call('GoQueue', 'DeleteTopic', { name }, { isRepeatable: false });
   }
 
-  /** Creates a shared group, or replaces its settings. An application can call this at startup. */
+  /** Creates a shared group, or replaces or merges its settings. An application can call this at startup. */
   async declareGroup(group: string, declaration: GroupDeclaration): Promise<void> {
     const request = { definition: groupDefinition(group, declaration) };
     const before = (await findGroup(this.#connection, group))?.settings;

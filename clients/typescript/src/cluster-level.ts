@@ -17,13 +17,13 @@ interface WireMessage {
 interface Request {
   result?: string;
   settings?: { jobHistoryMs?: number };
-  definition?: { settings?: { burst?: number; keyBurst?: number } };
+  definition?: { merge?: boolean; settings?: { burst?: number; keyBurst?: number; jobQueue?: boolean; observer?: boolean } };
   message?: WireMessage;
   messages?: WireMessage[];
 }
 
-const versions = { 3: '0.2.0', 4: '0.3.0' };
-const newest = 4;
+const versions = { 3: '0.2.0', 4: '0.3.0', 5: '0.4.0' };
+const newest = 5;
 const lookupInterval = 1000;
 const repeatable = { isRepeatable: true };
 
@@ -72,6 +72,9 @@ function refusal(error: unknown): GoQueueError {
 }
 
 function featureOf({ result, settings, definition, message, messages = message ? [message] : [] }: Request): Feature | undefined {
+  if (definition?.merge) return { name: 'a merged declaration', level: 5 };
+  if (definition?.settings?.observer) return { name: 'an observer group', level: 5 };
+  if (definition?.settings?.jobQueue) return { name: 'the setting jobQueue', level: 5 };
   if (result !== undefined) return { name: 'a job result', level: 4 };
   if (settings?.jobHistoryMs) return { name: 'a job queue or a job history', level: 4 };
   if (messages.some((one) => (one.message ?? one).headers?.some(({ key }) => key === uniqueHeader))) return { name: 'a unique job', level: 4 };

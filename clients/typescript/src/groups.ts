@@ -2,7 +2,7 @@ import type { Connection } from './connection';
 import { GoQueueError } from './errors';
 import { wholeNumber } from './options';
 
-/** A shared group. An omitted setting follows the topic. */
+/** A shared group. An omitted setting follows the job queue or the topic. */
 export interface GroupDeclaration {
   /** Topic names or patterns. */
   topics: string | string[];
@@ -34,6 +34,12 @@ export interface GroupDeclaration {
   burst?: number;
   /** How many deliveries `keyRate` saves up for each key. Default: those of 100 ms. */
   keyBurst?: number;
+  /** Whether an omitted `retrySchedule` or `durableLeases` takes the default of a job queue. `createQueue` sets this mark, and omitting it keeps it. */
+  jobQueue?: boolean;
+  /** Whether the group only watches jobs, so that it never counts for the uniqueness of a job. */
+  observer?: boolean;
+  /** Whether to keep the omitted settings, such as an operator's rate limit. A setting that the previous merge has named is still reset. */
+  merge?: boolean;
 }
 
 export interface WireGroup {
@@ -72,6 +78,7 @@ export function groupDefinition(group: string, declaration: GroupDeclaration): o
     group,
     ...(start instanceof Date ? { startTimeMs: wholeNumber('start', start.getTime()) } : { start: `GROUP_START_${start.toUpperCase()}` }),
     order: keepKeyOrder ? 'GROUP_ORDER_KEY' : 'GROUP_ORDER_UNSPECIFIED',
+    merge: declaration.merge,
     settings: {
       topics: [topics].flat(),
       visibilityMs: wholeNumber('visibility', visibility, maxInt32),
@@ -86,6 +93,8 @@ export function groupDefinition(group: string, declaration: GroupDeclaration): o
       keyConcurrency: wholeNumber('keyConcurrency', declaration.keyConcurrency, maxInt32),
       burst: wholeNumber('burst', declaration.burst, maxInt32),
       keyBurst: wholeNumber('keyBurst', declaration.keyBurst, maxInt32),
+      jobQueue: declaration.jobQueue,
+      observer: declaration.observer,
     },
   };
 }

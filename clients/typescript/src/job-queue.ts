@@ -1,7 +1,7 @@
 import type { Admin } from './admin';
 import type { Connection } from './connection';
 import { GoQueueError, ignoring } from './errors';
-import { groupDefinition } from './groups';
+import { type GroupDeclaration, groupDefinition } from './groups';
 import { checkNumbers } from './options';
 
 export interface QueueOptions {
@@ -27,13 +27,26 @@ export async function createQueue(connection: Connection, admin: Admin, name: st
   const { group = name, partitions = 0, history = 7 * day } = options;
   checkNumbers({ history }, { history: [1, Number.MAX_SAFE_INTEGER] });
   const request = { name, partitions, settings: { keepUnsettled: true, jobHistoryMs: history } };
-  await ignoring('TOPIC_ALREADY_EXISTS', connection.call('GoQueue', 'CreateTopic', request, repeatable));
-  const { topic } = await connection.call<{ topic: { settings: { jobHistoryMs?: string } } }>('GoQueue', 'GetTopic', { name }, repeatable);
+  const getTopic = () => connection.call<{ topic: { settings: { jobHistoryMs?: string } } }>('GoQueue', 'GetTopic', { name }, repeatable);
+  const createTopic = () => ignoring('TOPIC_ALREADY_EXISTS', connection.call('GoQueue', 'CreateTopic', request, repeatable)).then(getTopic);
+  // The lookup comes first, so that an existing queue needs no create permission.
+  const { topic } = (await ignoring('UNKNOWN_TOPIC', getTopic())) ?? (await createTopic());
   if (!Number(topic.settings.jobHistoryMs)) {
     throw new GoQueueError('PRECONDITION_FAILED', `topic ${name} exists without a job history; set its jobHistoryMs, or choose another name`);
   }
 
   const declaration = { topics: name, durableLeases: true, retrySchedule };
+  try {
+    await ensureGroup(connection, admin, group, { ...declaration, jobQueue: true });
+  } catch (error) {
+    // A cluster below format level 5 rejects the mark. Any other invalid argument fails again.
+    if (!(error instanceof GoQueueError) || error.code !== 'INVALID_ARGUMENT') throw error;
+    await ensureGroup(connection, admin, group, declaration);
+  }
+}
+
+async function ensureGroup(connection: Connection, admin: Admin, group: string, declaration: GroupDeclaration & { topics: string }): Promise<void> {
+  const name = declaration.topics;
   const definition = groupDefinition(group, declaration);
   if (await ignoring('GROUP_ALREADY_EXISTS', connection.call('Groups', 'Create', { definition }, repeatable))) return;
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterLevel } from '../dist/cluster-level.js';
 import { GoQueueError } from '../dist/errors.js';
+import { groupDefinition } from '../dist/groups.js';
 import { toWire } from '../dist/messages.js';
 
 const denied = new GoQueueError('PERMISSION_DENIED', 'denied');
@@ -34,5 +35,13 @@ test('a cluster at level 4 is asked once, and only when a request needs it', asy
     await Promise.all(requests.map((request) => level.check(request)));
     assert.equal(level.check(requests[0]), undefined);
     assert.deepEqual(calls, Object.keys(responses));
+  }
+});
+
+test('a cluster at level 4 gets no declaration that needs level 5', async () => {
+  for (const option of ['merge', 'observer', 'jobQueue']) {
+    const request = { definition: groupDefinition('g', { topics: 't', [option]: true }) };
+    await assert.rejects(cluster({ GetMetadata: 4 }).level.check(request), { code: 'INVALID_ARGUMENT', message: /needs GoQueue 0\.4\.0/ });
+    await cluster({ GetMetadata: 5 }).level.check(request);
   }
 });

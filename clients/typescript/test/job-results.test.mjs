@@ -35,6 +35,10 @@ test('createQueue is idempotent, keeps later settings, and rejects a different t
   await admin.declareGroup(name, { topics: `*${name}`, maxAttempts: 3 });
   await jobs.createQueue(name);
   assert.equal((await job.get()).maxAttempts, 3);
+  await admin.declareGroup(name, { topics: name, merge: true });
+  assert.equal((await job.get()).maxAttempts, 3);
+  await admin.declareGroup(name, { topics: name });
+  assert.equal((await job.get()).maxAttempts, 10);
   await assert.rejects(jobs.createQueue(await broker.topic()), /set its jobHistoryMs/);
   await assert.rejects(jobs.createQueue(fresh('other'), { group: name }), /add the topic/);
   await assert.rejects(jobs.createQueue(name, { history: 0 }), RangeError);

@@ -23,6 +23,8 @@ const labels = {
   keyRate: 'Key rate limit',
   keyBurst: 'Key burst',
   keyConcurrency: 'Key concurrency limit',
+  jobQueue: 'Job queue',
+  observer: 'Observer',
 };
 
 type Name = keyof typeof labels;
@@ -50,6 +52,8 @@ const toText = (settings?: Proto<'GroupSettings'> | null): Record<Name, string> 
   keyRate: settings?.keyRate ?? '',
   keyBurst: String(settings?.keyBurst ?? ''),
   keyConcurrency: String(settings?.keyConcurrency ?? ''),
+  jobQueue: switchText(settings?.jobQueue),
+  observer: switchText(settings?.observer),
 });
 
 /** Returns null for a setting to unset, and undefined for invalid text. */
@@ -107,6 +111,7 @@ export function GroupSettings({ group }: { group: Group }) {
   const text = toText(group.settings);
   const effective = (name: Name): string => {
     if (text[name] && text[name] !== 'default') return text[name];
+    if (name === 'jobQueue' || name === 'observer') return 'off';
     if (name === 'topics') return all.join(', ') || 'none';
     const values = topics.map((topic) => inherited(group.settings, topic)[name]);
     if (values[0] === undefined) return withoutDefault.includes(name) ? 'none' : 'from each topic';
@@ -159,6 +164,8 @@ export function GroupDialog({ group, close }: { group?: Group; close: () => void
         {input('keyRate', labels.keyRate, 'For each message key, such as 2/s')}
         {input('keyBurst', labels.keyBurst, 'The same for each key')}
         {input('keyConcurrency', labels.keyConcurrency, 'In-flight messages for each key')}
+        {select('jobQueue', labels.jobQueue, switchOptions, 'Defaults to a long retry schedule and durable leases')}
+        {select('observer', labels.observer, switchOptions, 'Never counts for the uniqueness of a job')}
       </div>
       {group && (
         <ul class="changes" aria-label="Changes">

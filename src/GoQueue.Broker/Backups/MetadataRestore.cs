@@ -90,6 +90,11 @@ internal sealed class MetadataRestore(BrokerEnvironment environment, IMetadataLo
             return invalid;
         }
 
+        if (group.Settings is { } settings && CommandLevel.Of(settings) > metadata.Image.Level)
+        {
+            return CommandLevel.UpgradeRequired(metadata.Image, node => environment.Peers?.LevelOf(node));
+        }
+
         if (metadata.Image.TryGetGroup(name, out GroupImage? existing) && existing.Created != group.Created)
         {
             warnings.Add($"group {name} already exists and keeps its settings; only its state in the restored topics is restored");

@@ -103,6 +103,7 @@ internal sealed class GroupDeclarations(
                 ?? RedriveGroups.CheckSettings(image, before, settings)
                 ?? QueueSettings.CheckSettings(before.Name, settings)
                 ?? CheckTopics(image, before, settings)
+                ?? new FormatGate(metadata, environment.Peers).Require(CommandLevel.Of(settings))
             ) is
             { } invalid
         )

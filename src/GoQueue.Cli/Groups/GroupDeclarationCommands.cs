@@ -53,10 +53,15 @@ internal static class GroupDeclarationCommands
             ("single", PartitionAssignor.Single)
         );
         Option<bool> orUpdate = OptionOf.Flag("--or-update", "If the group exists, replace its settings and keep its offsets.");
+        Option<bool> merge = OptionOf.Flag(
+            "--merge",
+            "Like --or-update, but keep the settings that neither this nor the previous merge names."
+        );
         Command command = new("create", "Declare a group with its topics and settings.") { name, topics, type, start, order, assignor };
         GroupSettingOptions settings = new();
         settings.AddTo(command);
         command.Options.Add(orUpdate);
+        command.Options.Add(merge);
         tree.Add(group, command, CreateText, session => session.WithClientAsync(async client =>
             {
                 ConsumerGroupDefinition wanted = new(session.Get(name))
@@ -66,15 +71,17 @@ internal static class GroupDeclarationCommands
                     KeepKeyOrder = session.Get(order) is { } given ? given == HandlingOrder.PerKey : null,
                     Assignor = session.Get(assignor),
                     Settings = settings.Read(session, session.Get(topics)),
+                    Merge = session.Get(merge),
                 };
                 if (wanted.Settings.Topics.Count == 0)
                 {
                     throw CommandFailure.Usage("no topic specified", $"add the group's topics: goqueue group create {wanted.Name} TOPIC");
                 }
 
-                ConsumerGroupDefinition stored = session.Get(orUpdate)
-                    ? await client.Groups.DeclareAsync(wanted, session.Cancel)
-                    : await client.Groups.CreateAsync(wanted, session.Cancel);
+                ConsumerGroupDefinition stored =
+                    session.Get(orUpdate) || wanted.Merge
+                        ? await client.Groups.DeclareAsync(wanted, session.Cancel)
+                        : await client.Groups.CreateAsync(wanted, session.Cancel);
                 session.Results.Write(GroupSettingsResult.Of(stored));
                 return ExitCode.Ok;
             }));

@@ -26,6 +26,8 @@ internal sealed class GroupSettingOptions
         ["key-concurrency"] = "keyConcurrency",
         ["burst"] = "burst",
         ["key-burst"] = "keyBurst",
+        ["job-queue"] = "jobQueue",
+        ["observer"] = "observer",
     };
 
     private readonly Option<string[]> topics = OptionOf.Texts(
@@ -113,6 +115,13 @@ internal sealed class GroupSettingOptions
         1_000_000
     );
 
+    private readonly Option<bool> jobQueue = OptionOf.Flag(
+        "--job-queue",
+        "Use the retry schedule and the durable leases of a job queue whenever a declaration omits them."
+    );
+
+    private readonly Option<bool> observer = OptionOf.Flag("--observer", "Never count this group for the uniqueness of a job.");
+
     private Option[] All =>
         [
             topics,
@@ -129,6 +138,8 @@ internal sealed class GroupSettingOptions
             keyRate,
             keyBurst,
             keyConcurrency,
+            jobQueue,
+            observer,
         ];
 
     /// <summary>Accepts the names of options and the names of the API. The broker rejects any other name.</summary>
@@ -156,6 +167,8 @@ internal sealed class GroupSettingOptions
             KeyConcurrency = (int?)session.Get(keyConcurrency),
             Burst = (int?)session.Get(burst),
             KeyBurst = (int?)session.Get(keyBurst),
+            JobQueue = session.IsGiven(jobQueue) ? session.Get(jobQueue) : null,
+            Observer = session.IsGiven(observer) ? session.Get(observer) : null,
         };
 
     private static IEnumerable<string> Split(IEnumerable<string> lists) =>

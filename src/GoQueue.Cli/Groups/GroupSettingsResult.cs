@@ -61,6 +61,8 @@ internal static class GroupSettingsResult
             ("key rate", settings.KeyRate),
             ("key burst", settings.KeyBurst?.ToString(CultureInfo.InvariantCulture)),
             ("key concurrency", settings.KeyConcurrency?.ToString(CultureInfo.InvariantCulture)),
+            ("job queue", settings.JobQueue is true ? "yes" : null),
+            ("observer", settings.Observer is true ? "yes" : null),
         ];
         foreach ((string name, string? value) in optional.Where(static setting => setting.Value is not null))
         {
@@ -101,5 +103,7 @@ internal static class GroupSettingsResult
             ["keyConcurrency"] = settings.KeyConcurrency,
             ["burst"] = settings.Burst,
             ["keyBurst"] = settings.KeyBurst,
+            ["jobQueue"] = settings.JobQueue,
+            ["observer"] = settings.Observer,
         };
 }

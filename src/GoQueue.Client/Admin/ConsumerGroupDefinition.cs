@@ -18,4 +18,10 @@ public sealed record ConsumerGroupDefinition(string Name)
 
     /// <summary>The topics and delivery settings.</summary>
     public ConsumerGroupSettings Settings { get; init; } = new();
+
+    /// <summary>
+    /// Whether the declaration keeps the settings that it omits, such as an operator's rate limit. A setting that the previous merge has
+    /// named is still reset. Default false, which replaces all settings.
+    /// </summary>
+    public bool Merge { get; init; }
 }

@@ -28,7 +28,7 @@ public sealed record ConsumerGroupSettings
 
     /// <summary>
     /// Whether the leases of a shared group survive a leader failover. Each poll and lease extension then waits for a replicated write.
-    /// Default false.
+    /// Default false, or true in a <see cref="JobQueue"/>.
     /// </summary>
     public bool? DurableLeases { get; init; }
 
@@ -52,6 +52,15 @@ public sealed record ConsumerGroupSettings
 
     /// <summary>How many deliveries <see cref="KeyRate"/> saves up for each key. Default: those of 100 ms.</summary>
     public int? KeyBurst { get; init; }
+
+    /// <summary>
+    /// Whether an omitted <see cref="RetrySchedule"/> or <see cref="DurableLeases"/> takes the default of a job queue. Creating a queue sets
+    /// this mark, and a declaration with null keeps it.
+    /// </summary>
+    public bool? JobQueue { get; init; }
+
+    /// <summary>Whether the group only watches jobs, so that it never counts for the uniqueness of a job. Default false.</summary>
+    public bool? Observer { get; init; }
 
     /// <summary>
     /// The application whose code defines these settings, in at most 256 ASCII characters. <c>GoQueue.Hosting</c> uses it to remove the

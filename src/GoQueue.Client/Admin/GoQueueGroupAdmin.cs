@@ -44,9 +44,9 @@ public sealed class GoQueueGroupAdmin : IGoQueueGroupAdmin
     }
 
     /// <summary>
-    /// Creates a group or replaces all of its settings. Idempotent, so an application can call it at startup. An existing group keeps its
-    /// offsets. A client with a logger first reads the settings, and logs those that change. Error codes: GroupTypeMismatch, UnknownTopic,
-    /// InvalidConfiguration.
+    /// Creates a group, or replaces its settings unless <see cref="ConsumerGroupDefinition.Merge"/> is set. Idempotent, so an application
+    /// can call it at startup. An existing group keeps its offsets. A client with a logger first reads the settings, and logs those that
+    /// change. Error codes: GroupTypeMismatch, UnknownTopic, InvalidConfiguration.
     /// </summary>
     /// <param name="group">The group with its topics and settings.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>

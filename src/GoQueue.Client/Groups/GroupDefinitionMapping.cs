@@ -25,6 +25,11 @@ internal static class GroupDefinitionMapping
             Assignor = group.Assignor is { } assignor ? GroupMapping.ToWire(assignor) : Assignor.Unspecified,
             Settings = ToWire(group.Settings),
         };
+        if (group.Merge)
+        {
+            wire.Merge = true;
+        }
+
         switch (group.Start.Kind)
         {
             case StartKind.Offset:
@@ -72,6 +77,16 @@ internal static class GroupDefinitionMapping
             wire.DurableLeases = durableLeases;
         }
 
+        if (settings.JobQueue is { } jobQueue)
+        {
+            wire.JobQueue = jobQueue;
+        }
+
+        if (settings.Observer is { } observer)
+        {
+            wire.Observer = observer;
+        }
+
         if (settings.DeclaredBy is { } application)
         {
             wire.DeclaredBy = application;
@@ -114,6 +129,8 @@ internal static class GroupDefinitionMapping
             KeyConcurrency = settings.HasKeyConcurrency ? settings.KeyConcurrency : null,
             Burst = settings.HasBurst ? settings.Burst : null,
             KeyBurst = settings.HasKeyBurst ? settings.KeyBurst : null,
+            JobQueue = settings.HasJobQueue ? settings.JobQueue : null,
+            Observer = settings.HasObserver ? settings.Observer : null,
             DeclaredBy = settings.HasDeclaredBy ? settings.DeclaredBy : null,
             SqsQueue = settings.SqsQueue,
         };

@@ -45,11 +45,27 @@ internal static class JobQueueSetup
             );
         }
 
-        await EnsureGroupAsync(client.Groups, options.Group ?? name, name, cancellationToken).ConfigureAwait(false);
+        string group = options.Group ?? name;
+        try
+        {
+            await EnsureGroupAsync(client.Groups, group, name, mark: true, cancellationToken).ConfigureAwait(false);
+        }
+        catch (GoQueueException older) when (older.Code == ErrorCode.InvalidArgument)
+        {
+            // A cluster below format level 5 rejects the mark. Any other invalid argument fails again.
+            await EnsureGroupAsync(client.Groups, group, name, mark: null, cancellationToken).ConfigureAwait(false);
+        }
+
         return topic;
     }
 
-    private static async Task EnsureGroupAsync(GoQueueGroupAdmin groups, string name, string topic, CancellationToken cancellationToken)
+    private static async Task EnsureGroupAsync(
+        GoQueueGroupAdmin groups,
+        string name,
+        string topic,
+        bool? mark,
+        CancellationToken cancellationToken
+    )
     {
         ConsumerGroupDefinition wanted = new(name)
         {
@@ -57,6 +73,7 @@ internal static class JobQueueSetup
             Settings = new()
             {
                 Topics = [topic],
+                JobQueue = mark,
                 DurableLeases = true,
                 RetrySchedule = RetrySchedule,
             },

@@ -20,7 +20,13 @@ internal sealed record ClusterFeature(string Name, int Level, bool NeedsOnlyNode
 
     public ErrorCode Code { get; init; } = ErrorCode.InvalidArgument;
 
-    public string Version => Level > FeatureLevel.JobControl ? "0.3.0" : "0.2.0";
+    public string Version =>
+        Level switch
+        {
+            FeatureLevel.MergedDeclarations => "0.4.0",
+            FeatureLevel.JobHistory => "0.3.0",
+            _ => "0.2.0",
+        };
 
     public GoQueueException Unsupported() =>
         new(Code, $"{Name} needs GoQueue {Version} or later; upgrade all brokers and finalize the upgrade");
@@ -40,9 +46,13 @@ internal sealed record ClusterFeature(string Name, int Level, bool NeedsOnlyNode
                 "a job queue or a job history",
                 FeatureLevel.JobHistory
             ),
-            GroupsCreateRequest create => Of(create.Definition?.Settings),
-            GroupsDeclareRequest declare => Of(declare.Definition?.Settings),
+            GroupsCreateRequest create => Of(create.Definition),
+            GroupsDeclareRequest declare => Of(declare.Definition),
             GroupsAlterRequest alter => Of(alter.Settings),
+            GroupDefinition { Merge: true } => new("a merged declaration", FeatureLevel.MergedDeclarations),
+            GroupDefinition group => Of(group.Settings),
+            GroupSettings { Observer: true } => new("an observer group", FeatureLevel.MergedDeclarations),
+            GroupSettings { JobQueue: true } => new("the setting jobQueue", FeatureLevel.MergedDeclarations),
             GroupSettings { Burst: > 0 } or GroupSettings { KeyBurst: > 0 } => new("a burst", FeatureLevel.DurableRates),
             GroupsCommitRequest { KafkaSemantics: true } => new(
                 "an imported Kafka offset",

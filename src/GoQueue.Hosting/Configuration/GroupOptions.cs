@@ -4,7 +4,7 @@ namespace GoQueue.Hosting;
 
 /// <summary>
 /// The options of a consumer group, which <c>GoQueue:Groups:NAME</c> overrides. Setting any nullable option declares the group at startup,
-/// which replaces all of its settings in the broker.
+/// which replaces all of its settings in the broker unless <see cref="Merge"/> is set.
 /// </summary>
 public sealed class GroupOptions
 {
@@ -14,7 +14,7 @@ public sealed class GroupOptions
     /// <summary>Failed attempts before dead-lettering. Default: the retry schedule's length plus 1, or the topic's setting.</summary>
     public int? MaxAttempts { get; set; }
 
-    /// <summary>The delays before successive retries; the last one repeats. Default: the topic's backoff.</summary>
+    /// <summary>The delays before successive retries; the last one repeats. Default: the job queue's, or the topic's backoff.</summary>
     public IReadOnlyList<TimeSpan>? RetrySchedule { get; set; }
 
     /// <summary>The group's dead-letter topic, whose name must end in <c>.dlq</c>. Default: <c>TOPIC.dlq</c>.</summary>
@@ -23,7 +23,7 @@ public sealed class GroupOptions
     /// <summary>The lease duration, after which the messages of a crashed process are redelivered. Default: the topic's setting.</summary>
     public TimeSpan? Visibility { get; set; }
 
-    /// <summary>Whether leases survive a broker restart or failover. Default false.</summary>
+    /// <summary>Whether leases survive a broker restart or failover. Default false, or true in a job queue.</summary>
     public bool? DurableLeases { get; set; }
 
     /// <inheritdoc cref="ConsumerGroupSettings.Filter"/>
@@ -46,6 +46,17 @@ public sealed class GroupOptions
 
     /// <inheritdoc cref="ConsumerGroupSettings.KeyBurst"/>
     public int? KeyBurst { get; set; }
+
+    /// <inheritdoc cref="ConsumerGroupSettings.JobQueue"/>
+    public bool? JobQueue { get; set; }
+
+    /// <inheritdoc cref="ConsumerGroupSettings.Observer"/>
+    public bool? Observer { get; set; }
+
+    /// <summary>
+    /// Declares the group, but keeps the settings that this application has never named, such as an operator's rate limit. Default false.
+    /// </summary>
+    public bool Merge { get; set; }
 
     /// <summary>Whether messages with the same key are handled in order across all instances. Fixed when the group is created.</summary>
     public bool KeepKeyOrder { get; set; }
@@ -88,6 +99,9 @@ public sealed class GroupOptions
 
     internal bool IsDeclared =>
         IsExplicitlyDeclared
+        || Merge
+        || JobQueue is not null
+        || Observer is not null
         || MaxAttempts is not null
         || RetrySchedule is not null
         || DeadLetterTopic is not null
@@ -126,6 +140,7 @@ public sealed class GroupOptions
             Start = consumer.Start,
             KeepKeyOrder = consumer.KeepKeyOrder ? true : null,
             Assignor = consumer.Type == ConsumerGroupType.Exclusive ? consumer.Assignor : null,
+            Merge = Merge,
             Settings = new ConsumerGroupSettings
             {
                 Topics = [.. Topics],
@@ -141,6 +156,8 @@ public sealed class GroupOptions
                 KeyConcurrency = KeyConcurrency,
                 Burst = Burst,
                 KeyBurst = KeyBurst,
+                JobQueue = JobQueue,
+                Observer = Observer,
             },
         };
     }

@@ -100,6 +100,20 @@ public sealed record GroupSettings
     public ImmutableSortedDictionary<string, string> Properties { get; init; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    /// <summary>Returns the settings of a new job queue.</summary>
+    public static GroupSettings OfJobQueue(IReadOnlyList<string> topics) =>
+        new()
+        {
+            Topics = topics,
+            IsJobQueue = true,
+            DurableLeases = true,
+            RetryScheduleMillis = JobQueueRetryMillis,
+        };
+
+    /// <summary>Compares all settings except the properties and the declared fields, which have no effect on delivery.</summary>
+    public bool DeliversLike(GroupSettings other) =>
+        other == this with { Properties = other.Properties, DeclaredFields = other.DeclaredFields };
+
     public bool HasGroupLimits() => Rate is not null || Concurrency is not null;
 
     public bool HasKeyLimits() => KeyRate is not null || KeyConcurrency is not null;

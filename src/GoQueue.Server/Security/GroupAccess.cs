@@ -42,15 +42,16 @@ internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
     {
         GroupSettings before = group.Settings ?? GroupSettings.Empty;
         Error? error = await AuthorizeSettingsAsync(http, group.Name, before, settings, cancellationToken);
-        bool isRepeated = group.Settings is not null && settings with { Properties = before.Properties } == before;
+        bool isRepeated = group.Settings is not null && settings.DeliversLike(before);
         if (error is not null || isRepeated || group.Version == 0 || mode == DeclareMode.Alter) // the call table authorizes Alter
         {
             return error;
         }
 
-        // The settings that the broker gives a new Kafka share group expire, and are not a declaration.
+        // The defaults of a job queue are not a declaration. Nor are the settings of a new Kafka share group, which expire.
+        bool refinesQueue = settings.IsJobQueue && before.DeliversLike(GroupSettings.OfJobQueue(settings.Topics));
         bool needsAlter =
-            group.Settings is { ExpiresWhenIdle: false }
+            (group.Settings is { ExpiresWhenIdle: false } && !refinesQueue)
             || access.Decide(http.Caller(), AccessActions.Alter, ResourceKind.Group, group.Name).Rule is { IsDenied: true };
         return needsAlter && access.Authorize(http, AccessActions.Alter, ResourceKind.Group, group.Name) is { } denied
             ? denied with

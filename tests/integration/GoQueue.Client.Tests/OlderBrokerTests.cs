@@ -56,6 +56,26 @@ public sealed class OlderBrokerTests
     }
 
     [Fact]
+    public async Task A_cluster_at_level_4_gets_no_declaration_that_needs_level_5()
+    {
+        await using ClientFixture fixture = await StartAsync(reported: 4, mayDescribe: true, probed: ErrorCode.None);
+        ConsumerGroupDefinition[] groups =
+        [
+            new("g") { Merge = true },
+            new("g") { Settings = new() { Observer = true } },
+            new("g") { Settings = new() { JobQueue = true } },
+        ];
+
+        foreach (ConsumerGroupDefinition group in groups)
+        {
+            GoQueueException failure = await Assert.ThrowsAsync<GoQueueException>(() => fixture.Client.Groups.DeclareAsync(group));
+            Assert.Contains("needs GoQueue 0.4.0", failure.Detail, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(["GetMetadata"], fixture.Server.Calls);
+    }
+
+    [Fact]
     public async Task A_running_client_notices_the_finalization()
     {
         await using ClientFixture fixture = await StartAsync(reported: 3, mayDescribe: true, probed: ErrorCode.None);

@@ -21,6 +21,29 @@ public sealed class DeclarationTests : HostTest
     }
 
     [Fact]
+    public async Task A_merge_removes_the_filter_of_an_earlier_version_and_keeps_the_settings_of_the_queue_and_the_operator()
+    {
+        await Broker.Client.Jobs.CreateQueueAsync("orders", new() { Group = "billing", Partitions = 1 });
+        await DeployAsync("Filter=key == 'eu'");
+        await DeployAsync("Merge=true", "MaxAttempts=5");
+        await Broker.Client.Groups.AlterAsync("billing", new() { Rate = "9/s" });
+        await DeployAsync("Merge=true", "MaxAttempts=6");
+
+        ConsumerGroupSettings settings = (await Broker.Client.Groups.DescribeAsync("billing")).Settings!;
+        Assert.Equal((null, "9/s", 6), (settings.Filter, settings.Rate, settings.MaxAttempts));
+        Assert.Equal((true, 9), (settings.DurableLeases, settings.RetrySchedule.Count));
+
+        async Task DeployAsync(params string[] options)
+        {
+            IHost host = await StartAsync(
+                goqueue => goqueue.AddHandler<OrderPlaced>("orders", "billing", RecordAsync),
+                [.. options.Select(static option => $"GoQueue:Groups:billing:{option}")]
+            );
+            await host.StopAsync();
+        }
+    }
+
+    [Fact]
     [Trait("Speed", "Slow")]
     public async Task The_client_logs_only_the_declarations_that_change_a_group()
     {

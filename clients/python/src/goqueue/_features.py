@@ -5,8 +5,8 @@ from typing import Any, NamedTuple
 
 from ._errors import GoQueueError
 
-NEWEST_LEVEL = 4
-_VERSIONS = {3: "0.2.0", 4: "0.3.0"}
+NEWEST_LEVEL = 5
+_VERSIONS = {3: "0.2.0", 4: "0.3.0", 5: "0.4.0"}
 
 
 class Feature(NamedTuple):
@@ -24,6 +24,10 @@ def feature_of(route: str, body: Any) -> Feature | None:
     body = body if isinstance(body, dict) else {}
     settings = body.get("settings") or body
     messages = body.get("messages") or [body.get("message") or (body if route.endswith("/publish") else {})]
+    if body.get("merge"):
+        return Feature("a merged declaration", 5)
+    if settings.get("observer") or settings.get("jobQueue"):
+        return Feature("an observer group" if settings.get("observer") else "the setting jobQueue", 5)
     if "result" in body:
         return Feature("a job result", 4)
     if settings.get("jobHistoryMs"):

@@ -32,7 +32,8 @@ internal static class GroupDeclarationDocs
 
     public static readonly EndpointDoc Declare = new(
         "Create or update a group",
-        "Replaces all settings. Idempotent, so an application can call it at startup. The start position applies only to a new group.",
+        "Replaces all settings, or with merge only those that this or the previous merge names. Idempotent, so an application can call it "
+            + "at startup. The start position applies only to a new group.",
         Tag,
         [new(200, typeof(V1.GroupDefinition), Definition), Fails(400), Fails(404), Fails(409), Fails(503)]
     )

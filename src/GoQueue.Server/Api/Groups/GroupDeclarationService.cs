@@ -66,7 +66,9 @@ internal sealed class GroupDeclarationService(BrokerPorts broker, GroupAccess gr
             throw GrpcErrors.Of(error);
         }
 
-        DeclareGroupRequest request = new(group.Group, mode, stored => GroupSettingsMapping.Replace(stored, settings))
+        DeclareGroupRequest request = new(group.Group, mode, stored =>
+            group.Merge ? GroupSettingsMapping.Merge(stored, settings) : GroupSettingsMapping.Replace(stored, settings)
+        )
         {
             Type = group.Type == V1.GroupType.Unspecified ? null : GroupMapping.FromWire(group.Type),
             Start = GroupService.StartOf(group.Start),

@@ -77,6 +77,16 @@ internal static class GroupSettingsMapping
             wire.SqsQueue = true;
         }
 
+        if (settings.IsJobQueue)
+        {
+            wire.JobQueue = true;
+        }
+
+        if (settings.IsObserver)
+        {
+            wire.Observer = true;
+        }
+
         AddFilterAndLimits(wire, settings);
 
         return wire;
@@ -95,28 +105,54 @@ internal static class GroupSettingsMapping
             ? new Error(ErrorCode.InvalidConfiguration, "sqsQueue cannot be changed: create or delete the queue through the SQS API")
             : null;
 
-    /// <summary>Replaces every setting that the message can express. The message must pass <see cref="CheckRates"/>.</summary>
-    public static GroupSettings Replace(GroupSettings stored, V1.GroupSettings wire) =>
-        stored with
+    /// <summary>
+    /// Replaces every setting that the message can express. A job queue keeps its mark and its defaults unless the message names them. The
+    /// message must pass <see cref="CheckRates"/>.
+    /// </summary>
+    public static GroupSettings Replace(GroupSettings stored, V1.GroupSettings wire)
+    {
+        bool isJobQueue = wire.HasJobQueue ? wire.JobQueue : stored.IsJobQueue;
+        return stored with
         {
             Topics = [.. wire.Topics],
             VisibilityMillis = wire.HasVisibilityMs ? int.CreateSaturating(wire.VisibilityMs) : null,
             MaxAttempts = wire.HasMaxAttempts ? wire.MaxAttempts : null,
-            RetryScheduleMillis = [.. wire.RetryScheduleMs.Select(int.CreateSaturating)],
+            RetryScheduleMillis =
+                isJobQueue && wire.RetryScheduleMs.Count == 0
+                    ? GroupSettings.JobQueueRetryMillis
+                    : [.. wire.RetryScheduleMs.Select(int.CreateSaturating)],
             DeadLetter = wire.HasDeadLetter ? wire.DeadLetter : null,
             DeadLetterTopic = wire.HasDeadLetterTopic ? wire.DeadLetterTopic : null,
-            DurableLeases = wire.DurableLeases,
+            DurableLeases = wire.HasDurableLeases ? wire.DurableLeases : isJobQueue,
             Filter = wire.HasFilter ? wire.Filter : null,
             Rate = RateOf(wire.HasRate ? wire.Rate : null, wire.Burst),
             Concurrency = wire.HasConcurrency ? wire.Concurrency : null,
             KeyRate = RateOf(wire.HasKeyRate ? wire.KeyRate : null, wire.KeyBurst),
             KeyConcurrency = wire.HasKeyConcurrency ? wire.KeyConcurrency : null,
             ExpiresWhenIdle = false,
+            IsJobQueue = isJobQueue,
+            IsObserver = wire.Observer,
+            DeclaredFields = null,
             Properties = wire.HasDeclaredBy
                 ? stored.Properties.SetItem(DeclaredByProperty, wire.DeclaredBy)
                 : stored.Properties.Remove(DeclaredByProperty),
         };
+    }
 
+    /// <summary>
+    /// Sets the named settings, and resets those that the previous merge has named and this one omits. An application that has replaced
+    /// the settings before has named all of them.
+    /// </summary>
+    public static GroupSettings Merge(GroupSettings stored, V1.GroupSettings wire)
+    {
+        V1.GroupSettings before = ToWire(stored);
+        string[] named = NamesIn(wire);
+        IEnumerable<string> owned = stored.DeclaredFields
+            ?? (before.HasDeclaredBy && before.DeclaredBy == wire.DeclaredBy ? NamesIn(before) : []);
+        return Patch(stored, wire, [.. owned.Except(named, StringComparer.Ordinal)]) with { DeclaredFields = named };
+    }
+
+    /// <summary>Changes the named settings, and takes them over from the last merge.</summary>
     public static GroupSettings Patch(GroupSettings stored, V1.GroupSettings changes, ICollection<string> unset)
     {
         V1.GroupSettings merged = ToWire(stored);
@@ -135,8 +171,17 @@ internal static class GroupSettingsMapping
             merged.ClearKeyBurst();
         }
 
+        // A group does not store whether it has turned durable leases off or has omitted them.
+        if (changes.JobQueue && !stored.IsJobQueue)
+        {
+            merged.ClearDurableLeases();
+        }
+
         merged.MergeFrom(changes);
-        return Replace(stored, merged);
+        return Replace(stored with { IsJobQueue = false }, merged) with
+        {
+            DeclaredFields = stored.DeclaredFields?.Except(NamesIn(changes).Concat(unset), StringComparer.Ordinal).ToArray(),
+        };
     }
 
     public static Error? CheckUnset(V1.GroupSettings changes, IEnumerable<string> unset)
@@ -201,6 +246,17 @@ internal static class GroupSettingsMapping
             wire.KeyBurst = keyBurst;
         }
     }
+
+    /// <summary>Omits the two marks of a queue, which outlive the declaration that names them.</summary>
+    private static string[] NamesIn(V1.GroupSettings wire) =>
+        [
+            .. Fields
+                .Where(field =>
+                    IsSet(wire, field)
+                    && field.FieldNumber is not (V1.GroupSettings.JobQueueFieldNumber or V1.GroupSettings.SqsQueueFieldNumber)
+                )
+                .Select(static field => field.JsonName),
+        ];
 
     private static bool IsSet(V1.GroupSettings settings, FieldDescriptor field) =>
         field.IsRepeated ? field.Accessor.GetValue(settings) is ICollection { Count: > 0 } : field.Accessor.HasValue(settings);

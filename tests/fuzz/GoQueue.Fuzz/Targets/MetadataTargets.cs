@@ -221,6 +221,9 @@ internal static class SeedCommands
                 Filter = "key == 'ä'",
                 Rate = new DeliveryRate(100, 1000) { Burst = 20 },
                 KeyConcurrency = 3,
+                IsJobQueue = true,
+                IsObserver = true,
+                DeclaredFields = ["topics"],
                 Properties = GroupSettings.Empty.Properties.Add("a", "1"),
             }
         ),

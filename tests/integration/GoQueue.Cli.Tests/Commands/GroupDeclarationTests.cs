@@ -43,10 +43,23 @@ public sealed class GroupDeclarationTests(RunningBroker broker)
         Assert.Equal(
             $$"""{"topics":["{{topic}}"],"visibilityMs":60000,"maxAttempts":null,"retryScheduleMs":[5000,300000,7200000],"""
                 + """ "deadLetter":null,"deadLetterTopic":null,"durableLeases":true,""".TrimStart()
-                + """ "filter":null,"rate":null,"concurrency":null,"keyRate":null,"keyConcurrency":null,"burst":null,"keyBurst":null}""".TrimStart(),
+                + """ "filter":null,"rate":null,"concurrency":null,"keyRate":null,"keyConcurrency":null,"burst":null,"keyBurst":null,""".TrimStart()
+                + """ "jobQueue":null,"observer":null}""".TrimStart(),
             JsonSerializer.Serialize(group.RootElement.GetProperty("settings"))
         );
         Assert.Contains("--or-update", (await broker.RunAsync("group", "create", topic, topic)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_merge_keeps_the_settings_of_an_alter()
+    {
+        string topic = await broker.CreateTopicAsync();
+        await broker.RunAsync("group", "create", topic, topic);
+        await broker.RunAsync("group", "alter", topic, "--job-queue", "--observer");
+
+        string merged = (await broker.RunAsync("group", "create", topic, topic, "--merge", "--max-attempts", "5")).Text;
+
+        Assert.Matches(@"max attempts +5\s+retry schedule +10s,[^$]+durable leases +yes\s+job queue +yes\s+observer +yes", merged);
     }
 
     [Fact]

@@ -172,6 +172,8 @@ internal sealed class RandomState(TestBroker broker, Random random)
                 Concurrency = 100_000,
                 KeyRate = new DeliveryRate(500_000, 1000),
                 KeyConcurrency = 50_000,
+                IsJobQueue = true,
+                DeclaredFields = ["topics", "filter"],
             };
             Ok(
                 await broker.Api.GroupAdmin.DeclareAsync(

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Backups;
 using GoQueue.Broker.Delayed;
+using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
 using GoQueue.Broker.Schemas;
 using GoQueue.Broker.Tests.Fixtures;
@@ -77,6 +78,27 @@ public sealed class RestoreTests
         Assert.Contains("finalize the upgrade", (await backup.RestoreAsync(target.Api)).Error.Detail, StringComparison.Ordinal);
         Ok(await target.Metadata.ProposeAsync(new RaiseLevelCommand(FormatLevel.Four), default));
         Assert.True(Ok(await backup.RestoreAsync(target.Api)));
+    }
+
+    [Fact]
+    public async Task A_group_of_format_level_5_is_declared_or_restored_only_after_the_upgrade_is_finalized()
+    {
+        await using TestBroker source = TestBroker.Open();
+        await using TestBroker target = TestBroker.Open();
+        Ok(await target.Metadata.ProposeAsync(new FormClusterCommand("test") { Level = FormatLevel.Four }, default));
+        await source.CreateAsync("orders");
+        GroupSettings settings = GroupSettings.OfJobQueue(["orders"]) with { IsObserver = true, DeclaredFields = ["topics"] };
+        await source.GroupAdmin.DeclareAsync(settings);
+        TestBackup backup = await CreateAsync(source.Api);
+
+        DeclareGroupRequest merge = new("audit", DeclareMode.Create, static _ => new GroupSettings { DeclaredFields = [] });
+        Assert.Equal(ErrorCode.InvalidArgument, (await target.GroupAdmin.DeclareAsync(merge, default)).Error.Code);
+        Assert.Contains("finalize-upgrade", (await backup.RestoreAsync(target.Api)).Error.Detail, StringComparison.Ordinal);
+        Assert.Empty(target.Metadata.Image.Groups);
+
+        Ok(await target.Metadata.ProposeAsync(new RaiseLevelCommand(FormatLevel.Five), default));
+        Assert.True(Ok(await backup.RestoreAsync(target.Api)));
+        Assert.Equal(settings, Assert.Single(target.Metadata.Image.Groups).Settings);
     }
 
     [Fact]

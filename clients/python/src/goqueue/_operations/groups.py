@@ -34,7 +34,7 @@ def declare_group(
     max_attempts: int | None = None,
     retry_schedule: Sequence[Duration] = (),
     dead_letter_topic: str | None = None,
-    durable_leases: bool = False,
+    durable_leases: bool | None = None,
     filter: str | None = None,
     rate: str | None = None,
     concurrency: int | None = None,
@@ -42,8 +42,14 @@ def declare_group(
     key_concurrency: int | None = None,
     burst: int | None = None,
     key_burst: int | None = None,
+    job_queue: bool | None = None,
+    observer: bool | None = None,
+    merge: bool = False,
 ) -> Operation[None]:
-    """Creates a shared group, or replaces its settings. An omitted setting follows the topic. `start` applies only to a new group.
+    """Creates a shared group, or replaces its settings. An omitted setting follows the job queue or the topic.
+
+    With `merge`, an omitted setting stays unless the previous merge has named it. `start` applies only to a new group.
+    `job_queue` gives an existing group the defaults of a job queue. An `observer` never counts for the uniqueness of a job.
 
     `filter` is a CEL expression over key, headers and priority. The limits hold across all workers; write a rate as "100/s" or "5/10s".
     A burst is the number of deliveries that its rate saves up while workers are idle or late.
@@ -62,10 +68,12 @@ def declare_group(
         key_concurrency=key_concurrency,
         burst=burst,
         key_burst=key_burst,
+        job_queue=job_queue,
+        observer=observer,
     )
     position = fields(start_time_ms=unix_millis("start", start)) if isinstance(start, datetime) else fields(start=start)
     before = yield from _current_settings(session, group)
-    body = position | fields(order="key" if keep_key_order else None, settings=settings)
+    body = position | fields(order="key" if keep_key_order else None, merge=merge or None, settings=settings)
     after = (yield from session.call("PUT", path("groups", group), body))["settings"]
     changes = [
         f"{name}: {before.get(name) or 'none'} -> {after.get(name) or 'none'}"

@@ -64,8 +64,17 @@ def create_queue(
         detail = f"topic {name} exists without a job history; set its jobHistoryMs, or choose another name"
         raise GoQueueError("PRECONDITION_FAILED", detail)
 
-    group = group or name
     settings = fields(topics=[name], durable_leases=True, retry_schedule_ms=[delay * 1000 for delay in _RETRY_SECONDS])
+    try:
+        yield from _ensure_group(session, group or name, name, settings | fields(job_queue=True))
+    except GoQueueError as error:
+        if error.code != "INVALID_ARGUMENT":
+            raise
+        # A cluster below format level 5 rejects the mark. Any other invalid argument fails again.
+        yield from _ensure_group(session, group or name, name, settings)
+
+
+def _ensure_group(session: Session, group: str, name: str, settings: dict[str, Any]) -> Operation[None]:
     if (yield from ignoring("GROUP_ALREADY_EXISTS", session.call("POST", path("groups"), fields(group=group, settings=settings)))):
         return
 

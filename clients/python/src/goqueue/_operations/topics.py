@@ -16,6 +16,9 @@ def create_topic(
     session: Session, /, name: str, *, partitions: int | None = None, exist_ok: bool = False, **settings: object
 ) -> Operation[Topic]:
     """Creates a topic. Settings use snake case, such as max_attempts=5. With exist_ok, an existing topic is returned unchanged."""
+    # The lookup comes first, so that an existing topic needs no create permission.
+    if exist_ok and (existing := (yield from ignoring("UNKNOWN_TOPIC", get_topic(session, name)))):
+        return existing
     request = session.call(
         "POST", path("topics"), fields(name=name, partitions=partitions, settings=fields(**settings)), idempotent=exist_ok
     )
