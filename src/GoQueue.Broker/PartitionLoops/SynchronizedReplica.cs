@@ -118,8 +118,9 @@ internal sealed partial class SynchronizedReplica
 
             ordered.Clear();
             proof.RecordAppend(logEnd, now);
+            Offset readable = replica.ReadableEnd;
             replica.LogAppended(logEnd, now);
-            return Settle(moved: false);
+            return Settle(moved: replica.ReadableEnd != readable);
         }
     }
 
