@@ -1,6 +1,7 @@
 using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
+using GoQueue.Broker.Delivery.Settling;
 using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -83,10 +84,10 @@ internal sealed record GroupPosition(Offset Start, long Lag)
             // clocks of leaders differ
             TimeSpan rest = TimeSpan.FromMilliseconds(Math.Clamp(run.RetryAt.Value - wall.Value, 0, run.BackoffMillis));
 
-            // An expiry is stored without a backoff. Whether other leases expired with it is not stored, so it is assumed.
+            // Below format level 3, an expiry has no error. Whether other leases expired with it is not stored, so it is assumed.
             bool isSuspect =
                 !isExclusive
-                && run is { BackoffMillis: 0, Kind: FailureKind.Failed }
+                && run is { Kind: FailureKind.Failed } and ({ Error: LeaseSettler.ExpiryError } or { Error: null, BackoffMillis: 0 })
                 && run.Failures >= isolatedFrom
                 && !HistoryOf(run).IsRejected;
             MessageRun again = new(run.First, (int)(run.End - run.First), HistoryOf(run) with { IsSuspect = isSuspect });

@@ -24,8 +24,11 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <summary>The priority lane of the delivery. A run never spans lanes.</summary>
     public PriorityLane Lane { get; init; }
 
-    /// <summary>Whether the next attempt is the last and must be isolated from other messages.</summary>
+    /// <summary>Whether the next attempt must be isolated from other messages.</summary>
     public bool IsSuspect { get; init; }
+
+    /// <summary>Whether the last lease has expired for a cause of its own, so that a backoff precedes the next attempt.</summary>
+    public bool IsPoison { get; init; }
 
     /// <summary>Whether a consumer has snoozed the messages. Retention then treats them like failed ones.</summary>
     public bool WasSnoozed { get; init; }
@@ -54,12 +57,12 @@ internal readonly record struct DeliveryAttempts(int Deliveries, int Failures)
     /// <param name="ofGroup">The group's limit. A message cannot restrict an unlimited count.</param>
     public int MaxFailures(int ofGroup) => Limit > 0 && ofGroup < int.MaxValue ? Limit : ofGroup;
 
-    public DeliveryAttempts Delivered() => this with { Deliveries = Deliveries + 1, Yields = 0 };
+    public DeliveryAttempts Delivered() => this with { Deliveries = Deliveries + 1, Yields = 0, IsPoison = false };
 
     /// <summary>Undoes <see cref="Delivered"/>.</summary>
     public DeliveryAttempts Withdrawn() => this with { Deliveries = Deliveries - 1 };
 
     public DeliveryAttempts Returned() => this with { Returns = (byte)Math.Min(ManyReturns, Returns + 1) };
 
-    public DeliveryAttempts Failed() => this with { Failures = Failures + 1, IsSuspect = false };
+    public DeliveryAttempts Failed() => this with { Failures = Failures + 1, IsSuspect = false, IsPoison = false };
 }

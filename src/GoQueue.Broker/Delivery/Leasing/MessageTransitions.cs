@@ -206,7 +206,7 @@ internal sealed class MessageTransitions
         List<PendingChange> changes = [];
         IEnumerable<MessageRun> runs = Pending
             .TakeMessages(expiry, ChangeKinds.Expiring)
-            .Select((run, i) => areSuspects[i] ? run with { History = run.History with { IsSuspect = true } } : run);
+            .Select((run, i) => areSuspects[i] ? run with { History = run.History with { IsSuspect = true, IsPoison = false } } : run);
         Fail(runs, FailureCause.LeaseExpiry, null, changes);
         Pending.End(expiry);
         return changes;
@@ -672,12 +672,11 @@ internal sealed class MessageTransitions
             .OrderBy(static run => run.First)
             .Where(run => !TryDeadLetter(run, cause, request, moves))
             .Select(run => cause == FailureCause.Snooze ? run with { History = run.History.Withdrawn() with { WasSnoozed = true } } : run)
-            .ToLookup(run => cause == FailureCause.Nack ? run.History.Failures : 0);
+            .ToLookup(run => cause == FailureCause.Nack || run.History.IsPoison ? run.History.Failures : 0);
         foreach (IGrouping<int, MessageRun> same in retries)
         {
-            // An expiry has no backoff, because the visibility timeout has already elapsed.
-            TimeSpan backoff = request?.Delay
-                ?? (cause == FailureCause.Nack ? host.Policy.BackoffOf(same.Key, same.First().First) : default);
+            // Most expiries have no backoff, because the visibility timeout has already elapsed.
+            TimeSpan backoff = request?.Delay ?? (same.Key > 0 ? host.Policy.BackoffOf(same.Key, same.First().First) : default);
             PendingChange retry = new(ChangeKinds.Failing, [.. same])
             {
                 Cause = cause,

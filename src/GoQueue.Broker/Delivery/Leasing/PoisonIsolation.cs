@@ -11,11 +11,14 @@ namespace GoQueue.Broker.Delivery.Leasing;
 
 /// <summary>
 /// Keeps a poison message from taking other messages with it to the dead-letter topic. When a consumer crashes, all its leases expire, and
-/// any of those messages may be the cause. Before their last attempt they become suspects: a suspect is the only message of its poll, and a
-/// consumer holds at most one suspect in the whole cluster, even if it prefetches. Thread-safe.
+/// any of those messages may be the cause. After their second failure, or before their last attempt, they become suspects: a suspect is the
+/// only message of its poll, and a consumer holds at most one suspect in the whole cluster, even if it prefetches. Thread-safe.
 /// </summary>
 internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRoutes> routes)
 {
+    /// <summary>The failures after which a crash isolates a message. A single crash is common, and isolation is slow.</summary>
+    public const int SharedFailures = 2;
+
     /// <summary>How often a waiting poll checks whether its consumer may receive the next suspect.</summary>
     public static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(50);
 
@@ -32,9 +35,9 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
     /// <summary>The suspects that each consumer holds or has reserved on this node.</summary>
     public ConsumerLeases Held { get; } = new();
 
-    /// <summary>Returns whether an expired lease is a suspect's first isolated attempt, which is repeated if it was not isolated.</summary>
+    /// <summary>Returns whether an expired lease is a suspect's last regular attempt, which is repeated if it was not isolated.</summary>
     public static bool MayRepeat(Lease lease, int maxFailures) =>
-        lease.History.IsSuspect && lease.History.Failures < Math.Max(2, maxFailures);
+        lease.History.IsSuspect && lease.History.Failures + 1 >= maxFailures && lease.History.Failures < Math.Max(2, maxFailures);
 
     /// <summary>Returns the messages of an expired lease with the failure counted. A suspect always gets one more attempt.</summary>
     /// <param name="otherLeases">The number of messages that the consumer still holds.</param>
@@ -47,13 +50,15 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
 
         DeliveryAttempts failed = lease.History.Failed();
         bool staysSuspect = MayRepeat(lease, maxFailures) && TakeDoubt(group, lease.Consumer);
-        bool isSuspect = ExpiredWithOthers((group, lease.Consumer), otherLeases, now) || lease.Count > 1;
+        bool isShared = ExpiredWithOthers((group, lease.Consumer), otherLeases, now) || lease.Count > 1;
+        bool hasAttempts = failed.Failures < maxFailures && maxFailures < int.MaxValue;
         return new MessageRun(
             lease.First,
             lease.Count,
             failed with
             {
-                IsSuspect = staysSuspect || (isSuspect && MayIsolate(lease, maxFailures)),
+                IsSuspect = staysSuspect || (lease.History.IsSuspect && hasAttempts) || (isShared && MayIsolate(lease, maxFailures)),
+                IsPoison = hasAttempts && failed.Failures > SharedFailures && (lease.History.IsSuspect || !isShared),
             }
         );
     }
@@ -95,7 +100,10 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
         metadata.Image.Level >= FeatureLevel.RetryCounts && await IsCountedElsewhereAsync(OperationKind.CountRetries, group, consumer);
 
     /// <summary>Returns the failure count from which the next attempt may be isolated.</summary>
-    public int IsolatedFrom(int maxFailures) => metadata.Image.Level >= FeatureLevel.PoisonIsolation ? maxFailures - 1 : int.MaxValue;
+    public int IsolatedFrom(int maxFailures) =>
+        metadata.Image.Level >= FeatureLevel.PoisonIsolation && maxFailures < int.MaxValue
+            ? Math.Min(SharedFailures, maxFailures - 1)
+            : int.MaxValue;
 
     /// <summary>Returns whether the messages of an expired lease become suspects if the consumer held other messages.</summary>
     public bool MayIsolate(Lease lease, int maxFailures) =>

@@ -16,7 +16,7 @@ namespace GoQueue.Broker.Delivery.Settling;
 internal sealed class LeaseSettler(DeliveryState state, DurableState durable, MessageEnder ender)
 {
     /// <summary>The error that a job shows after its lease has expired.</summary>
-    private const string ExpiryError = "the lease expired before the consumer settled the message";
+    public const string ExpiryError = "the lease expired before the consumer settled the message";
 
     private readonly MessageTransitions transitions = state.Transitions;
     private readonly DeliveryServices services = state.Services;

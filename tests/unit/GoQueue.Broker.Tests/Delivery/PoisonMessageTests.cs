@@ -70,6 +70,56 @@ public sealed class PoisonMessageTests
         Assert.Equal(Math.Max(2, maxAttempts), crashes);
     }
 
+    [Theory]
+    [InlineData(0, null)]
+    [InlineData(9, null)]
+    [InlineData(9, GroupOrder.Key)]
+    public async Task A_crash_costs_other_jobs_two_attempts_and_its_cause_backs_off(int neighbours, GroupOrder? order)
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync("orders");
+        DeclareGroupRequest request = new("billing", DeclareMode.CreateOrUpdate, static _ =>
+            DeclaredGroups.OfOrders with
+            {
+                MaxAttempts = 10,
+                RetryScheduleMillis = [1, 1, 300_000, 600_000],
+            }
+        )
+        {
+            Order = order ?? GroupOrder.None,
+        };
+        (await broker.GroupAdmin.DeclareAsync(request, default)).Require();
+        await broker.PublishAsync(
+            partition,
+            Batches.Keyed(["p=poison", .. Enumerable.Range(0, neighbours).Select(static i => $"{i}=good")])
+        );
+        Worker worker = new(broker.Groups, "billing", "orders", order: order);
+        List<int> attempts = [];
+
+        for (int crashes = 0; crashes < 3 || attempts.Count < neighbours; )
+        {
+            IReadOnlyList<Delivered> held = await worker.PollAsync(visibility: Visibility);
+            Assert.NotEmpty(held);
+            if (held.Any(static one => one.Value == "poison"))
+            {
+                crashes++;
+                await broker.ExpireLeasesAsync(Visibility);
+                continue;
+            }
+
+            await worker.AckAsync(held);
+            attempts.AddRange(held.Select(static one => one.Attempt));
+        }
+
+        Assert.Equal(Enumerable.Repeat(3, neighbours), attempts);
+        Assert.Empty(await worker.PollAsync());
+        broker.Time.Advance(TimeSpan.FromMinutes(5));
+        Assert.Equal(4, Assert.Single(await worker.PollAsync(visibility: Visibility)).Attempt);
+        await broker.ExpireLeasesAsync(Visibility);
+        broker.Time.Advance(TimeSpan.FromMinutes(5));
+        Assert.Empty(await worker.PollAsync());
+    }
+
     [Fact]
     public async Task An_attempt_that_a_consumer_shared_with_another_failed_message_was_not_isolated()
     {
