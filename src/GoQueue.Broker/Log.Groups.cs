@@ -46,4 +46,12 @@ internal static partial class Log
         PartitionIndex partition,
         string group
     );
+
+    [LoggerMessage(
+        2095,
+        LogLevel.Warning,
+        "A unique job of {Topic}/{Partition} is a duplicate only because the idle group {Group} has not processed the previous run; start "
+            + "its consumers, make it an observer or delete it"
+    )]
+    public static partial void IdleGroupCausesDuplicates(ILogger logger, string topic, PartitionIndex partition, string group);
 }

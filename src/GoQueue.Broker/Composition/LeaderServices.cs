@@ -65,7 +65,7 @@ internal sealed class LeaderServices
         Due.Mover = new ScheduleMover(metadata, partitions, schedules.Recurring, () => Routes!, corrected.Time, environment.Tasks);
         new PurgeTable(Deliveries, new DelayedPurges(schedules, corrected, replica), metadata, environment.Time).AddOperations(Operations);
         new JobTable(Deliveries, DeliveryServices, new DelayedJobs(Due, corrected)).AddOperations(Operations);
-        DeadJobs.AddOperation(Operations, metadata);
+        DeadJobs.AddOperation(Operations, DeliveryServices);
         new BacklogTable(metadata, Deliveries, environment.Time).AddOperations(Operations);
 
         TransactionStorageQuota quota = new(OverQuota, Coordinator);

@@ -36,6 +36,7 @@ internal static class OperationLevel
             SkipStateRecords => FeatureLevel.OffsetGaps,
 
             CountJobs or ListJobs => Of(JobQuery.Read(operation.Body.Span)),
+            ChangeJobs or CheckDeadLetters when JobOperation.Read(operation.Body.Span) is { Run.Value: not 0 } => FeatureLevel.RunIds,
             ChangeJobs or CheckDeadLetters when JobOperation.Read(operation.Body.Span) is { Origin.IsNone: false } =>
                 FeatureLevel.JobHistory,
             ChangeJobs or CheckDeadLetters => FeatureLevel.JobControl,

@@ -32,6 +32,16 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
             return invalid;
         }
 
+        if (request.MessageIds.Count > 0 && topic.Settings is { DeduplicationWindowMillis: <= 0, JobHistoryMillis: 0 })
+        {
+            return await dead.SearchAsync(request, topic.Id, cancellationToken) is { } found
+                ? new JobResults([found], null)
+                : new Error(
+                    ErrorCode.PreconditionFailed,
+                    $"topic {topic.Name} has neither a job history nor a deduplication window, so it remembers no message ids"
+                );
+        }
+
         string reason = request.Reason ?? (request.Action == JobAction.DeadLetter ? "dead-lettered on request" : "cancelled");
         JobCommand command = new(
             request.Action,
@@ -39,14 +49,23 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
             group.Name,
             BoundedText.Cut(reason, JobSelection.MaxTextLength)
         );
-        JobOperation operation = new(group.Id, command, request.IsDryRun, [], []);
+        JobOperation operation = new(group.Id, command, request.IsDryRun, [], [])
+        {
+            Run = new RunSelector(request.RunId),
+            ReadableDeadLetters = request.DeadLetterTopic,
+        };
         if (request.Selection is not { } selection)
         {
-            return new JobResults(await ApplyAndWaitAsync(request, topic, operation, cancellationToken), null);
+            JobResult[] results = await ApplyAndWaitAsync(request, topic, operation, cancellationToken);
+            bool isForgotten =
+                results is [{ Error.Code: ErrorCode.None, Job.State: var state }]
+                && (state == JobState.Settled || (state == JobState.Unknown && request.MessageIds.Count > 0));
+            JobResult? listed = isForgotten ? await dead.SearchAsync(request, topic.Id, cancellationToken) : null;
+            return new JobResults(listed is null ? results : [listed], null);
         }
 
-        Result<JobPage> listed = await listing.ListAsync(group, [topic], selection, hasMessages: false, cancellationToken);
-        if (!listed.TryGet(out JobPage? page, out Error error))
+        Result<JobPage> selected = await listing.ListAsync(group, [topic], selection, hasMessages: false, cancellationToken);
+        if (!selected.TryGet(out JobPage? page, out Error error))
         {
             return error;
         }
@@ -74,35 +93,46 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
                 return await ApplyToPositionsAsync(topic, operation, request.Positions, cancellationToken);
             }
 
-            if (
-                origin is { } first
-                && await ApplyAtOriginAsync(topic, operation, request.MessageIds[0], first, cancellationToken) is { } own
-            )
+            JobResult[] results =
+                origin is { } first && topic.Settings.JobHistoryMillis > 0
+                    ? await ApplyToRunAsync(topic, operation, request.MessageIds[0], first, cancellationToken)
+                    : await ApplyToIdsAgainAsync(topic, operation, request.MessageIds, cancellationToken);
+            if (request is { Action: JobAction.None, MessageIds.Count: 1 })
             {
-                return own;
+                results = JobOutcomes.OldestRun(results);
             }
 
-            // A job looks failed if it was redriven between the requests to its partition and to the dead-letter topic.
-            JobResult[] results = await ApplyToIdsAsync(topic, operation, request.MessageIds, cancellationToken);
-            origin = results is [{ Job: var job }] ? (job.Partition.Partition, job.Offset) : null; // a wait stays with this job
-            return results is [{ Job.State: JobState.Failed }]
-                ? await ApplyToIdsAsync(topic, operation, request.MessageIds, cancellationToken)
-                : results;
+            if (results is [{ Job: var job }] && JobOutcomes.IsPending(job))
+            {
+                origin = (job.Partition.Partition, job.Offset); // a wait stays with this job
+            }
+
+            return results;
         }
     }
 
     private static Error Invalid(string detail) => new(ErrorCode.InvalidArgument, detail);
 
-    private static Error? Validate(JobActionRequest request, GroupImage group, TopicImage topic)
+    private Error? Validate(JobActionRequest request, GroupImage group, TopicImage topic)
     {
         if ((request.Positions.Count > 0 ? 1 : 0) + (request.MessageIds.Count > 0 ? 1 : 0) + (request.Selection is null ? 0 : 1) != 1)
         {
             return Invalid("name the jobs in exactly one way: by positions, by message ids or by a selection");
         }
 
-        if (request.Origin is not null && request.MessageIds.Count != 1)
+        if ((request.Origin is not null || request.RunId != 0) && request.MessageIds.Count != 1)
         {
-            return Invalid("an origin needs exactly one message id");
+            return Invalid("an origin or a run id needs exactly one message id");
+        }
+
+        if (request.RunId != 0 && services.Formats.Require(FeatureLevel.RunIds) is { } unsupported)
+        {
+            return unsupported;
+        }
+
+        if (request.RunId != 0 && topic.Settings.JobHistoryMillis == 0)
+        {
+            return Invalid("a run id needs a topic with a job history: set jobHistoryMs");
         }
 
         if (request.Positions.Count + request.MessageIds.Count > JobSelection.MaxPage)
@@ -128,14 +158,6 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
         if (request.Positions.Any(static one => one.Offset.Value is < 0 or long.MaxValue))
         {
             return Invalid("an offset is out of range");
-        }
-
-        if (request.MessageIds.Count > 0 && topic.Settings is { DeduplicationWindowMillis: <= 0, JobHistoryMillis: 0 })
-        {
-            return new Error(
-                ErrorCode.PreconditionFailed,
-                $"topic {topic.Name} has neither a job history nor a deduplication window, so it remembers no message ids"
-            );
         }
 
         if (
@@ -187,11 +209,11 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
             }
         );
         Invariant.Check(Array.TrueForAll(results, static result => result is not null), "every position has a result");
-        return await dead.CheckAsync(results, cancellationToken);
+        return await dead.CheckAsync(results, operation.ReadableDeadLetters, cancellationToken);
     }
 
-    /// <summary>Returns null if the partition does not know the job, or if a redrive may have moved the job.</summary>
-    private async Task<JobResult[]?> ApplyAtOriginAsync(
+    /// <summary>Asks the partition of a job's origin. A redrive can move the job, so all partitions are then asked for its copies.</summary>
+    private async Task<JobResult[]> ApplyToRunAsync(
         TopicImage topic,
         JobOperation operation,
         string id,
@@ -199,9 +221,32 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
         CancellationToken cancellationToken
     )
     {
-        if (topic.Settings.JobHistoryMillis == 0 || (uint)origin.Partition.Value >= topic.Partitions.Count || origin.Offset < Offset.Zero)
+        JobResult[] own = JobOutcomes.OfIdInHistory(await ApplyAtOriginAsync(topic, operation, id, origin, cancellationToken), topic.Id);
+        if (own is [{ Detail: DeadJobs.Removed or JobOutcomes.NotInHistory } last])
         {
-            return null;
+            if (!operation.Run.IsToken && services.Image.Level >= FeatureLevel.RunIds)
+            {
+                RunSelector plain = last.Job.State == JobState.Unknown ? RunSelector.Plain : RunSelector.PlainCopies;
+                operation = operation with { Run = last.Job.RunId == 0 ? plain : new RunSelector(last.Job.RunId) };
+            }
+
+            own = JobOutcomes.OfIdInHistory([.. await ApplyToIdsAgainAsync(topic, operation, [id], cancellationToken), last], topic.Id);
+        }
+
+        return Array.ConvertAll(own, one => one with { MessageId = id });
+    }
+
+    private async Task<JobResult[]> ApplyAtOriginAsync(
+        TopicImage topic,
+        JobOperation operation,
+        string id,
+        (PartitionIndex Partition, Offset Offset) origin,
+        CancellationToken cancellationToken
+    )
+    {
+        if ((uint)origin.Partition.Value >= topic.Partitions.Count || origin.Offset.Value is < 0 or long.MaxValue)
+        {
+            return [];
         }
 
         operation = operation with { Ids = [IdHash.Of(Encoding.UTF8.GetBytes(id))], Origin = origin.Offset };
@@ -211,13 +256,25 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
             OperationKind.ChangeJobs,
             cancellationToken
         );
-        JobResult[] found = reply.IsOk
-            ? await dead.CheckAsync(Array.ConvertAll(reply.Value, static one => one.Result), cancellationToken)
+        return reply.IsOk
+            ? await dead.CheckAsync(
+                Array.ConvertAll(reply.Value, static one => one.Result),
+                operation.ReadableDeadLetters,
+                cancellationToken
+            )
             : [JobOutcomes.Failed(JobOutcomes.Nowhere(topic.Id), reply.Error)];
-        JobResult[] chosen = JobOutcomes.OfIdInHistory(found, topic.Id);
-        return found is [] || chosen is [{ Detail: DeadJobs.Removed }]
-            ? null
-            : Array.ConvertAll(chosen, one => one with { MessageId = id });
+    }
+
+    /// <summary>A job looks failed if it was redriven between the requests to its partition and to the dead-letter topic.</summary>
+    private async Task<JobResult[]> ApplyToIdsAgainAsync(
+        TopicImage topic,
+        JobOperation operation,
+        IReadOnlyList<string> ids,
+        CancellationToken cancellationToken
+    )
+    {
+        JobResult[] results = await ApplyToIdsAsync(topic, operation, ids, cancellationToken);
+        return results is [{ Job.State: JobState.Failed }] ? await ApplyToIdsAsync(topic, operation, ids, cancellationToken) : results;
     }
 
     /// <summary>Searches the logs only for the ids that lead to no pending job in the deduplication indexes.</summary>
@@ -250,7 +307,9 @@ internal sealed class JobActions(IPartitionRoutes routes, DeliveryServices servi
         }
 
         int[] owners = [.. found.SelectMany(static (results, index) => results.Select(_ => index))];
-        ILookup<int, JobResult> current = (await dead.CheckAsync([.. found.SelectMany(static results => results)], cancellationToken))
+        ILookup<int, JobResult> current = (
+            await dead.CheckAsync([.. found.SelectMany(static results => results)], operation.ReadableDeadLetters, cancellationToken)
+        )
             .Index()
             .ToLookup(one => owners[one.Index], static one => one.Item);
         return [.. ids.SelectMany((id, index) => choose([.. current[index]], topic.Id).Select(result => result with { MessageId = id }))];

@@ -15,6 +15,9 @@ internal static class JobFields
     /// <summary>Set in the state byte if the fields of the job history follow the job.</summary>
     private const int HistoryFlag = 0x80;
 
+    /// <summary>Set in the state byte if a run id follows it.</summary>
+    private const int RunIdFlag = 0x40;
+
     public static Error Unexpected(TopicPartition partition) =>
         new(ErrorCode.Internal, $"the leader of {partition} returned an unexpected response to a request about jobs");
 
@@ -30,7 +33,12 @@ internal static class JobFields
     public static void WriteJob(this IBufferWriter<byte> to, Job job)
     {
         WritePosition(to, job.Partition, job.Offset);
-        to.WriteByte((byte)((int)job.State | (job.EndedAt.IsNone ? 0 : HistoryFlag)));
+        to.WriteByte((byte)((int)job.State | (job.EndedAt.IsNone ? 0 : HistoryFlag) | (job.RunId == 0 ? 0 : RunIdFlag)));
+        if (job.RunId != 0)
+        {
+            to.WriteInt64(job.RunId);
+        }
+
         to.WriteInt32(job.Attempts);
         to.WriteInt32(job.MaxAttempts);
         to.WriteOptional(job.Error);
@@ -71,8 +79,9 @@ internal static class JobFields
     {
         (TopicPartition partition, Offset offset) = ReadPosition(ref from);
         int state = from.ReadByte();
-        Job job = new(partition, offset, (JobState)(state & ~HistoryFlag))
+        Job job = new(partition, offset, (JobState)(state & ~(HistoryFlag | RunIdFlag)))
         {
+            RunId = (state & RunIdFlag) == 0 ? 0 : from.ReadInt64(),
             Attempts = from.ReadInt32(),
             MaxAttempts = from.ReadInt32(),
             Error = from.ReadOptional(),

@@ -27,6 +27,12 @@ internal sealed record JobOperation(
     /// <summary>See <see cref="JobActionRequest.Origin"/>. Requires format level 4.</summary>
     public Offset Origin { get; init; } = Offset.None;
 
+    /// <summary>Selects among the jobs with the ids. Requires format level 5.</summary>
+    public RunSelector Run { get; init; }
+
+    /// <summary>See <see cref="JobActionRequest.DeadLetterTopic"/>. It is not sent.</summary>
+    public string? ReadableDeadLetters { get; init; }
+
     public static JobOperation? Read(ReadOnlySpan<byte> body)
     {
         FieldReader from = new(body);
@@ -51,9 +57,22 @@ internal sealed record JobOperation(
         }
 
         bool searchesLog = from.ReadBoolean();
-        Offset origin = from.IsAtEnd ? Offset.None : new Offset(from.ReadNumber());
-        bool isValid = from.IsAtEnd && Enum.IsDefined(command.Action) && command.Reason is not null && !ids.Contains(IdHash.OfNext);
-        return isValid ? new JobOperation(group, command, isDryRun, offsets, ids) { SearchesLog = searchesLog, Origin = origin } : null;
+        Offset origin = from.IsAtEnd ? Offset.None : new Offset(from.ReadInt64());
+        RunSelector run = new(from.IsAtEnd ? 0 : from.ReadInt64());
+        bool isValid =
+            from.IsAtEnd
+            && origin.Value is >= -1 and < long.MaxValue
+            && Enum.IsDefined(command.Action)
+            && command.Reason is not null
+            && !ids.Contains(IdHash.OfNext);
+        return isValid
+            ? new JobOperation(group, command, isDryRun, offsets, ids)
+            {
+                SearchesLog = searchesLog,
+                Origin = origin,
+                Run = run,
+            }
+            : null;
     }
 
     /// <param name="results">Each with the index of its offset or id in the request. An unknown id has no result.</param>
@@ -96,9 +115,14 @@ internal sealed record JobOperation(
         }
 
         to.WriteBoolean(SearchesLog);
-        if (!Origin.IsNone)
+        if (!Origin.IsNone || Run != RunSelector.Any)
         {
             to.WriteInt64(Origin.Value);
+        }
+
+        if (Run != RunSelector.Any)
+        {
+            to.WriteInt64(Run.Value);
         }
 
         return new PartitionOperation(kind, to.WrittenMemory) { IsIdempotent = true, WaitsForOpening = true };

@@ -6,6 +6,8 @@ namespace GoQueue.Broker.Jobs;
 /// <summary>Builds and compares the results of requests about single jobs.</summary>
 internal static class JobOutcomes
 {
+    public const string NotInHistory = "no job has this id, or the job ended before the topic's job history begins";
+
     public static JobResult Failed(Job job, Error error) => new(job, false, error.Detail) { Error = error };
 
     /// <summary>The job of a result that names no position.</summary>
@@ -64,9 +66,15 @@ internal static class JobOutcomes
         [
             Array.Find(found, static one => one.Error.Code != ErrorCode.None)
                 ?? newest
-                ?? new JobResult(Nowhere(topic), false, "no job has this id, or the job ended before the topic's job history begins"),
+                ?? new JobResult(Nowhere(topic), false, NotInHistory),
         ];
     }
+
+    /// <summary>Chooses among the pending runs of a unique id. They run in this order.</summary>
+    public static JobResult[] OldestRun(JobResult[] pending) =>
+        pending.Length > 1 && Array.TrueForAll(pending, static one => one.Job.RunId != 0)
+            ? [pending.MinBy(static one => (one.Job.IsScheduled, one.Job.Partition.Partition.Value, one.Job.Offset))!]
+            : pending;
 
     private static bool IsCurrent(JobResult result) => result.IsChanged || IsPending(result.Job);
 }

@@ -7,6 +7,7 @@ using GoQueue.Broker.Operations;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Policies;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Groups.Filters;
@@ -72,12 +73,19 @@ internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliverySer
         );
     }
 
+    /// <summary>Returns a reader whose scans end at the first open transaction.</summary>
+    public JobReader WithoutOpenTransactions() => new(log, group, services) { PassesTransactions = false };
+
     public bool Matches(in Record record, PriorityLane lane) => filter?.Matches(record, lane) is not false;
 
-    /// <summary>Adds a job's attempt limit and, if requested, its message.</summary>
+    /// <summary>An older node cannot read a job with a run id.</summary>
+    public long RunIdOf(long token) => services.Image.Level >= FeatureLevel.RunIds ? token : 0;
+
+    /// <summary>Adds a job's run id, its attempt limit and, if requested, its message.</summary>
     public Job Complete(Job job, in Record record, PriorityLane lane, bool hasMessage) =>
         job with
         {
+            RunId = RunIdOf(UniqueJob.TokenOf(record)),
             MaxAttempts =
                 Policy.MaxFailures == int.MaxValue
                     ? 0

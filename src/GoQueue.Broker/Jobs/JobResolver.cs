@@ -38,7 +38,7 @@ internal sealed class JobResolver(TimeProvider time)
         {
             if (
                 !(await JobHistoryReader.QueryAsync(partition, time, history => FindInHistory(history, operation, id))).TryGet(
-                    out (List<IdEntry> Pending, Offset Ended, bool MayBeOlder) found,
+                    out (List<IdEntry> Jobs, List<Offset> Delayed, bool MayBeOlder) found,
                     out Error failed
                 )
             )
@@ -46,14 +46,9 @@ internal sealed class JobResolver(TimeProvider time)
                 return failed;
             }
 
-            resolved.Targets.AddRange(
-                found
-                    .Pending.Select(static one => one.Offset)
-                    .Append(found.Ended)
-                    .Where(static one => !one.IsNone)
-                    .Select(offset => (index, offset))
-            );
-            resolved.Delayed.AddRange(found.Pending.Where(static one => one.IsDelayed).Select(static one => one.Offset));
+            resolved.Targets.AddRange(found.Jobs.Select(one => (index, one.Offset)));
+            resolved.Delayed.AddRange(found.Delayed);
+            found.Jobs.ForEach(one => resolved.Tokens[one.Offset] = one.Token);
             if (found.MayBeOlder)
             {
                 unindexed.Add(index);
@@ -90,8 +85,8 @@ internal sealed class JobResolver(TimeProvider time)
     }
 
     /// <summary>Returns the unsettled messages with an id and the newest other one. The caller chooses among their states.</summary>
-    /// <returns>Also whether the deduplication window can have the id from before the history.</returns>
-    private static (List<IdEntry> Pending, Offset Ended, bool MayBeOlder) FindInHistory(
+    /// <returns>Also the pending delayed ones, and whether the deduplication window can have the id from before the history.</returns>
+    private static (List<IdEntry> Jobs, List<Offset> Delayed, bool MayBeOlder) FindInHistory(
         JobHistoryReader history,
         JobOperation operation,
         IdHash id
@@ -99,8 +94,7 @@ internal sealed class JobResolver(TimeProvider time)
     {
         GroupCursor cursor = history.CursorOf(operation.Group);
         long group = IdEntry.HashOfGroup(TenantName.Unqualified(operation.Command.GroupName));
-        List<IdEntry> all = history.Find(id, cursor.Start).FindAll(one => one.IsFor(group));
-        all = operation.Origin.IsNone ? all : CopiesOf(operation.Origin, all);
+        List<IdEntry> all = FindSelected(history, operation, id, group);
         List<IdEntry> pending = all.FindAll(one =>
             one.IsDelayed
                 ? history.IsScheduled(one) || history.IsUncommitted(one)
@@ -115,18 +109,49 @@ internal sealed class JobResolver(TimeProvider time)
         JobHistoryPart part = history.State.Jobs;
         long window = history.Loop.Topic.DeduplicationWindowMillis;
         bool isYoung = !part.IsOn || (part.From > Offset.Zero && history.Now.Value - part.Since.Value < 2 * window);
-        bool mayBeOlder = all.Count == 0 && window > 0 && isYoung && operation.Origin.IsNone;
-        return (pending, ended.Select(static one => one.Offset).FirstOrDefault(Offset.None), mayBeOlder);
+        bool mayBeOlder =
+            all.Count == 0
+            && window > 0
+            && isYoung
+            && operation.Origin.IsNone
+            && (operation.Run == RunSelector.Any || operation.Run == RunSelector.Plain);
+        return (
+            [.. pending, .. ended.Take(1)],
+            [.. pending.Where(static one => one.IsDelayed).Select(static one => one.Offset)],
+            mayBeOlder
+        );
     }
 
-    /// <summary>Returns the messages of one publish. The due copy and the redrives of a unique job have its token.</summary>
-    private static List<IdEntry> CopiesOf(Offset origin, List<IdEntry> all) =>
-        all.FindAll(one => one.Offset == origin) switch
+    /// <summary>Applies the origin or the run id of a request. The due copy and the redrives of a unique job have its token.</summary>
+    private static List<IdEntry> FindSelected(JobHistoryReader history, JobOperation operation, IdHash id, long group)
+    {
+        RunSelector run = operation.Run;
+        Offset first = Offset.Zero;
+        if (!operation.Origin.IsNone && !run.IsToken)
         {
-            [] => [],
-            [{ Token: 0, IsDelayed: false } only, ..] => [only],
-            [var first, ..] => all.FindAll(one => one.Offset >= origin && one.Token == first.Token),
-        };
+            first = operation.Origin;
+            List<IdEntry> origin = history.FindNewest(id, new OffsetRange(first, first.Next), one => one.IsFor(group));
+            if (origin is [] or [{ Token: 0, IsDelayed: false }])
+            {
+                return origin;
+            }
+
+            run = origin[0].Token == 0 ? RunSelector.Plain : new RunSelector(origin[0].Token);
+        }
+
+        Func<Offset, Offset> unsettled = history.CursorOf(operation.Group).LastUnsettledBelow;
+        List<IdEntry> found = [.. history.WithUnsettled(id, history.FindLatest(id), unsettled).Where(IsSelected)];
+        if (!run.IsToken || found.Exists(static one => !one.IsDelayed))
+        {
+            return found;
+        }
+
+        // The run can be older than the latest jobs of its id.
+        OffsetRange rest = new(found is [var delayed, ..] ? delayed.Offset : first, new Offset(long.MaxValue));
+        return [.. history.FindNewest(id, rest, IsSelected).Union(found)];
+
+        bool IsSelected(IdEntry one) => one.IsFor(group) && one.Offset >= first && run.Selects(one);
+    }
 
     private static Result<ResolvedJobs> Bounded(ResolvedJobs resolved) =>
         resolved.Targets.Count + resolved.Results.Count <= JobOperation.MaxResults
@@ -273,6 +298,9 @@ internal sealed record ResolvedJobs(List<(int Index, Offset Offset)> Targets, Li
 {
     /// <summary>The targets that were pending delayed messages, which get new offsets when they are due.</summary>
     public List<Offset> Delayed { get; } = [];
+
+    /// <summary>The tokens of the targets that the job history knows. They outlast the messages.</summary>
+    public Dictionary<Offset, long> Tokens { get; } = [];
 }
 
 /// <param name="Uncommitted">The offsets that an open transaction has written. They are no jobs until it commits.</param>

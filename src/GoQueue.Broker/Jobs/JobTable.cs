@@ -11,7 +11,6 @@ using GoQueue.Broker.PartitionLoops;
 using GoQueue.Broker.Redriving;
 using GoQueue.Core;
 using GoQueue.Core.Records;
-using GoQueue.Core.Text;
 using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
 using GoQueue.Partitions;
@@ -250,22 +249,11 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         return await reader.ScanAsync(query.From.Offset, redriven.Value.SkipSettled, MaxScanBytes, (in record, in batch) =>
         {
             DeadLetterHeaders headers = DeadLetterHeaders.Of(record);
-            if (
-                headers is not { SourceOffset: { } offset, Source: { } named }
-                || TenantName.Unqualified(named) != source
-                || TenantName.Unqualified(headers.Group) != group
-            )
-            {
-                return true;
-            }
-
-            Job job = new(new TopicPartition(query.Source, new PartitionIndex(headers.SourcePartition)), offset, JobState.Dead)
-            {
-                Attempts = DeadLetterHeaders.AttemptsOf(record),
-                Error = BoundedText.Cut(headers.Reason, FailedMessages.MaxErrorLength),
-                DeadLetter = (partition.Partition, record.Offset),
-            };
-            return visit(job, record, batch.Lane);
+            bool isOwn =
+                headers is { SourceOffset: not null, Source: { } named }
+                && TenantName.Unqualified(named) == source
+                && TenantName.Unqualified(headers.Group) == group;
+            return !isOwn || visit(DeadJobs.Describe(record, headers, partition.Partition, query.Source), record, batch.Lane);
         });
     }
 
@@ -321,6 +309,11 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
         foreach ((int index, Offset offset) in resolved.Targets)
         {
             Job job = found.Jobs[offset];
+            if (resolved.Tokens.TryGetValue(offset, out long token))
+            {
+                job = job with { RunId = reader.RunIdOf(token) };
+            }
+
             results.Add(
                 (
                     index,
@@ -350,7 +343,7 @@ internal sealed class JobTable(DeliveryTable deliveries, DeliveryServices servic
 
             // The transaction has committed, even if its marker has not arrived yet.
             (JobAction.DeadLetter, not JobState.Dead, true) when !operation.IsDryRun => new(
-                new Job(job.Partition, job.Offset, JobState.Dead) { MaxAttempts = job.MaxAttempts },
+                new Job(job.Partition, job.Offset, JobState.Dead) { MaxAttempts = job.MaxAttempts, RunId = job.RunId },
                 true,
                 null
             ),

@@ -13,8 +13,11 @@ namespace GoQueue.Broker.PartitionLoops;
 /// <summary>Reads the job history from memory and from its files (ADR 0093). Use an instance for one call on the partition loop.</summary>
 internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state, UnixMillis now)
 {
-    /// <summary>The ended jobs of one id that a search examines. A retried publish is recognized among these.</summary>
-    private const int MaxEnded = 1000;
+    /// <summary>The latest jobs of one id that a search examines in any state. A retried publish is recognized among these.</summary>
+    private const int MaxLatest = 1000;
+
+    /// <summary>The entries that one seek reads. They fill one block of a file.</summary>
+    private const int EntriesPerSeek = 64;
 
     public PartitionLoop Loop => loop;
 
@@ -48,32 +51,52 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
 
     public bool HasExpired(EndEntry entry) => !entry.EndedAt.IsNone && now.Value - entry.EndedAt.Value > loop.Topic.JobHistoryMillis;
 
-    /// <summary>Returns the messages with an id, newest first: all that may be pending, and the latest others.</summary>
-    /// <param name="settledBelow">The caller's groups have settled every message below this offset.</param>
-    public List<IdEntry> Find(IdHash id, Offset settledBelow, int max = int.MaxValue)
+    /// <summary>Returns the latest messages with an id and all its pending delayed messages, newest first.</summary>
+    public List<IdEntry> FindLatest(IdHash id, int max = MaxLatest)
     {
-        List<IdEntry> found = Take(JobKeys.Id(id, Offset.Zero), one => one.Offset < Offset.Max(settledBelow, loop.LogStart));
+        List<IdEntry> found = ReadStored(id, new OffsetRange(Offset.Zero, new Offset(long.MaxValue)), entries => entries.Take(max));
         if (state.Jobs.HasDelays)
         {
-            found.AddRange(Take(JobKeys.DelayedId(id, UnixMillis.None, Offset.Zero), IsPastDue).DistinctBy(static one => one.Offset));
+            int due = 0;
+            found.AddRange(ReadDelayed(id, entries => entries.TakeWhile(one => !IsPastDue(one) || ++due <= max)));
             found.Sort(static (one, other) => other.Offset.CompareTo(one.Offset));
         }
 
         return found;
-
-        List<IdEntry> Take(PendingKey subject, Func<IdEntry, bool> hasEnded) =>
-            Read(subject with { Second = -long.MaxValue }, long.MaxValue, entries =>
-            {
-                int ended = 0;
-                return entries
-                    .Select(IdEntry.Read)
-                    .Where(one => one.Check == id.High)
-                    .TakeWhile(one => !hasEnded(one) || ++ended <= MaxEnded)
-                    .Take(max)
-                    .Select(WithCurrentTarget)
-                    .ToList();
-            });
     }
+
+    /// <summary>Continues a result of <see cref="FindLatest"/> with the older messages that are not settled.</summary>
+    /// <param name="lastUnsettledBelow">See <see cref="GroupCursor.LastUnsettledBelow"/>.</param>
+    public IEnumerable<IdEntry> WithUnsettled(IdHash id, List<IdEntry> latest, Func<Offset, Offset> lastUnsettledBelow) =>
+        latest.Count(static one => !one.IsDelayed) < MaxLatest
+            ? latest
+            : latest.Concat(FindUnsettled(id, latest.FindLast(static one => !one.IsDelayed).Offset, lastUnsettledBelow));
+
+    /// <summary>Returns the unsettled messages with an id below an offset, newest first. It seeks past the settled ranges.</summary>
+    public IEnumerable<IdEntry> FindUnsettled(IdHash id, Offset end, Func<Offset, Offset> lastUnsettledBelow)
+    {
+        while (lastUnsettledBelow(end) is { IsNone: false } last)
+        {
+            List<IdEntry> some = ReadStored(id, new OffsetRange(Offset.Zero, last.Next), static entries => entries.Take(EntriesPerSeek));
+            foreach (IdEntry entry in some.Where(one => lastUnsettledBelow(one.Offset.Next) == one.Offset))
+            {
+                yield return entry;
+            }
+
+            if (some.Count < EntriesPerSeek || some[^1].Offset < loop.LogStart)
+            {
+                break;
+            }
+
+            end = some[^1].Offset;
+        }
+    }
+
+    /// <summary>Returns the newest matching message with an id in a range, or else a delayed one. It examines every newer one.</summary>
+    public List<IdEntry> FindNewest(IdHash id, OffsetRange range, Func<IdEntry, bool> isMatch) =>
+        ReadStored(id, range, entries => entries.Where(isMatch).Take(1)) is [_] stored
+            ? stored
+            : ReadDelayed(id, entries => entries.Where(one => range.First <= one.Offset && one.Offset < range.End && isMatch(one)).Take(1));
 
     /// <summary>Returns whether a delayed message is neither due nor cancelled for the whole topic.</summary>
     public bool IsScheduled(IdEntry delayed)
@@ -175,6 +198,17 @@ internal sealed class JobHistoryReader(PartitionLoop loop, PartitionState state,
             : entry;
 
     private bool IsPastDue(IdEntry delayed) => delayed.DueAt.Value < state.Schedule.Delivered.First;
+
+    private List<IdEntry> ReadStored(IdHash id, OffsetRange range, Func<IEnumerable<IdEntry>, IEnumerable<IdEntry>> select) =>
+        Read(JobKeys.Id(id, new Offset(range.End.Value - 1)), JobKeys.Id(id, range.First).Second, entries =>
+            select(entries.Select(IdEntry.Read).Where(one => one.Check == id.High).Select(WithCurrentTarget)).ToList()
+        );
+
+    /// <summary>Reads from the latest due time on. A rescheduled message has an entry for each of its times.</summary>
+    private List<IdEntry> ReadDelayed(IdHash id, Func<IEnumerable<IdEntry>, IEnumerable<IdEntry>> select) =>
+        Read(JobKeys.DelayedId(id, UnixMillis.None, Offset.Zero) with { Second = -long.MaxValue }, long.MaxValue, entries =>
+            select(entries.Select(IdEntry.Read).Where(one => one.Check == id.High)).DistinctBy(static one => one.Offset).ToList()
+        );
 
     /// <summary>Reads the entries from a key up to the key with another second number.</summary>
     private T Read<T>(PendingKey first, long last, Func<IEnumerable<PendingEntry>, T> use)

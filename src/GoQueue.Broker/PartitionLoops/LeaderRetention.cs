@@ -66,7 +66,7 @@ internal sealed class LeaderRetention(
     /// <summary>The end of the last range of <see cref="ReportLoss"/>. Thread-safe.</summary>
     public Offset CountedBelow => new(Volatile.Read(ref countedBelow));
 
-    private string NameOfTopic =>
+    public string NameOfTopic =>
         metadata.Image.TryGetTopic(partition.Topic, out TopicImage? topic) ? topic.Name : partition.Topic.ToString();
 
     /// <summary>An application can also give one of its own topics the name of a dead-letter topic.</summary>

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Topics;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.MessageIds;
@@ -27,14 +28,19 @@ internal sealed class MessageDeduplicator(
     /// <summary>The number of ids per batched filter lookup.</summary>
     private const int FilterBatchSize = 256;
 
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(10);
+
     private readonly List<DeduplicatedMessage> duplicates = []; // duplicates in the batch being checked
     private readonly RecordBatchRewriter duplicateRewriter = new();
 
     private readonly Dictionary<IdHash, int> idsOfBatch = []; // ids of the batch being checked
     private readonly Dictionary<IdHash, KnownMessage> inFiles = []; // those of them that the files hold
     private readonly Dictionary<IdHash, KnownMessage> uniqueInGroup = []; // the history has them only after the append
+    private TimeSpan nextWarning = TimeSpan.MinValue;
     private bool hasMetCorruption;
     private bool hasTransactionIds; // the current group has ids that the state sees only after the append
+
+    private bool MayWarn => loop.Now >= nextWarning;
 
     public void BeginGroup()
     {
@@ -336,7 +342,11 @@ internal sealed class MessageDeduplicator(
         }
 
         JobHistoryReader history = new(loop, fold.State, UnixMillis.From(environment.Time));
-        if (!UniqueJobs.FindOriginals(history, ids.Hashes.ToArray(), tokens).TryGet(out List<DeduplicatedMessage>? found, out Error error))
+        if (
+            !UniqueJobs
+                .FindOriginals(history, ids.Hashes.ToArray(), tokens, MayWarn ? WarnOfIdleGroup : null)
+                .TryGet(out List<DeduplicatedMessage>? found, out Error error)
+        )
         {
             return error;
         }
@@ -360,6 +370,15 @@ internal sealed class MessageDeduplicator(
                 .Select(static one => one with { Index = one.Index - 1 }),
         ]);
         return found.DistinctBy(static one => one.Index).OrderBy(static one => one.Index).ToList();
+    }
+
+    private void WarnOfIdleGroup(GroupImage group)
+    {
+        if (MayWarn)
+        {
+            nextWarning = loop.Now + WarningInterval;
+            Log.IdleGroupCausesDuplicates(environment.Logger, loop.Retention.NameOfTopic, loop.Partition.Partition, group.Name);
+        }
     }
 
     /// <summary><see cref="TakeIds"/> for a batch with unique messages.</summary>

@@ -3,20 +3,19 @@ using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Core.Records;
 using GoQueue.Metadata.Groups;
-using GoQueue.Metadata.Tenants;
 using GoQueue.Partitions.Cursors;
 using GoQueue.Partitions.Jobs;
 using GoQueue.Partitions.Schedule;
 
 namespace GoQueue.Broker.PartitionLoops;
 
-/// <summary>
-/// Decides whether an id has a pending job in a partition. The declared shared groups decide, or else the shared groups with an offset.
-/// Without any, a job is pending while its message exists. Use an instance for one call on the partition loop.
-/// </summary>
-internal sealed class UniqueJobs
+/// <summary>Decides whether a unique message or a schedule starts a new job. Use an instance for one call on the partition loop.</summary>
+internal sealed class UniqueJobs(JobHistoryReader history)
 {
     private const int MaxDescribedRuns = 200;
+
+    /// <summary>A group is idle if it has not started a job this long after another group has ended it.</summary>
+    private const long IdleMillis = 60_000;
 
     public static readonly Error NeedsHistory = new(
         ErrorCode.InvalidArgument,
@@ -24,46 +23,36 @@ internal sealed class UniqueJobs
     );
     public static readonly Error InTransaction = new(ErrorCode.InvalidArgument, "a transaction cannot publish a unique job");
 
-    private readonly JobHistoryReader history;
-    private readonly List<TopicReader> groups;
-
-    public UniqueJobs(JobHistoryReader history)
-    {
-        this.history = history;
-        groups = history.Loop.Retention.FindReaders().FindAll(static one => one.Group?.Type == GroupType.Shared);
-        if (groups.Exists(static one => one.IsDeclared))
-        {
-            groups.RemoveAll(static one => !one.IsDeclared);
-        }
-        else if (groups.Count == 0)
-        {
-            groups.Add(new TopicReader(null, GroupCursor.At(Offset.Zero), IsDeclared: false));
-        }
-    }
+    private readonly PendingRuns pending = new(history);
 
     /// <summary>Finds the originals of unique messages: their own earlier attempts, or else pending jobs.</summary>
     /// <param name="tokens">The tokens of the unique messages, by their index in <paramref name="ids"/>.</param>
+    /// <param name="reportIdle">Receives each idle group that makes a message a duplicate.</param>
     public static Result<List<DeduplicatedMessage>> FindOriginals(
         JobHistoryReader history,
         IReadOnlyList<IdHash> ids,
-        IReadOnlyDictionary<int, long> tokens
+        IReadOnlyDictionary<int, long> tokens,
+        Action<GroupImage>? reportIdle = null
     )
     {
-        Result<Result<List<DeduplicatedMessage>>> found = history.Run(_ => new UniqueJobs(history).FindOriginals(ids, tokens));
+        Result<Result<List<DeduplicatedMessage>>> found = history.Run(_ => new UniqueJobs(history).FindOriginals(ids, tokens, reportIdle));
         return found.IsOk ? found.Value : found.Error;
     }
 
     /// <summary>Returns whether a schedule must skip a run.</summary>
     public bool HasPendingRun(RecurringSchedule schedule) =>
-        history.State.Jobs.IsOn && UniqueJob.IsInSchedule(schedule.Batch.Span) && RunsOf(schedule).Exists(IsPending);
+        history.State.Jobs.IsOn
+        && UniqueJob.IsInSchedule(schedule.Batch.Span)
+        && pending.Find(IdOf(schedule), history.FindLatest(IdOf(schedule))).Any(one => IsKnown(one.Run));
 
     /// <summary>Describes the latest runs of a schedule. A failure in any group takes precedence.</summary>
     public ScheduleRuns Describe(RecurringSchedule schedule)
     {
         ScheduleRuns found = new(JobEndKind.Unknown, UnixMillis.None, HasPending: false);
-        foreach (IdEntry run in RunsOf(schedule, MaxDescribedRuns).Where(run => run.IsDelayed || !history.IsAborted(run)))
+        IdHash id = IdOf(schedule);
+        foreach (IdEntry run in history.FindLatest(id, MaxDescribedRuns).Where(run => IsKnown(run) && !history.IsAborted(run)))
         {
-            bool isPending = IsPending(run);
+            bool isPending = pending.Find(id, [run]).Any();
             (JobEndKind outcome, UnixMillis endedAt) =
                 run.IsDelayed ? default
                 : isPending ? (StateOf(run), default)
@@ -82,28 +71,45 @@ internal sealed class UniqueJobs
         return found;
     }
 
-    private JobEndKind StateOf(IdEntry pending) =>
-        groups.Exists(group => group.Cursor.FailureOf(pending.Offset) is { Kind: FailureKind.Failed })
+    private static IdHash IdOf(RecurringSchedule schedule) => JobKeys.IdOfSchedule(Encoding.ASCII.GetBytes(schedule.Name));
+
+    private bool IsKnown(IdEntry run) => run.IsDelayed || run.Offset >= history.State.Jobs.Floor;
+
+    private JobEndKind StateOf(IdEntry run) =>
+        pending.Deciding.Exists(group => group.Cursor.FailureOf(run.Offset) is { Kind: FailureKind.Failed })
             ? ScheduleRuns.Retrying
             : JobEndKind.Unknown;
 
     private (JobEndKind Kind, UnixMillis At) EndOf(IdEntry run) =>
-        groups
-            .Select(group => history.FindOutcome(group.Cursor, run.Offset))
+        pending
+            .Deciding.Select(group => history.FindOutcome(group.Cursor, run.Offset))
             .Select(static end => (Kind: end?.Jobs.Kind ?? JobEndKind.Skipped, At: end?.EndedAt ?? UnixMillis.None))
             .MinBy(static end => (!ScheduleRuns.IsFailure(end.Kind), end.Kind));
 
-    private Result<List<DeduplicatedMessage>> FindOriginals(IReadOnlyList<IdHash> ids, IReadOnlyDictionary<int, long> tokens)
+    private Result<List<DeduplicatedMessage>> FindOriginals(
+        IReadOnlyList<IdHash> ids,
+        IReadOnlyDictionary<int, long> tokens,
+        Action<GroupImage>? reportIdle
+    )
     {
         List<DeduplicatedMessage> originals = [];
         foreach ((int index, long token) in tokens)
         {
-            List<IdEntry> known = Find(ids[index]);
-            int at = known.FindLastIndex(one => one.Token == token);
-            at = at >= 0 ? at : known.FindIndex(one => !history.IsUncommitted(one) && IsPending(one));
-            if (at >= 0)
+            List<IdEntry> known = history.FindLatest(ids[index]);
+            if (known.FindLastIndex(one => one.Token == token) is >= 0 and int attempt)
             {
-                originals.Add(new DeduplicatedMessage(index, known[at].Offset, known[at].Timestamp));
+                originals.Add(new DeduplicatedMessage(index, known[attempt].Offset, known[attempt].Timestamp));
+            }
+            else if (
+                known.Count > 0
+                && pending.Find(ids[index], known).Where(one => !history.IsUncommitted(one.Run)).Take(1).ToList() is [var job]
+            )
+            {
+                originals.Add(new DeduplicatedMessage(index, job.Run.Offset, job.Run.Timestamp));
+                if (reportIdle is not null && IsIdle(job.Group, job.Run))
+                {
+                    reportIdle(job.Group.Group!);
+                }
             }
             else if (known.Exists(history.IsUncommitted))
             {
@@ -114,37 +120,12 @@ internal sealed class UniqueJobs
         return originals;
     }
 
-    private List<IdEntry> RunsOf(RecurringSchedule schedule, int max = int.MaxValue) =>
-        Find(JobKeys.IdOfSchedule(Encoding.ASCII.GetBytes(schedule.Name)), max)
-            .FindAll(run => run.IsDelayed || run.Offset >= history.State.Jobs.Floor);
-
-    private List<IdEntry> Find(IdHash id, int max = int.MaxValue) => history.Find(id, groups.Min(static one => one.Cursor.Start), max);
-
-    private bool IsPending(IdEntry message) =>
-        message.IsDelayed
-            ? groups.Exists(group => group.Cursor.Purge?.Covers(message.Offset) is not true) && history.IsScheduled(message)
-            : groups.Exists(group => IsPending(message, group)) && !history.IsAborted(message);
-
-    private bool IsPending(IdEntry message, TopicReader reader)
-    {
-        Offset offset = message.Offset;
-        if (
-            reader.Cursor.IsSettled(offset)
-            || (reader.Group is { } named && !message.IsFor(IdEntry.HashOfGroup(TenantName.Unqualified(named.Name))))
+    private bool IsIdle(TopicReader reader, IdEntry run) =>
+        pending.Deciding.Count > 1
+        && reader.Cursor.FailureOf(run.Offset) is null
+        && pending.Deciding.Exists(other =>
+            history.FindOutcome(other.Cursor, run.Offset) is { EndedAt.IsNone: false } end
+            && history.Now.Value - end.EndedAt.Value > IdleMillis
         )
-        {
-            return false;
-        }
-
-        // A job keeps running after its message has expired or was deleted.
-        bool exists = offset >= history.Loop.LogStart && (message.ExpiresAt == 0 || message.ExpiresAt > history.Now.Value);
-        return exists
-            || reader.Cursor.Leases.Any(lease => lease.Message == offset)
-            || (
-                reader.Group is { } group
-                && Array.Exists(history.Loop.Retention.Holds.HeldBy(group.Id, includesLeased: true), held =>
-                    held.First <= offset && offset < held.End
-                )
-            );
-    }
+        && history.Loop.Retention.Holds.HeldBy(reader.Group!.Id, includesLeased: true).Length == 0;
 }

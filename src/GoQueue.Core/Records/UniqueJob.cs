@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 
 namespace GoQueue.Core.Records;
@@ -19,6 +20,20 @@ public static class UniqueJob
     /// <summary>Builds the header for one publish and its retries.</summary>
     public static RecordHeader ToHeader(string token, string messageId) => new(HeaderName, Encoding.UTF8.GetBytes($"{token}:{messageId}"));
 
+    /// <summary>Returns the run id of the job that a publish with this token and id has started.</summary>
+    public static string RunIdOf(string token, string messageId) => FormatRunId(HashOf(ToHeader(token, messageId).Value.Span));
+
+    /// <summary>Returns the run id for the hash of a token.</summary>
+    public static string FormatRunId(long token) => token.ToString("x16", CultureInfo.InvariantCulture);
+
+    /// <summary>Returns the hash of the token that a run id stands for, or 0 if the text is no run id.</summary>
+    public static long ParseRunId(ReadOnlySpan<char> text) =>
+        text.Trim() is { Length: 16 } digits
+        && long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long token)
+        && long.IsOddInteger(token)
+            ? token
+            : 0;
+
     /// <summary>Returns the hash of a record's token, or 0 if the record is not unique.</summary>
     public static long TokenOf(in Record record) =>
         record.Headers.Count > 1
@@ -26,7 +41,7 @@ public static class UniqueJob
         && RecordId.TryGet(record, out ReadOnlySpan<byte> id)
         && header.Value.EndsWith(id)
         && header.Value[..^id.Length] is [_, .., (byte)':']
-            ? IdHash.Of(header.Value).Low | 1
+            ? HashOf(header.Value)
             : 0;
 
     /// <summary>Returns the hash of the token in a valid batch of one message, or 0.</summary>
@@ -41,6 +56,10 @@ public static class UniqueJob
         return 0;
     }
 
+    /// <summary>Returns the name of the unique schedule that has published a record, or an empty span.</summary>
+    public static ReadOnlySpan<byte> ScheduleOf(in Record record) =>
+        record.Headers.TryGetLast(HeaderKey, out _) ? DelayHeaders.ScheduleOf(record) : default;
+
     /// <summary>Returns whether the message of a schedule has the header.</summary>
     public static bool IsInSchedule(ReadOnlySpan<byte> batch)
     {
@@ -52,4 +71,6 @@ public static class UniqueJob
 
         return false;
     }
+
+    private static long HashOf(ReadOnlySpan<byte> header) => IdHash.Of(header).Low | 1;
 }

@@ -74,6 +74,18 @@ public sealed record GroupCursor
         return at >= 0 ? Offset.Max(from, Ahead[at].End) : from;
     }
 
+    /// <summary>Returns the highest offset below the given one that is not settled, or None.</summary>
+    public Offset LastUnsettledBelow(Offset end)
+    {
+        int at = Ahead.IndexOf(new OffsetRange(end, end));
+        for (at = (at >= 0 ? at : ~at) - 1; at >= 0 && Ahead[at].End >= end; at--)
+        {
+            end = Ahead[at].First;
+        }
+
+        return end > Start ? new Offset(end.Value - 1) : Offset.None;
+    }
+
     /// <summary>Counts the offsets of a range that are not settled.</summary>
     public long CountUnsettledOffsets(OffsetRange range)
     {

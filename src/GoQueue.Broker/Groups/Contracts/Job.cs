@@ -7,6 +7,9 @@ namespace GoQueue.Broker.Groups;
 /// <param name="Offset">For a delayed message that is not due, the offset that identifies it until then.</param>
 public sealed record Job(TopicPartition Partition, Offset Offset, JobState State)
 {
+    /// <summary>The hash of a unique job's token, which its copies share. It is 0 for other jobs, and below format level 5.</summary>
+    public long RunId { get; init; }
+
     /// <summary>The attempts that have failed. For a running job, the number of the current attempt.</summary>
     public int Attempts { get; init; }
 
@@ -27,7 +30,7 @@ public sealed record Job(TopicPartition Partition, Offset Offset, JobState State
     /// <summary>Null unless the job is running.</summary>
     public JobRun? Run { get; init; }
 
-    /// <summary>The position of a dead job's copy. Null outside a list of dead jobs.</summary>
+    /// <summary>The position of a dead job's copy. Null unless the caller may read that copy.</summary>
     public (TopicPartition Partition, Offset Offset)? DeadLetter { get; init; }
 
     /// <summary>Null if the message was not requested or no longer exists.</summary>

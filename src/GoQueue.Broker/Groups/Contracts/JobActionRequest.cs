@@ -13,6 +13,12 @@ public sealed record JobActionRequest(string Group, string Topic, JobAction Acti
     /// <summary>The position that a publish returned. It selects that job among the jobs with the only message id.</summary>
     public (PartitionIndex Partition, Offset Offset)? Origin { get; init; }
 
+    /// <summary>Like <see cref="Origin"/>, for a <see cref="Job.RunId"/>; 0 for none.</summary>
+    public long RunId { get; init; }
+
+    /// <summary>For a lookup, the group's dead-letter topic if the caller may read it. A dead job is then described as in a list.</summary>
+    public string? DeadLetterTopic { get; init; }
+
     /// <summary>A job that leaves the selected state before the action reaches it is not changed.</summary>
     public JobSelection? Selection { get; init; }
 

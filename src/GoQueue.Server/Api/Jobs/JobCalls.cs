@@ -38,7 +38,7 @@ internal sealed class JobCalls(JobService jobs) : IFeature
             .Rest("GET /v1/groups/{group}/topics/{topic}/job", JobDocs.Get)
             .FromRoute("group", static (request, value) => request.Group = value)
             .FromRoute("topic", static (request, value) => request.Topic = value)
-            .FromQuery(["partition", "offset", "messageId", "waitMs", "originPartition", "originOffset"], JobQueries.Get)
+            .FromQuery(["partition", "offset", "messageId", "runId", "waitMs", "originPartition", "originOffset"], JobQueries.Get)
             .Returns(static response => response.Job);
     }
 

@@ -15,7 +15,7 @@ internal static class JobDocs
         """;
 
     private const string JobExample = """
-        {"topic":"mails","partition":0,"offset":17,"state":"retrying","attempts":2,"maxAttempts":5,"error":"SMTP timeout","nextRunMs":1767340800000,"scheduled":false,"throttledBy":null,"consumer":null,"runningMs":null,"leaseMsLeft":null,"progress":null,"cancelling":false,"deadLetter":null,"message":null,"endedMs":null,"result":null,"resultHidden":false}
+        {"topic":"mails","partition":0,"offset":17,"state":"retrying","attempts":2,"maxAttempts":5,"error":"SMTP timeout","nextRunMs":1767340800000,"scheduled":false,"throttledBy":null,"consumer":null,"runningMs":null,"leaseMsLeft":null,"progress":null,"cancelling":false,"deadLetter":null,"message":null,"endedMs":null,"result":null,"resultHidden":false,"runId":null}
         """;
 
     private const string Naming =
@@ -87,6 +87,7 @@ internal static class JobDocs
                 "The id of a message in the topic's job history, or else in its deduplication window.",
                 string.Empty
             ),
+            new("runId", "string", "The runId of a unique job. Selects that run among the jobs with the id.", string.Empty),
             new("waitMs", "integer", "How long to wait for the end of a pending job, up to 30000. Default 0.", "0"),
             new("originPartition", "integer", "The partition that the publish returned.", string.Empty),
             new("originOffset", "integer", "The offset that the publish returned. Selects that job among those with the id.", string.Empty),

@@ -39,6 +39,7 @@ internal static class JobQueries
     {
         request.WaitMs = query.Number("waitMs", 0, 0, JobService.MaxWaitMillis);
         Copy(query, "messageId", value => request.MessageId = value);
+        Copy(query, "runId", value => request.RunId = value);
         request.Position = ReadPosition(query, "partition", "offset");
         request.Origin = ReadPosition(query, "originPartition", "originOffset");
     }

@@ -1,6 +1,7 @@
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Monitoring;
 using GoQueue.Core;
+using GoQueue.Core.Records;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Groups;
@@ -122,6 +123,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
             return exceeded;
         }
 
+        string deadLetters = Jobs.DeadLetterTopicOf(request.Group, request.Topic);
         JobActionRequest lookup = ToRequest(
             request.Group,
             request.Topic,
@@ -131,6 +133,8 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
             null
         ) with
         {
+            RunId = request.HasRunId ? ToRunId(request.RunId) : 0,
+            DeadLetterTopic = MayConsume(http, deadLetters) ? deadLetters : null,
             Wait = TimeSpan.FromMilliseconds(request.WaitMs),
             Origin = request.Origin is { } origin ? ToPosition(origin) : null,
         };
@@ -173,6 +177,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
         ) with
         {
             IsDryRun = request.DryRun,
+            RunId = request.HasRunId ? ToRunId(request.RunId) : 0,
         };
         (V1.JobResult[] results, string? next) = await ApplyAsync(action, http, cancellationToken);
         V1.JobsRetryResponse response = new() { Results = { results }, Changed = results.Count(static result => result.Changed) };
@@ -196,6 +201,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
         ) with
         {
             IsDryRun = request.DryRun,
+            RunId = request.HasRunId ? ToRunId(request.RunId) : 0,
             Reason = request.HasReason ? request.Reason : null,
         };
         (V1.JobResult[] results, string? next) = await ApplyAsync(action, http, cancellationToken);
@@ -220,6 +226,7 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
         ) with
         {
             IsDryRun = request.DryRun,
+            RunId = request.HasRunId ? ToRunId(request.RunId) : 0,
             Reason = request.HasReason ? request.Reason : null,
             Origin = request.Origin is { } origin ? ToPosition(origin) : null,
         };
@@ -248,6 +255,11 @@ internal sealed class JobService(BrokerPorts broker, Authorizer access, QuotaGat
         position is { HasPartition: true, HasOffset: true }
             ? (new PartitionIndex(position.Partition), new Offset(position.Offset))
             : throw GrpcErrors.Of(new Error(ErrorCode.InvalidArgument, "a position needs both a partition and an offset"));
+
+    private static long ToRunId(string text) =>
+        UniqueJob.ParseRunId(text) is not 0 and long token
+            ? token
+            : throw GrpcErrors.Of(new Error(ErrorCode.InvalidArgument, "the run id is malformed: use the runId that the job shows"));
 
     private static void Audit(JobActionRequest request, JobResults applied, HttpContext http)
     {

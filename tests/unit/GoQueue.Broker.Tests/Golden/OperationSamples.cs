@@ -103,7 +103,8 @@ internal static class OperationSamples
         Commits = [(new(25), new(new(26), 27))],
     };
 
-    public static Sample[] All => [.. OfLeases(), .. OfPositions(), .. OfJobs(), .. OfSchedules(), .. OfLogs(), .. AddedInLevel4()];
+    public static Sample[] All =>
+        [.. OfLeases(), .. OfPositions(), .. OfJobs(), .. OfSchedules(), .. OfLogs(), .. AddedInLevel4(), .. AddedInLevel5()];
 
     private static IEnumerable<Sample> OfLeases()
     {
@@ -279,6 +280,13 @@ internal static class OperationSamples
         yield return (new RecurringQuery("").ToOperation(ListSchedules), RecurringQuery.Reply([Nightly], true, [JobEndKind.Failed]));
         yield return Echo(Copy with { Step = CopyStep.Drain });
         yield return Echo(Copy with { SmallParts = [], Copy = Copied with { Lineage = Other } });
+    }
+
+    private static IEnumerable<Sample> AddedInLevel5()
+    {
+        OperationReply run = JobOperation.Reply([(1, new(Listed with { RunId = 7 }, false, null))]);
+        yield return ((Change with { Run = new(7) }).ToOperation(ChangeJobs), run);
+        yield return ((Change with { Origin = new(5), Run = RunSelector.Plain }).ToOperation(ChangeJobs), Changed);
     }
 
     private static Sample Echo(CopyCall call) => (new(CopyPartition, call.Encode()), OperationReply.Of(call.Encode()));
