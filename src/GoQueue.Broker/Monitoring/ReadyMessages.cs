@@ -149,7 +149,7 @@ internal sealed class ReadyMessages(PartitionLoop partition, GroupId id, Deliver
         && (services.Offsets.Contains(id) || delivery is not { IsDrained: true })
         && (group.Order != GroupOrder.Key || delivery is { MayBegin: true } || await services.MayBeginAsync(partition.Partition, id));
 
-    /// <summary>Returns the messages that wait for a backoff, a key, a dead-letter topic or the delay of a FIFO queue.</summary>
+    /// <summary>Returns the messages that wait for a backoff, a key, an earlier run, a dead-letter topic or a FIFO delay.</summary>
     private async ValueTask<List<OffsetRange>> FindHeldAsync(
         GroupImage group,
         GroupDelivery? delivery,
@@ -162,6 +162,7 @@ internal sealed class ReadyMessages(PartitionLoop partition, GroupId id, Deliver
         [
             .. jobs.Parked,
             .. delivery?.Ending() ?? [],
+            .. delivery?.State.Runs.FindWaiting() ?? [],
             .. live
                 .Cursor.Failures.Where(run => run.RetryAt > now || run.Kind == FailureKind.Cancelled)
                 .Select(static run => new OffsetRange(run.First, run.End)),

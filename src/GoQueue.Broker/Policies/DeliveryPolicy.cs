@@ -75,6 +75,9 @@ internal sealed class DeliveryPolicy
     /// <summary>Whether each lease records the time and the attempt id of its receive.</summary>
     public bool StampsReceives => IsSqs;
 
+    /// <summary>Whether a copy of a unique job waits for the earlier jobs of its id. A group that commits offsets reads in log order.</summary>
+    public bool SerializesRuns => topic.JobHistoryMillis > 0 && !keepsLogOrder;
+
     /// <summary>The delay of an SQS queue; see <see cref="DelayLeft"/>.</summary>
     public int DelayMillis => settings.Queue?.DelayMillis ?? 0;
 

@@ -42,6 +42,7 @@ internal sealed class DeliveryState : ITransitionHost
         Leadership = leadership;
         Services = services;
         Tasks = services.Tasks with { Interrupted = () => hasFailed = true };
+        Runs = new UniqueRunOrder(this);
         Tracer = new DeliveryTracer(group, partition, services);
         Settlements = new SettlementWriter(group, partition, leadership, services, Tasks);
     }
@@ -86,6 +87,8 @@ internal sealed class DeliveryState : ITransitionHost
 
     /// <summary>Serializes the polls of an exclusive group. While it is held, no message is being read for a poll.</summary>
     public SemaphoreSlim Owner { get; } = new(1, 1);
+
+    public UniqueRunOrder Runs { get; }
 
     public DeliveryTracer Tracer { get; }
 

@@ -71,7 +71,7 @@ internal sealed class GroupDelivery : IHeldMessages
         leases.KeepsFollowers = () => this.partition.Policy.KeepsFollowers;
         state = new DeliveryState(group, leases, loaded, this.partition, leadership, services);
         gate = state.Gate;
-        reader = new GroupReader(group, this.partition, services);
+        reader = new GroupReader(group, this.partition, services, state.Runs);
         granter = new LeaseGranter(state);
         byLane = new LaneSelector(state, reader, granter);
         selector = new MessageSelector(state, reader, granter, byLane);
@@ -305,6 +305,7 @@ internal sealed class GroupDelivery : IHeldMessages
         }
 
         (review ??= new WaitingMessageReview(state)).Tick();
+        state.Runs.Tick();
         byLane.MeasureSettledAhead();
         memory.Tick();
         state.Settlements.Flush();

@@ -99,6 +99,7 @@ internal sealed class LeaseGranter(DeliveryState state)
         if (
             (leases.IsOrdered ? known is null : state.Policy.DelayMillis > 0)
             || leases.Keys is not null
+            || state.Runs.Blocked > 0
             || state.Marks?.Affects(from, upTo) is true
         )
         {
@@ -181,6 +182,12 @@ internal sealed class LeaseGranter(DeliveryState state)
                     if (hasDelay && state.Policy.DelayLeft(header, record, known, state.Wall) is > 0 and long left)
                     {
                         leases.Postpone(key, record.Offset, known, now, now + TimeSpan.FromMilliseconds(left));
+                        continue;
+                    }
+
+                    if (state.Runs.MustWait(record.Offset))
+                    {
+                        leases.Postpone(key, record.Offset, known, now, now + UniqueRunOrder.Wait);
                         continue;
                     }
 

@@ -181,6 +181,7 @@ internal sealed class MessageSelector(DeliveryState state, GroupReader reader, L
                     long? key = run.Count == 1 ? leases.KeyOf(run.First) : null;
                     if (
                         run.Count <= room
+                        && (state.Runs.Blocked == 0 || (run.Count == 1 && !state.Runs.MustWait(run.First)))
                         && poll.Carries(run)
                         && (leases.Keys is null || key is not null)
                         && state.Marks?.Affects(run.First, run.End) is not true

@@ -9,7 +9,7 @@ using GoQueue.Partitions.Cursors;
 namespace GoQueue.Broker.Delivery.Visibility;
 
 /// <summary>Reads a partition for a group's polls, applies the group's filter and estimates read sizes. Thread-safe.</summary>
-internal sealed class GroupReader(GroupId group, GroupView partition, DeliveryServices services)
+internal sealed class GroupReader(GroupId group, GroupView partition, DeliveryServices services, UniqueRunOrder runs)
 {
     /// <summary>Bounds the work of one read that may find nothing to deliver.</summary>
     public const int MaxScanBytes = 1 << 20;
@@ -64,6 +64,14 @@ internal sealed class GroupReader(GroupId group, GroupView partition, DeliverySe
         if (read.Slices.Count == 0)
         {
             return read;
+        }
+
+        if (await runs.ExamineAsync(read) is { Code: not ErrorCode.None } unordered)
+        {
+            using (read)
+            {
+                return read.With([], unordered);
+            }
         }
 
         double bytes = isScan ? read.Slices.Sum(static slice => (long)slice.Length) : 0;

@@ -25,6 +25,8 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
 {
     public TopicPartition Partition => partition.Partition;
 
+    public PartitionLoop Loop => partition as PartitionLoop ?? ((GroupView)partition).Loop;
+
     public TopicSettings Topic => partition.Topic;
 
     public DeliveryPolicy Policy =>
