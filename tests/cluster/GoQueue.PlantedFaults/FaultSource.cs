@@ -54,6 +54,9 @@ public sealed class FaultSource
     /// <summary>Wraps the offset commits of Kafka clients.</summary>
     public IOffsetRequests Around(IOffsetRequests offsets) => Fault == PlantedFault.DropCommit ? new FaultyOffsets(offsets, this) : offsets;
 
+    /// <summary>Wraps the lookups of jobs and the actions on them.</summary>
+    public IJobRequests Around(IJobRequests jobs) => Fault == PlantedFault.FollowMessageId ? new FaultyJobs(jobs) : jobs;
+
     /// <summary>Puts the fault before the delayed messages of a broker.</summary>
     public IDelayedRequests Around(IDelayedRequests delayed) => Fault == PlantedFault.None ? delayed : new FaultyDelayed(delayed, this);
 

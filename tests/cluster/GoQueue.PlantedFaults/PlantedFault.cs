@@ -107,4 +107,7 @@ public enum PlantedFault
     /// (D4).
     /// </summary>
     ForgetCancel,
+
+    /// <summary>A handle falls back to its message id once the dead letter of its job is gone (W4).</summary>
+    FollowMessageId,
 }

@@ -59,6 +59,7 @@ public sealed class DeliberateBugTests
             { "swarm", "DeleteUnsettled", 60 },
             { "swarm", "ForgetDurableLeases", 200 },
             { "swarm", "PurgeKeepsDelayed", 1000 },
+            { "swarm", "FollowMessageId", 1000 },
             { "transactions", "ReadAborted", 20 },
             { "transactions", "ReadOpen", 20 },
             { "transactions", "ForgetAborted", 20 },

@@ -3,6 +3,7 @@ using GoQueue.Broker.Groups;
 using GoQueue.Broker.Replication;
 using GoQueue.Broker.Tiering;
 using GoQueue.Consensus;
+using GoQueue.PlantedFaults;
 using GoQueue.Replication;
 using GoQueue.Simulation.Clients;
 using GoQueue.Simulation.Faults;
@@ -50,7 +51,8 @@ internal sealed class SwarmRun
             WipedDisk = false,
             MaxMillisBetween = 500 << random.Below(3),
         };
-        world = new SwarmWorld(loop, plan) { Cluster = CreateCluster("n") };
+        PlantedFault fault = Enum.TryParse(options.Bug, ignoreCase: true, out PlantedFault known) ? known : PlantedFault.None;
+        world = new SwarmWorld(loop, plan) { Cluster = CreateCluster("n"), Fault = new(fault, random.AsRandom(), TimeProvider.System) };
         storeFaults = new StoreFaults(world.Cluster.World, 0);
         administrator = new Administrator(world);
         observer = new Observer(world);
@@ -152,6 +154,7 @@ internal sealed class SwarmRun
     {
         Producer producer = new(world);
         Operator @operator = new(world, producer);
+        HandleUser handles = new(world, producer);
         Observer watcher = new(world);
         List<Consumer> consumers =
         [
@@ -162,6 +165,7 @@ internal sealed class SwarmRun
         consumers.AddRange(plan.Has(Feature.Kafka) ? [new KafkaConsumer(world)] : []);
         Start(producer, producer.RunAsync);
         Start(@operator, @operator.RunAsync);
+        Start(handles, handles.RunAsync);
         Start(watcher, watcher.RunAsync);
         consumers.ForEach(consumer => Start(consumer, consumer.RunAsync));
 

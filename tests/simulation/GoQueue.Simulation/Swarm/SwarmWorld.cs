@@ -1,5 +1,6 @@
 using GoQueue.Broker;
 using GoQueue.Metadata.Topics;
+using GoQueue.PlantedFaults;
 using GoQueue.Simulation.Scenarios;
 using GoQueue.Simulation.Swarm.Ledgers;
 using GoQueue.Simulation.World;
@@ -24,6 +25,8 @@ internal sealed class SwarmWorld(SimulationLoop loop, SwarmPlan plan)
         };
 
     public required SimulatedCluster Cluster { get; set; }
+
+    public required FaultSource Fault { get; init; }
 
     /// <summary>The topic as the clients last saw it.</summary>
     public TopicImage Topic { get; set; } = null!;

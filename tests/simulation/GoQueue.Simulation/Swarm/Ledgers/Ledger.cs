@@ -49,6 +49,12 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
     /// <summary>The time from which the topic can have a job history. An upgraded cluster needs its finalization first.</summary>
     public double HistorySince { get; set; }
 
+    /// <summary>The serial numbers of the messages whose dead letters a client has tried to discard.</summary>
+    public HashSet<int> Discards { get; } = [];
+
+    /// <summary>The earliest time from which a declared group that never polls can exist.</summary>
+    public double LateGroupSince { get; set; } = Call.Never;
+
     public bool Has(Feature feature) => features.Contains(feature);
 
     public Call Begin()
@@ -98,9 +104,10 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
             new Entry(group, Step.DeadLettered, new Call(record.Time - Skew)) { Text = record.Headers["goqueue-dlq-reason"] }
         );
         message.Effects.Add((Feature.DeadLetter, record.Time));
-        if (!isPending)
+        string position = $"{topic}/{record.Partition}/{record.Offset}";
+        if (!isPending && (!Discards.Contains(record.Serial) || Messages.Exists(one => one.Origin == position)))
         {
-            Message copy = Find(record.Serial, $"{topic}/{record.Partition}/{record.Offset}", record.Time);
+            Message copy = Find(record.Serial, position, record.Time);
             copy.Target = group;
             copy.Publish.End = Math.Min(copy.LocatedAt, now());
             copy.Effects.Add((Feature.Redrive, copy.Publish.Start));
@@ -151,6 +158,7 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
                 Origin = origin,
                 Ttl = Has(Feature.Compaction) ? original.Ttl : null,
                 IsTombstone = original.IsTombstone,
+                IsUnique = original.IsUnique,
             }
         );
         return Messages[^1];

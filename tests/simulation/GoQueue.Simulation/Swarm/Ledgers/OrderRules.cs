@@ -21,7 +21,8 @@ internal static class OrderRules
                     CheckOrder(ledger, first, second);
                 }
 
-                CheckUnique(first, second.Message);
+                CheckUnique(ledger, first, second.Message);
+                CheckSerialRuns(ledger, first, second);
 
                 if (keepsLeases && (first == second || (haveOrder && ledger.Has(Feature.KeyOrder))))
                 {
@@ -82,10 +83,43 @@ internal static class OrderRules
         }
     }
 
-    private static void CheckUnique(Account first, Message second)
+    /// <summary>An undeclared shared group takes precedence over an exclusive group.</summary>
+    private static bool EndsRuns(Ledger ledger) => ledger.Has(Feature.Shared) || !ledger.Has(Feature.Bystander);
+
+    private static void CheckSerialRuns(Ledger ledger, Account first, Account second)
+    {
+        bool areRuns =
+            first.Message.IsUnique
+            && second.Message.IsUnique
+            && first.Uses(Feature.Shared)
+            && !ledger.Has(Feature.Reset)
+            && first.Message.Position?.Partition == second.Message.Position?.Partition
+            && first.Message.Position?.Offset < second.Message.Position?.Offset;
+        foreach (Entry delivery in second.Of(Step.Delivered).Where(one => areRuns && IsPendingAt(first, one.Call)))
+        {
+            bool mayHaveEnded = first.Entries.Exists(one => one.Ends && !one.Call.IsConfirmed && one.Call.Start < delivery.Call.End);
+            first.Require(
+                mayHaveEnded,
+                "W3",
+                $"a run starts before an earlier run of its id has ended: {delivery.Call}\n  {second.Message}"
+            );
+        }
+
+        foreach (Entry delivery in second.Of(Step.Delivered).Where(_ => areRuns))
+        {
+            first.Require(
+                !first.Of(Step.Delivered).Any(one => one.Call == delivery.Call),
+                "W3",
+                $"one poll has two runs of an id: {delivery.Call}\n  {second.Message}"
+            );
+        }
+    }
+
+    private static void CheckUnique(Ledger ledger, Account first, Message second)
     {
         bool isPending =
-            first.Uses(Feature.Shared)
+            EndsRuns(ledger)
+            && second.Origin.Length == 0
             && second.Publish.IsConfirmed
             && first.Message.Publish.Precedes(second.Publish)
             && IsPendingAt(first, second.Publish)
@@ -97,17 +131,18 @@ internal static class OrderRules
         );
     }
 
-    /// <summary>Only a declared shared group ends a unique job.</summary>
+    /// <summary>A late group never ends the jobs that are pending at its creation or later.</summary>
     private static void CheckDuplicates(Ledger ledger, Account[] key)
     {
-        foreach (Account duplicate in key.Where(one => one.Message.IsDuplicate && ledger.Has(Feature.Shared)))
+        foreach (Account duplicate in key.Where(one => one.Message.IsDuplicate && EndsRuns(ledger)))
         {
             Call publish = duplicate.Message.Publish;
+            Call decision = publish.End < ledger.LateGroupSince ? publish : new Call(Math.Min(publish.Start, ledger.LateGroupSince));
             bool mayBePending = key.Any(one =>
                 (one.Message.IsUnique || one.Message.Origin.Length > 0)
                 && !one.Message.Publish.IsRejected
                 && one.Message.Publish.Start <= publish.End
-                && one.EndBefore(publish) is not { Step: Step.Acknowledged, IsTransactional: false }
+                && one.EndBefore(decision) is not { Step: Step.Acknowledged, IsTransactional: false }
             );
             duplicate.Require(mayBePending, "W3", $"a unique job is dropped although its predecessors have ended");
         }
