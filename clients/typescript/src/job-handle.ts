@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { GoQueueError } from './errors';
-import type { Job, JobPosition, JobResult, Jobs, JobState } from './jobs';
+import type { IdAddress, Job, JobResult, Jobs, JobState } from './jobs';
 import { checkNumbers } from './options';
 
 const pendingStates: readonly JobState[] = ['waiting', 'running', 'retrying', 'delayed', 'throttled'];
@@ -28,7 +28,7 @@ export class JobResultError extends Error {
 /** Follows one job by its id. `T` is the type of the result. */
 export class JobHandle<T = unknown> {
   readonly #jobs: Jobs;
-  readonly #origin: JobPosition | undefined;
+  readonly #address: IdAddress;
 
   /** @internal */
   constructor(
@@ -38,20 +38,27 @@ export class JobHandle<T = unknown> {
     readonly id: string,
     /** Whether `enqueue` found a job with this id. The handle then follows that job. */
     readonly isDuplicate: boolean,
-    origin?: JobPosition,
+    run: Omit<IdAddress, 'messageId'> = {},
   ) {
     this.#jobs = jobs;
-    this.#origin = origin;
+    this.#address = { ...run, messageId: id };
+  }
+
+  /** The run of a unique job that the handle follows. Unless it was given, it is undefined until a response has shown a run. */
+  get runId(): string | undefined {
+    return this.#address.runId;
   }
 
   /** Returns the job's current state. Fails with UNKNOWN_JOB, also after the job's history has expired. */
-  get(): Promise<Job> {
-    return this.#jobs.get(this.group, this.topic, { messageId: this.id, origin: this.#origin });
+  async get(): Promise<Job> {
+    return this.#remember(await this.#jobs.get(this.group, this.topic, this.#address));
   }
 
   /** Cancels the job. A job that has ended stays unchanged. */
-  cancel(): Promise<JobResult> {
-    return this.#jobs.cancelOne(this.group, this.topic, this.id, this.#origin);
+  async cancel(): Promise<JobResult> {
+    const result = await this.#jobs.cancelOne(this.group, this.topic, this.#address);
+    this.#remember(result.job);
+    return result;
   }
 
   /**
@@ -66,6 +73,11 @@ export class JobHandle<T = unknown> {
     return job.result as T | undefined;
   }
 
+  #remember(job: Job): Job {
+    this.#address.runId ??= job.runId;
+    return job;
+  }
+
   async #awaitEnd(timeout: number, options: { signal?: AbortSignal }): Promise<Job> {
     const deadline = performance.now() + timeout;
     let job: Job | undefined;
@@ -73,7 +85,7 @@ export class JobHandle<T = unknown> {
     do {
       const wait = Math.ceil(Math.min(Math.max(deadline - performance.now(), 0), longPoll));
       try {
-        job = await this.#jobs.get(this.group, this.topic, { messageId: this.id, origin: this.#origin }, { ...options, wait, timeout: wait + responseTime });
+        job = this.#remember(await this.#jobs.get(this.group, this.topic, this.#address, { ...options, wait, timeout: wait + responseTime }));
         if (!pendingStates.includes(job.state)) return job;
         cause = undefined;
       } catch (error) {

@@ -24,8 +24,14 @@ export interface JobPosition {
   offset: bigint;
 }
 
-/** `origin` is the position that a publish returned. It selects that job among the jobs with the id. */
-export type JobAddress = JobPosition | { messageId: string; origin?: JobPosition | undefined };
+/** `runId`, or `origin`, the position that a publish returned, selects one job among the jobs with the id. */
+export type JobAddress = JobPosition | IdAddress;
+
+export interface IdAddress {
+  messageId: string;
+  origin?: JobPosition | undefined;
+  runId?: string | undefined;
+}
 
 /** A message as one shared group sees it. In `JSON.stringify`, offsets become strings, and bytes become text or Base64. */
 export interface Job extends JobPosition {
@@ -59,6 +65,8 @@ export interface Job extends JobPosition {
   result?: unknown;
   /** Whether the job has a result, but the caller lacks the consume permission on the group. */
   resultHidden?: boolean;
+  /** Identifies one run of a unique job through delays and redrives. The cluster needs format level 5. */
+  runId?: string | undefined;
 }
 
 export interface EnqueueOptions {
@@ -113,8 +121,8 @@ export interface JobFilter {
   error?: string;
 }
 
-/** At most 1,000 positions, at most 1,000 message ids, or all jobs in a state. */
-export type JobTarget = { positions: JobPosition[] } | { messageIds: string[] } | ({ state: JobState } & JobFilter);
+/** At most 1,000 positions, at most 1,000 message ids, or all jobs in a state. `runId` selects one run, and needs exactly one message id. */
+export type JobTarget = { positions: JobPosition[] } | { messageIds: string[]; runId?: string | undefined } | ({ state: JobState } & JobFilter);
 
 export interface JobActionOptions {
   /** Reports what would change, and changes nothing. */
@@ -190,12 +198,12 @@ export class Jobs {
     if (token !== undefined && !unique) throw new TypeError('a token needs unique: true');
     const job = { ...(unique ? withToken(message, token) : message), unique: false, messageId: message.messageId || randomUUID() };
     const { isDuplicate, partition, offset } = await (delay === undefined ? this.#producer.send(topic, job) : this.#producer.sendLater(topic, job, { delay }));
-    return new JobHandle(this, group, topic, job.messageId, isDuplicate, offset < 0n ? undefined : { partition, offset });
+    return new JobHandle(this, group, topic, job.messageId, isDuplicate, { origin: offset < 0n ? undefined : { partition, offset } });
   }
 
-  /** Returns the handle for a stored id, without a request. */
-  handle<T = unknown>(topic: string, id: string, { group = topic }: Pick<EnqueueOptions, 'group'> = {}): JobHandle<T> {
-    return new JobHandle(this, group, topic, id, false);
+  /** Returns the handle for a stored id, without a request. A stored `runId` selects one run of a unique job. */
+  handle<T = unknown>(topic: string, id: string, { group = topic, runId }: Pick<EnqueueOptions, 'group'> & Pick<Job, 'runId'> = {}): JobHandle<T> {
+    return new JobHandle(this, group, topic, id, false, { runId });
   }
 
   /** Counts a group's jobs by state, in one topic or in all. */
@@ -219,7 +227,7 @@ export class Jobs {
   /** Returns the job with a position or a message id. Fails with UNKNOWN_JOB. */
   async get(group: string, topic: string, job: JobAddress, options: GetJobOptions = {}): Promise<Job> {
     const waitMs = wholeNumber('wait', options.wait, 30_000);
-    const address = 'messageId' in job ? { messageId: job.messageId, origin: job.origin && wirePosition(job.origin) } : { position: wirePosition(job) };
+    const address = 'messageId' in job ? { messageId: job.messageId, origin: job.origin && wirePosition(job.origin), runId: job.runId } : { position: wirePosition(job) };
     const call = new AbortController();
     if (waitMs) this.#longPolls.add(call);
     try {
@@ -248,8 +256,11 @@ export class Jobs {
 
   /** Redelivers one dead job to its group. The count is 0 if the job is not dead, or was redriven too often. */
   async redrive(group: string, topic: string, address: JobAddress): Promise<RedriveResult> {
-    const { partition, offset } = 'messageId' in address ? await this.get(group, topic, address) : address;
-    // Only the list has the position of a job's dead letter.
+    const found = 'messageId' in address ? await this.get(group, topic, address) : { partition: address.partition, offset: address.offset, deadLetter: undefined };
+    if (found.deadLetter) return this.#deadLetters.redriveOne(found.deadLetter);
+
+    // On brokers up to 0.3.0, only the list has the position of a job's dead letter.
+    const { partition, offset } = found;
     for await (const job of this.list(group, 'dead', { topic })) {
       if (job.deadLetter && job.partition === partition && job.offset === BigInt(offset)) return this.#deadLetters.redriveOne(job.deadLetter);
     }
@@ -273,8 +284,8 @@ export class Jobs {
   }
 
   /** @internal */
-  async cancelOne(group: string, topic: string, messageId: string, origin: JobPosition | undefined): Promise<JobResult> {
-    const results = await this.#apply('Cancel', { group, topic, origin: origin && wirePosition(origin) }, { messageIds: [messageId] });
+  async cancelOne(group: string, topic: string, { messageId, origin, runId }: IdAddress): Promise<JobResult> {
+    const results = await this.#apply('Cancel', { group, topic, origin: origin && wirePosition(origin) }, { messageIds: [messageId], runId });
     return results[0]!;
   }
 
@@ -326,6 +337,7 @@ function wireTarget(jobs: JobTarget, pageToken: string | undefined): object {
   return {
     ...('positions' in jobs ? { positions: jobs.positions.map(wirePosition) } : {}),
     ...('messageIds' in jobs ? { messageIds: jobs.messageIds } : {}),
+    ...('runId' in jobs ? { runId: jobs.runId } : {}),
     ...('state' in jobs ? { selection: { state: wireState(jobs.state), key: jobs.key, error: jobs.error, pageToken } } : {}),
   };
 }
@@ -343,6 +355,7 @@ function jobOf(wire: WireJob): Job {
     endedAt: wire.endedMs === undefined ? undefined : new Date(Number(wire.endedMs)),
     result: wire.result === undefined ? undefined : resultOf(wire.result),
     resultHidden: wire.resultHidden,
+    runId: wire.runId,
   };
   // The method is not enumerable, so that a job can be cloned and compared as plain data.
   return Object.defineProperty(job, 'toJSON', { value: () => jsonOf(job) });

@@ -167,3 +167,17 @@ test('a token stays a duplicate after its run has ended', async () => {
   await assert.rejects(enqueue(''), /token/);
   await assert.rejects(enqueue('first', false), /token/);
 });
+
+test('a handle, an action and a redrive stay with one run', async () => {
+  const { name, jobs } = await queue();
+  const enqueue = () => jobs.enqueue(name, { value: 'a', messageId: 'u' }, { unique: true });
+  await enqueue();
+  const seen = jobs.handle(name, 'u');
+  const { runId } = await seen.get();
+  await jobs.deadLetter(name, name, { messageIds: ['u'] });
+  const next = await enqueue();
+  for (const job of [seen, jobs.handle(name, 'u', { runId })]) assert.deepEqual([(await job.cancel()).changed, (await job.get()).state, job.runId], [false, 'dead', runId]);
+  assert.equal((await jobs.redrive(name, name, { messageId: 'u', runId })).count, 1);
+  assert.equal((await jobs.cancel(name, name, { messageIds: ['u'], runId })).length, 1);
+  assert.deepEqual([(await seen.get()).state, (await next.get()).state], ['cancelled', 'waiting']);
+});

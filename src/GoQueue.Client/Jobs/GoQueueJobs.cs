@@ -105,6 +105,11 @@ public sealed class GoQueueJobs : IGoQueueJobs
             try
             {
                 JobsGetRequest poll = new(request) { WaitMs = (int)Math.Clamp(MillisLeft(), 0, maxPollMillis) };
+                if (job is { HasRunId: true } && poll.HasMessageId)
+                {
+                    poll.RunId = job.RunId;
+                }
+
                 job = await GetAsync(poll, cancellationToken).ConfigureAwait(false);
                 failures = 0;
             }
@@ -211,6 +216,11 @@ public sealed class GoQueueJobs : IGoQueueJobs
                 Selection = selection,
                 DryRun = jobs.IsDryRun,
             };
+            if (jobs.RunId is not null)
+            {
+                request.RunId = jobs.RunId;
+            }
+
             JobsRetryResponse response = await CallAsync("Retry", request, JobsRetryResponse.Parser, cancellationToken)
                 .ConfigureAwait(false);
             return (response.Results, response.NextPageToken);
@@ -235,6 +245,11 @@ public sealed class GoQueueJobs : IGoQueueJobs
                 Selection = selection,
                 DryRun = jobs.IsDryRun,
             };
+            if (jobs.RunId is not null)
+            {
+                request.RunId = jobs.RunId;
+            }
+
             if (reason is not null)
             {
                 request.Reason = reason;
@@ -265,6 +280,11 @@ public sealed class GoQueueJobs : IGoQueueJobs
                 Selection = selection,
                 DryRun = jobs.IsDryRun,
             };
+            if (jobs.RunId is not null)
+            {
+                request.RunId = jobs.RunId;
+            }
+
             if (reason is not null)
             {
                 request.Reason = reason;

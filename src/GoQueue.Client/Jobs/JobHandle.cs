@@ -13,8 +13,20 @@ namespace GoQueue.Client;
 /// <param name="id">The message id.</param>
 public sealed class JobHandle(IGoQueueJobs jobs, string group, string topic, string id)
 {
+    private string? runId;
+
     /// <summary>The message id.</summary>
     public string Id => id;
+
+    /// <summary>
+    /// The run of a unique job that the handle follows. Set it to a stored <see cref="Job.RunId"/>, which needs format level 5. Otherwise
+    /// it is null until a response has shown a run, and the handle then stays with that run.
+    /// </summary>
+    public string? RunId
+    {
+        get => Volatile.Read(ref runId);
+        init => runId = value;
+    }
 
     /// <summary>Whether the broker already had a job with this id. The handle then follows that job.</summary>
     public bool IsDuplicate { get; init; }
@@ -22,24 +34,17 @@ public sealed class JobHandle(IGoQueueJobs jobs, string group, string topic, str
     /// <summary>The position of the publish, which tells this job from later jobs with its id.</summary>
     internal JobPosition? Origin { get; init; }
 
-    private JobsGetRequest Request =>
-        new()
-        {
-            Group = group,
-            Topic = topic,
-            MessageId = id,
-            Origin = Origin,
-        };
-
     /// <summary>Returns the job in its current state. Error codes: UnknownJob.</summary>
-    public Task<Job> GetAsync(CancellationToken cancellationToken = default) => jobs.WaitAsync(Request, TimeSpan.Zero, cancellationToken);
+    public Task<Job> GetAsync(CancellationToken cancellationToken = default) => WaitAsync(TimeSpan.Zero, cancellationToken);
 
     /// <summary>Cancels the job. A job that has ended stays unchanged, and the response has its actual state.</summary>
-    public async Task<JobResult> CancelAsync(string? reason = null, CancellationToken cancellationToken = default) =>
-        (
-            await jobs.CancelAsync(JobTarget.WithIds(group, topic, id) with { Origin = Origin }, reason, cancellationToken)
-                .ConfigureAwait(false)
-        )[0];
+    public async Task<JobResult> CancelAsync(string? reason = null, CancellationToken cancellationToken = default)
+    {
+        JobTarget target = JobTarget.WithIds(group, topic, id) with { Origin = Origin, RunId = RunId };
+        IReadOnlyList<JobResult> results = await jobs.CancelAsync(target, reason, cancellationToken).ConfigureAwait(false);
+        Remember(results[0].Job);
+        return results[0];
+    }
 
     /// <summary>Waits until the job has finished, also through failovers. Returns null if the handler has set no result.</summary>
     /// <param name="timeout">Null waits indefinitely.</param>
@@ -48,7 +53,7 @@ public sealed class JobHandle(IGoQueueJobs jobs, string group, string topic, str
     /// <exception cref="GoQueueException">UnknownJob, another permanent error, or no response within the timeout.</exception>
     public async Task<JsonElement?> ResultAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
-        Job job = await jobs.WaitAsync(Request, timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
+        Job job = await WaitAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
         if (job.State != JobState.Finished || job.ResultHidden)
         {
             throw new JobResultException(id, job);
@@ -69,5 +74,32 @@ public sealed class JobHandle(IGoQueueJobs jobs, string group, string topic, str
     {
         JsonElement? result = await ResultAsync(timeout, cancellationToken).ConfigureAwait(false);
         return result is { } element ? ResultJson.Decode<T>(element, json) : default;
+    }
+
+    private async Task<Job> WaitAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        JobsGetRequest request = new()
+        {
+            Group = group,
+            Topic = topic,
+            MessageId = id,
+            Origin = Origin,
+        };
+        if (RunId is { } known)
+        {
+            request.RunId = known;
+        }
+
+        Job job = await jobs.WaitAsync(request, timeout, cancellationToken).ConfigureAwait(false);
+        Remember(job);
+        return job;
+    }
+
+    private void Remember(Job? job)
+    {
+        if (job is { HasRunId: true })
+        {
+            Interlocked.CompareExchange(ref runId, job.RunId, null);
+        }
     }
 }

@@ -17,6 +17,9 @@ public sealed record JobTarget
     /// <summary>Whether the action only reports what it would change.</summary>
     public bool IsDryRun { get; init; }
 
+    /// <summary>Restricts the action to one run of a unique job; see <see cref="Job.RunId"/>. Requires exactly one message id.</summary>
+    public string? RunId { get; init; }
+
     internal IReadOnlyList<JobPosition> Positions { get; private init; } = [];
 
     internal IReadOnlyList<string> MessageIds { get; private init; } = [];

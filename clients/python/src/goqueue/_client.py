@@ -82,9 +82,9 @@ class Client:
     discard_dead_letters = sync_method(dead_letters.discard_dead_letters)
     worker = worker_method(Worker, WorkerOptions)
 
-    def job_handle(self, topic: str, message_id: str, *, group: str | None = None) -> JobHandle:
-        """Returns the handle for a stored id, without a request. The default group has the topic's name."""
-        return JobHandle(self._transport, job_queues.JobScope(self._scope, group or topic, topic, message_id))
+    def job_handle(self, topic: str, message_id: str, *, group: str | None = None, run_id: str | None = None) -> JobHandle:
+        """Returns the handle for a stored id and an optional run id, without a request. The default group has the topic's name."""
+        return JobHandle(self._transport, job_queues.JobScope(self._scope, group or topic, topic, message_id, run_id=run_id))
 
     def read(self, topic: str, partition: int, *, start: Start = "earliest", follow: bool = False) -> Iterator[Message]:
         """Reads a partition from an offset or a time, without a group. With follow, waits for new messages at the end."""

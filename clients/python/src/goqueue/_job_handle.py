@@ -17,6 +17,11 @@ class _Handle:
         self.duplicate = scope.duplicate
         """Whether enqueue found a job with this id. The handle then follows that job."""
 
+    @property
+    def run_id(self) -> str | None:
+        """The run of a unique job that the handle follows. Unless it was given, it is None until a response has shown a run."""
+        return self._scope.run_id
+
 
 class JobHandle(_Handle):
     """Follows one job by its id."""

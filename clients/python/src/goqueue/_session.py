@@ -100,7 +100,7 @@ class Session:
         on_headers: Callable[[httpx.Headers], None] | None = None,
     ) -> Operation[Any]:
         """Returns the parsed response. `wait` is the time for which the broker may hold a long poll."""
-        if self._level < NEWEST_LEVEL and (feature := feature_of(route, body)):
+        if self._level < NEWEST_LEVEL and (feature := feature_of(route, body or query)):
             yield from self._require(feature, retry)
         content = None if body is None else json.dumps(body, ensure_ascii=False).encode()
         deadline = time.monotonic() + self.timeout + wait

@@ -34,7 +34,7 @@ class JobResultError(Exception):
         return self.detail
 
 
-@dataclass(frozen=True)
+@dataclass
 class JobScope:
     session: Session
     group: str
@@ -43,11 +43,18 @@ class JobScope:
     duplicate: bool = False
     origin: tuple[int, int] | None = None
     """The position of the publish, which tells this job from later jobs with its id."""
+    run_id: str | None = None
 
     @property
     def address(self) -> dict[str, Any]:
         partition, offset = self.origin or (None, None)
-        return fields(message_id=self.id, origin_partition=partition, origin_offset=offset)
+        return fields(message_id=self.id, origin_partition=partition, origin_offset=offset, run_id=self.run_id)
+
+    def remember(self, job: Job) -> Job:
+        """Makes the handle stay with the first run that a response shows."""
+        if self.run_id is None:
+            self.run_id = job.run_id
+        return job
 
 
 def create_queue(
@@ -133,12 +140,14 @@ def enqueue(
 
 def get(scope: JobScope) -> Operation[Job]:
     """Returns the job's current state. Fails with UNKNOWN_JOB, also after the job's history has expired."""
-    return poll_job(scope.session, scope.group, scope.topic, scope.address, 0)
+    return scope.remember((yield from poll_job(scope.session, scope.group, scope.topic, scope.address, 0)))
 
 
 def cancel(scope: JobScope) -> Operation[JobResult]:
     """Cancels the job. A job that has ended stays unchanged."""
-    return cancel_one(scope.session, scope.group, scope.topic, scope.id, scope.origin)
+    outcome = yield from cancel_one(scope.session, scope.group, scope.topic, scope.id, scope.origin, scope.run_id)
+    scope.remember(outcome.job)
+    return outcome
 
 
 def result(scope: JobScope, timeout: Duration | None = None) -> Operation[Any]:
@@ -160,7 +169,7 @@ def _await_end(scope: JobScope, timeout: float) -> Operation[Job]:
     while True:
         wait, cause = min(max(deadline - time.monotonic(), 0), _LONG_POLL_SECONDS), None
         try:
-            job = yield from poll_job(scope.session, scope.group, scope.topic, scope.address, wait, is_result_wait=True)
+            job = scope.remember((yield from poll_job(scope.session, scope.group, scope.topic, scope.address, wait, is_result_wait=True)))
             if job.state not in _PENDING_STATES:
                 return job
         except GoQueueError as error:

@@ -67,6 +67,8 @@ class Job:
     """The result, parsed as JSON. A result that is not JSON is a string."""
     result_hidden: bool = False
     """Whether the job has a result, but the caller lacks the consume permission on the group."""
+    run_id: str | None = None
+    """Identifies one run of a unique job through delays and redrives. The cluster needs format level 5."""
 
     @property
     def position(self) -> Position:
@@ -143,13 +145,21 @@ def list_jobs(
 
 
 def get_job(
-    session: Session, group: str, topic: str, *, position: Position | None = None, message_id: str | None = None, wait: Duration = 0
+    session: Session,
+    group: str,
+    topic: str,
+    *,
+    position: Position | None = None,
+    message_id: str | None = None,
+    run_id: str | None = None,
+    wait: Duration = 0,
 ) -> Operation[Job]:
     """Returns the job at a (partition, offset), or with a message id. Fails with UNKNOWN_JOB.
 
+    run_id: selects one run among the jobs with the message id.
     wait: how long to wait for the end of a pending job, at most 30 seconds. The call then returns the pending job.
     """
-    address = fields(message_id=message_id) | (_position(position) if position else {})
+    address = fields(message_id=message_id, run_id=run_id) | (_position(position) if position else {})
     return poll_job(session, group, topic, address, seconds("wait", wait))
 
 
@@ -162,13 +172,13 @@ def poll_job(
 
 
 def run_job_now(
-    session: Session, group: str, topic: str, *, position: Position | None = None, message_id: str | None = None
+    session: Session, group: str, topic: str, *, position: Position | None = None, message_id: str | None = None, run_id: str | None = None
 ) -> Operation[bool]:
     """Makes a delayed, snoozed or retrying job due now, and returns whether it changed.
 
     A message that was published with a delay becomes due for all groups.
     """
-    job = yield from get_job(session, group, topic, position=position, message_id=message_id)
+    job = yield from get_job(session, group, topic, position=position, message_id=message_id, run_id=run_id)
     if job.state != "delayed" or not job.scheduled:
         return (yield from retry_jobs(session, group, topic, positions=[job.position]))[0].changed
     try:
@@ -181,13 +191,16 @@ def run_job_now(
 
 
 def redrive_job(
-    session: Session, group: str, topic: str, *, position: Position | None = None, message_id: str | None = None
+    session: Session, group: str, topic: str, *, position: Position | None = None, message_id: str | None = None, run_id: str | None = None
 ) -> Operation[RedriveResult]:
     """Redelivers one dead job to its group. The count is 0 if the job is not dead, or was redriven too often."""
-    if position is None or message_id is not None:
-        position = (yield from get_job(session, group, topic, position=position, message_id=message_id)).position
+    if position is None or message_id is not None or run_id is not None:
+        found = yield from get_job(session, group, topic, position=position, message_id=message_id, run_id=run_id)
+        if found.dead_letter:
+            return (yield from redrive_one(session, *found.dead_letter))
+        position = found.position
     token = None
-    while True:  # Only the list has the position of a job's dead letter.
+    while True:  # On brokers up to 0.3.0, only the list has the position of a job's dead letter.
         page: JobPage = yield from list_jobs(session, group, "dead", topic=topic, page_size=200, page_token=token)
         for job in page.jobs:
             if job.dead_letter and job.position == tuple(position):
@@ -203,13 +216,14 @@ def retry_jobs(
     *,
     positions: Sequence[Position] = (),
     message_ids: Sequence[str] = (),
+    run_id: str | None = None,
     state: JobState | None = None,
     key: str | None = None,
     error: str | None = None,
     dry_run: bool = False,
 ) -> Operation[list[JobResult]]:
     """Makes retrying and snoozed jobs due now. Name them as in cancel_jobs."""
-    body = _target(topic, positions, message_ids, state, key, error) | fields(dry_run=dry_run)
+    body = _target(topic, positions, message_ids, state, key, error) | fields(run_id=run_id, dry_run=dry_run)
     return (yield from _apply(session, group, "retry", body))
 
 
@@ -220,6 +234,7 @@ def dead_letter_jobs(
     *,
     positions: Sequence[Position] = (),
     message_ids: Sequence[str] = (),
+    run_id: str | None = None,
     state: JobState | None = None,
     key: str | None = None,
     error: str | None = None,
@@ -227,7 +242,7 @@ def dead_letter_jobs(
     dry_run: bool = False,
 ) -> Operation[list[JobResult]]:
     """Moves jobs that are not running to the dead-letter topic. Name them as in cancel_jobs."""
-    body = _target(topic, positions, message_ids, state, key, error) | fields(reason=reason, dry_run=dry_run)
+    body = _target(topic, positions, message_ids, state, key, error) | fields(run_id=run_id, reason=reason, dry_run=dry_run)
     return (yield from _apply(session, group, "dead-letter", body, wait=30))  # The broker copies the jobs one by one.
 
 
@@ -238,6 +253,7 @@ def cancel_jobs(
     *,
     positions: Sequence[Position] = (),
     message_ids: Sequence[str] = (),
+    run_id: str | None = None,
     state: JobState | None = None,
     key: str | None = None,
     error: str | None = None,
@@ -247,13 +263,16 @@ def cancel_jobs(
     """Cancels jobs for one group. The handler of a running job is cancelled at its next lease renewal. Safe to repeat.
 
     Name the jobs by at most 1000 (partition, offset) pairs, by at most 1000 message ids, or by a state with an optional key and error.
+    run_id selects one run of a unique job, and needs exactly one message id.
     """
-    body = _target(topic, positions, message_ids, state, key, error) | fields(reason=reason, dry_run=dry_run)
+    body = _target(topic, positions, message_ids, state, key, error) | fields(run_id=run_id, reason=reason, dry_run=dry_run)
     return (yield from _apply(session, group, "cancel", body))
 
 
-def cancel_one(session: Session, group: str, topic: str, message_id: str, origin: Position | None) -> Operation[JobResult]:
-    body = fields(topic=topic, message_ids=[message_id], origin=_position(origin) if origin else None)
+def cancel_one(
+    session: Session, group: str, topic: str, message_id: str, origin: Position | None, run_id: str | None
+) -> Operation[JobResult]:
+    body = fields(topic=topic, message_ids=[message_id], run_id=run_id, origin=_position(origin) if origin else None)
     return (yield from _apply(session, group, "cancel", body))[0]
 
 
@@ -309,6 +328,7 @@ def _job(wire: dict[str, Any]) -> Job:
         ended_at=to_datetime(wire["endedMs"]) if wire.get("endedMs") else None,
         result=_decode_result(wire.get("result")),
         result_hidden=bool(wire.get("resultHidden")),
+        run_id=wire.get("runId"),
     )
 
 
