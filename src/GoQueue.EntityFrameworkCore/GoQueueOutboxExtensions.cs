@@ -1,3 +1,4 @@
+using GoQueue.Client;
 using GoQueue.EntityFrameworkCore;
 using GoQueue.Hosting;
 using Microsoft.EntityFrameworkCore.Infrastructure;
@@ -37,7 +38,44 @@ public static class GoQueueOutboxExtensions
     /// <exception cref="InvalidOperationException">
     /// The context was not created by services that have an outbox for it, or no relay reads the context's database.
     /// </exception>
-    public static string AddOutboxMessage(this DbContext context, string topic, object message, PublishOptions? options = null)
+    public static string AddOutboxMessage(this DbContext context, string topic, object message, PublishOptions? options = null) =>
+        Add(context, topic, message, options).Id;
+
+    /// <summary>Like <see cref="AddOutboxMessage"/>, but returns a handle. Use the handle after the transaction has committed.</summary>
+    /// <param name="group">The group whose job the handle follows. Default: the topic name.</param>
+    /// <exception cref="InvalidOperationException">The context has no outbox, or this process does not know its database.</exception>
+    public static OutboxJobHandle AddOutboxJob(
+        this DbContext context,
+        string topic,
+        object message,
+        PublishOptions? options = null,
+        string? group = null
+    )
+    {
+        (IOutboxStore store, IGoQueueClient client) = DependenciesOfHandle(context);
+        (string id, string? token) = Add(context, topic, message, options);
+        OutboxJobHandle handle = new(store, client.Jobs, new OutboxJob(group ?? topic, topic, id, token)) { IsSaved = false };
+        context.SavedChanges += OnSaved;
+        return handle;
+
+        void OnSaved(object? sender, SavedChangesEventArgs e)
+        {
+            handle.IsSaved = true;
+            context.SavedChanges -= OnSaved;
+        }
+    }
+
+    /// <summary>Returns the handle for a stored id, without a query. The job is waiting while the outbox has any row with the id.</summary>
+    /// <param name="id">The id that <see cref="AddOutboxMessage"/> or <see cref="OutboxJobHandle.Id"/> has returned.</param>
+    /// <param name="group">The group whose job the handle follows. Default: the topic name.</param>
+    /// <exception cref="InvalidOperationException">The context has no outbox, or this process does not know its database.</exception>
+    public static OutboxJobHandle GetOutboxJob(this DbContext context, string topic, string id, string? group = null)
+    {
+        (IOutboxStore store, IGoQueueClient client) = DependenciesOfHandle(context);
+        return new OutboxJobHandle(store, client.Jobs, new OutboxJob(group ?? topic, topic, id, Token: null));
+    }
+
+    private static (string Id, string? Token) Add(DbContext context, string topic, object message, PublishOptions? options)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(topic);
         if (topic.Any(static character => !char.IsAsciiLetterOrDigit(character) && character is not ('.' or '_' or '-' or '/')))
@@ -45,6 +83,32 @@ public static class GoQueueOutboxExtensions
             throw new ArgumentException("No topic can have this name; use A-Z a-z 0-9 . _ -", nameof(topic));
         }
 
+        (IServiceProvider services, IOutboxDatabases databases) = OutboxOf(context);
+        IOutboxStore? store = databases.StoreOf(context);
+        IEntityType entity = context.Set<OutboxMessage>().EntityType;
+        (OutboxMessage row, string? token) = services.GetRequiredService<OutboxWriter>().CreateRow(topic, message, options, Qualify);
+        ModelConventions.CheckLengths(entity, row);
+        row.Id = ModelConventions.NextOrderedId(context, entity);
+        ModelConventions.Add(context, row);
+        store?.Signal.WakeOnSave(context);
+        return (row.MessageId, token);
+
+        string Qualify(string id) =>
+            databases.TenantOf(context) is { } tenant
+                ? TenantMessageId.Of(tenant, id, entity.GetProperty(nameof(OutboxMessage.MessageId)).GetMaxLength())
+                : id;
+    }
+
+    private static (IOutboxStore Store, IGoQueueClient Client) DependenciesOfHandle(DbContext context)
+    {
+        (IServiceProvider services, IOutboxDatabases databases) = OutboxOf(context);
+        IOutboxStore store = databases.StoreOf(context)
+            ?? throw new InvalidOperationException("A job handle cannot read the outbox of this database; list its tenant in UseTenants");
+        return (store, services.GetRequiredService<IGoQueueClient>());
+    }
+
+    private static (IServiceProvider Services, IOutboxDatabases Databases) OutboxOf(DbContext context)
+    {
         IServiceProvider? services = context
             .GetService<IDbContextOptions>()
             .FindExtension<CoreOptionsExtension>()
@@ -55,18 +119,6 @@ public static class GoQueueOutboxExtensions
             ?? throw new InvalidOperationException(
                 $"Call AddGoQueue().AddOutbox<{context.GetType().Name}>(), and get the context from dependency injection"
             );
-        OutboxSignal? signal = databases.SignalOf(context);
-        OutboxMessage row = services!.GetRequiredService<OutboxWriter>().CreateRow(topic, message, options);
-        IEntityType entity = context.Set<OutboxMessage>().EntityType;
-        if (options?.MessageId is { } id && databases.TenantOf(context) is { } tenant)
-        {
-            row.MessageId = TenantMessageId.Of(tenant, id, entity.GetProperty(nameof(OutboxMessage.MessageId)).GetMaxLength());
-        }
-
-        ModelConventions.CheckLengths(entity, row);
-        row.Id = ModelConventions.NextOrderedId(context, entity);
-        ModelConventions.Add(context, row);
-        signal?.WakeOnSave(context);
-        return row.MessageId;
+        return (services!, databases);
     }
 }

@@ -10,11 +10,11 @@ internal interface IOutboxDatabases
 {
     Type ContextType { get; }
 
-    /// <summary>Returns the signal of the relay of the context's database, or null if this process does not relay it.</summary>
+    /// <summary>Returns the outbox of the context's database, or null if this process does not know that database.</summary>
     /// <exception cref="InvalidOperationException">No relay would publish a message that the context saves.</exception>
-    OutboxSignal? SignalOf(DbContext context);
+    IOutboxStore? StoreOf(DbContext context);
 
-    /// <summary>Returns the tenant of the context's database, or null without tenants. Call <see cref="SignalOf"/> first.</summary>
+    /// <summary>Returns the tenant of the context's database, or null without tenants. Call <see cref="StoreOf"/> first.</summary>
     string? TenantOf(DbContext context);
 
     /// <summary>Wakes the relay of the context's database, if this process has one.</summary>
@@ -48,12 +48,12 @@ internal sealed class OutboxDatabases<TContext>(IServiceScopeFactory scopes, IOp
     /// <summary>Set when a message for a new tenant has refreshed the list.</summary>
     public OutboxSignal Added { get; } = new();
 
-    public OutboxSignal? SignalOf(DbContext context)
+    public IOutboxStore? StoreOf(DbContext context)
     {
         string identity = IdentityOf(context);
         if (byIdentity.TryGetValue(identity, out OutboxStore<TContext>? store) || warned.ContainsKey(identity))
         {
-            return store?.Signal;
+            return store;
         }
 
         bool mustRelay = Options is { RunRelay: true, RejectUnknownDatabases: true };
@@ -66,7 +66,7 @@ internal sealed class OutboxDatabases<TContext>(IServiceScopeFactory scopes, IOp
         if (byIdentity.TryGetValue(identity, out store))
         {
             Added.Wake();
-            return store.Signal;
+            return store;
         }
 
         if (mustRelay)

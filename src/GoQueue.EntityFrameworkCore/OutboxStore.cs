@@ -1,4 +1,5 @@
 using System.Data.Common;
+using GoQueue.Contracts.V1;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,9 +11,19 @@ namespace GoQueue.EntityFrameworkCore;
 /// <param name="HasRelay">Whether an instance holds the lease.</param>
 internal sealed record OutboxBacklog(long Messages, TimeSpan OldestAge, string? Error, bool HasRelay);
 
+/// <summary>The outbox of one database, as the application's calls use it.</summary>
+internal interface IOutboxStore
+{
+    OutboxSignal Signal { get; }
+
+    /// <summary>Returns the job of a row that waits for the relay, or null.</summary>
+    /// <param name="token">The token of a unique job; null matches every row with the id.</param>
+    Task<Job?> FindWaitingAsync(string topic, string id, string? token, CancellationToken cancellationToken);
+}
+
 /// <summary>The relay's operations on one database. Each uses its own context, so they can run concurrently.</summary>
 /// <param name="tenant">Empty for the context's default database.</param>
-internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, OutboxOptions options, string tenant)
+internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, OutboxOptions options, string tenant) : IOutboxStore
     where TContext : DbContext
 {
     private const int MaxErrorLength = 1000;
@@ -147,6 +158,36 @@ internal sealed class OutboxStore<TContext>(IServiceScopeFactory scopes, OutboxO
                 .ToListAsync(cancellationToken)
                 .ConfigureAwait(false);
             return fresh.UnionBy(due, static row => row.Id).OrderBy(static row => row.Id).ToList();
+        });
+
+    public Task<Job?> FindWaitingAsync(string topic, string id, string? token, CancellationToken cancellationToken) =>
+        WithContextAsync(async db =>
+        {
+            // The token is compared in memory, because a column of a JSON type has no text search.
+            var rows = await All<OutboxMessage>(db)
+                .Where(row => row.MessageId == id && row.Topic == topic)
+                .OrderBy(static row => row.Id)
+                .Select(static row => new { row.Headers, row.LastError })
+                .ToListAsync(cancellationToken)
+                .ConfigureAwait(false);
+            if (rows.Find(row => token is null || row.Headers.Contains(token, StringComparison.Ordinal)) is not { } own)
+            {
+                return null;
+            }
+
+            Job job = new()
+            {
+                Topic = topic,
+                Partition = -1,
+                Offset = -1,
+                State = JobState.Waiting,
+            };
+            if (own.LastError is not null)
+            {
+                job.Error = own.LastError;
+            }
+
+            return job;
         });
 
     public Task SetSentAtAsync(IEnumerable<OutboxMessage> messages, long? sentAt, CancellationToken cancellationToken) =>

@@ -16,12 +16,15 @@ internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions 
     public const string SavedAtHeader = "outbox-saved-at";
 
     /// <summary>Returns Unix milliseconds, or null if the row has no readable time.</summary>
-    public static long? SavedAtOf(string headers)
+    public static long? SavedAtOf(string headers) =>
+        long.TryParse(HeaderOf(headers, SavedAtHeader), out long millis) && millis >= 0 ? millis : null;
+
+    /// <summary>Returns null if the row has no readable header with this name.</summary>
+    public static string? HeaderOf(string headers, string name)
     {
         try
         {
-            string? text = JsonSerializer.Deserialize(headers, OutboxJson.Default.Headers)?.GetValueOrDefault(SavedAtHeader);
-            return long.TryParse(text, out long millis) && millis >= 0 ? millis : null;
+            return JsonSerializer.Deserialize(headers, OutboxJson.Default.Headers)?.GetValueOrDefault(name);
         }
         catch (JsonException)
         {
@@ -29,21 +32,26 @@ internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions 
         }
     }
 
-    public OutboxMessage CreateRow(string topic, object message, PublishOptions? options)
+    /// <param name="qualify">Converts the application's message id into the published one.</param>
+    /// <returns>The row, and the token of a unique job. The row stores the token, so that every relay publishes the same run.</returns>
+    public (OutboxMessage Row, string? Token) CreateRow(string topic, object message, PublishOptions? options, Func<string, string> qualify)
     {
-        if (options?.IsUnique == true)
+        if (options is { IsUnique: true, MessageId: null })
         {
-            // After a crash, the relay recognizes a published row by its message id, which the runs of a unique job share.
-            throw new ArgumentException(
-                "The outbox does not support IsUnique; publish unique jobs with IMessagePublisher",
-                nameof(options)
-            );
+            throw new ArgumentException("IsUnique requires a MessageId", nameof(options));
         }
 
         ProducerMessage encoded = encoder.Encode(message, options);
+        string id = encoded.MessageId is { } given ? qualify(given) : Guid.NewGuid().ToString("N");
+        string? token = encoded.IsUnique ? Guid.NewGuid().ToString("N") : null;
         Dictionary<string, string> headers = encoded
             .Headers.ToArray()
             .ToDictionary(static header => header.Key, static header => Encoding.UTF8.GetString(header.Value.Span));
+        if (token is not null)
+        {
+            headers[UniqueJob.HeaderName] = Encoding.UTF8.GetString(UniqueJob.ToHeader(token, id).Value.Span);
+        }
+
         if (encoded.FairnessKey is { Length: > 0 } fairnessKey)
         {
             headers[FairnessKey.HeaderName] = fairnessKey;
@@ -62,9 +70,9 @@ internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions 
             DistributedContextPropagator.Current.Inject(span, null, (_, name, value) => headers.TryAdd(name, value));
         }
 
-        return new OutboxMessage
+        OutboxMessage row = new()
         {
-            MessageId = encoded.MessageId ?? Guid.NewGuid().ToString("N"),
+            MessageId = id,
             Topic = topic,
             Key = options?.Key,
             Payload = encoded.Value!.Value.ToArray(),
@@ -72,5 +80,6 @@ internal sealed class OutboxWriter(MessageEncoder encoder, GoQueueClientOptions 
             Priority = encoded.Priority,
             DeliverAt = (options?.DeliverAt ?? client.Time.GetUtcNow() + options?.Delay)?.ToUnixTimeMilliseconds(),
         };
+        return (row, token);
     }
 }

@@ -49,7 +49,7 @@ internal sealed class PublishedMessageFinder(IGoQueueClient client, OutboxLog lo
 
     private async Task<SearchResult> SearchAsync(string name, List<OutboxMessage> rows, CancellationToken cancellationToken)
     {
-        HashSet<(string? Key, string Id)> missing = [.. rows.Select(static row => (row.Key, row.MessageId))];
+        HashSet<Identity> missing = [.. rows.Select(IdentityOf)];
         TopicDescription? topic = null;
         try
         {
@@ -73,17 +73,18 @@ internal sealed class PublishedMessageFinder(IGoQueueClient client, OutboxLog lo
             // A missing topic has no messages. The publish reports the error.
         }
 
-        return new SearchResult([.. rows.Where(row => !missing.Contains((row.Key, row.MessageId)))], topic);
+        return new SearchResult([.. rows.Where(row => !missing.Contains(IdentityOf(row)))], topic);
     }
 
-    private static string IdOf(IReadOnlyList<RecordHeader> headers) =>
-        Encoding.UTF8.GetString(headers.LastOrDefault(static header => header.Key == RecordId.HeaderName).Value.Span);
+    private static Identity IdentityOf(OutboxMessage row) => new(row.Key, row.MessageId, UniqueHeader.Of(row));
 
-    private async Task RemovePendingAsync(
-        TopicDescription topic,
-        HashSet<(string? Key, string Id)> missing,
-        CancellationToken cancellationToken
-    )
+    private static Identity IdentityOf(string? key, IReadOnlyList<RecordHeader> headers)
+    {
+        string id = Encoding.UTF8.GetString(headers.LastOrDefault(static header => header.Key == RecordId.HeaderName).Value.Span);
+        return new Identity(key, id, UniqueHeader.Of(headers, id));
+    }
+
+    private async Task RemovePendingAsync(TopicDescription topic, HashSet<Identity> missing, CancellationToken cancellationToken)
     {
         await foreach (
             WaitingMessage message in client
@@ -91,14 +92,14 @@ internal sealed class PublishedMessageFinder(IGoQueueClient client, OutboxLog lo
                 .ConfigureAwait(false)
         )
         {
-            missing.Remove((message.KeyText, IdOf(message.Headers)));
+            missing.Remove(IdentityOf(message.KeyText, message.Headers));
         }
     }
 
     private async Task RemoveStoredAsync(
         TopicDescription topic,
         DateTimeOffset since,
-        HashSet<(string? Key, string Id)> missing,
+        HashSet<Identity> missing,
         CancellationToken cancellationToken
     )
     {
@@ -124,7 +125,7 @@ internal sealed class PublishedMessageFinder(IGoQueueClient client, OutboxLog lo
         {
             await foreach (ConsumedMessage message in reader.ReadAsync(cancellationToken).ConfigureAwait(false))
             {
-                missing.Remove((message.KeyText, IdOf(message.Headers)));
+                missing.Remove(IdentityOf(message.KeyText, message.Headers));
                 if (missing.Count == 0)
                 {
                     return;
@@ -132,6 +133,9 @@ internal sealed class PublishedMessageFinder(IGoQueueClient client, OutboxLog lo
             }
         }
     }
+
+    /// <param name="Run">Distinguishes the runs of a unique job, which share their id.</param>
+    private readonly record struct Identity(string? Key, string Id, string? Run);
 
     private sealed record SearchResult(HashSet<OutboxMessage> Found, TopicDescription? Topic);
 }

@@ -81,7 +81,7 @@ public readonly record struct ProducerMessage(ReadOnlyMemory<byte>? Key, ReadOnl
             value is null ? default(ReadOnlyMemory<byte>?) : value.AsMemory()
         );
 
-    /// <summary>Returns this message as one run of a unique job. The result has the job's header instead of <see cref="IsUnique"/>.</summary>
+    /// <summary>Returns this message as one run of a unique job. The result has a header instead of <see cref="IsUnique"/>.</summary>
     /// <param name="token">1 to 255 bytes in UTF-8. The same id and token are a duplicate even after the run has ended.</param>
     /// <exception cref="GoQueueException">The message has no id, or the token is invalid.</exception>
     public ProducerMessage WithUniqueToken(string token) =>

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using GoQueue.Client;
-using GoQueue.Core.Records;
 using GoQueue.Hosting;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -74,7 +73,7 @@ internal sealed class Inbox<TContext>(
                 id,
                 delivery.Key is null ? null : Convert.ToBase64String(delivery.Key),
                 context.GetHeader("message-type"),
-                .. UniqueTokenOf(delivery, id),
+                .. UniqueHeader.Of(delivery.Headers, id) is { } run ? [run] : Array.Empty<string>(),
             ]
             : [$"{delivery.Partition}/{delivery.Offset}/{delivery.Timestamp.ToUnixTimeMilliseconds()}"];
         string? scheduledRun = context.GetHeader("goqueue-schedule") is null ? null : context.GetHeader("goqueue-deliver-at");
@@ -82,17 +81,6 @@ internal sealed class Inbox<TContext>(
         byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(parts.Select(static part => $"{part?.Length}:{part}"))));
         return new Guid(hash.AsSpan(0, 16));
     }
-
-    /// <summary>
-    /// Returns the token that distinguishes the runs of a unique id, or nothing. In a restored message, the header with the token is not
-    /// the last one of its name.
-    /// </summary>
-    private static IEnumerable<string> UniqueTokenOf(GroupMessage delivery, string id) =>
-        delivery
-            .Headers.Where(static header => header.Key == UniqueJob.HeaderName)
-            .Select(static header => Encoding.UTF8.GetString(header.Value.Span))
-            .Where(value => value.EndsWith($":{id}", StringComparison.Ordinal))
-            .TakeLast(1);
 
     private static bool HasFailed(MessageContext context) => context.Delivery.Outcome is not (null or MessageOutcome.Acknowledged);
 

@@ -223,7 +223,7 @@ public sealed class DatabaseTests : HostTest
     }
 
     [Fact]
-    public async Task The_inbox_processes_each_run_of_a_unique_id_and_the_outbox_rejects_one()
+    public async Task The_inbox_processes_each_run_of_a_unique_id_from_the_publisher_and_the_outbox()
     {
         await Broker.Client.Jobs.CreateQueueAsync("syncs", new() { Partitions = 1 });
         IHost host = await StartWithDatabaseAsync(goqueue =>
@@ -243,7 +243,15 @@ public sealed class DatabaseTests : HostTest
 
         Assert.Equal(3, Handled.Count);
         Db db = await OpenAsync(host);
-        Assert.Throws<ArgumentException>(() => db.AddOutboxMessage("syncs", new OrderPlaced(1), unique));
+        Assert.Throws<ArgumentException>(() => db.AddOutboxMessage("syncs", new OrderPlaced(1), unique with { MessageId = null }));
+        foreach (PublishOptions options in (PublishOptions[])[unique, unique with { Delay = TimeSpan.FromMilliseconds(1) }])
+        {
+            OutboxJobHandle job = db.AddOutboxJob("syncs", new OrderPlaced(1), options);
+            await db.SaveChangesAsync();
+            Assert.Null(await job.ResultAsync(TimeSpan.FromMinutes(1)));
+        }
+
+        Assert.Equal(5, Handled.Count);
         await host.StopAsync();
     }
 

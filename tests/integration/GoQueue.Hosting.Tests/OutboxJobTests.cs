@@ -1,0 +1,85 @@
+using GoQueue.Contracts.V1;
+using GoQueue.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using Shop.Api;
+
+namespace GoQueue.Hosting.Tests;
+
+/// <summary>One host only saves rows, so that a test decides when a second host begins to relay them.</summary>
+public sealed class OutboxJobTests : HostTest
+{
+    private static readonly PublishOptions Unique = new() { MessageId = "sync", IsUnique = true };
+
+    private string Database => $"Data Source={Folder.Path}/shop.db;Pooling=false";
+
+    [Fact]
+    public async Task A_handle_waits_for_the_relay_and_stays_with_its_run()
+    {
+        await using ShopDb db = await OpenAsync();
+        OutboxJobHandle first = db.AddOutboxJob("orders", new OrderPlaced(1), Unique);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => first.GetAsync());
+        await db.SaveChangesAsync();
+
+        Assert.Equal(JobState.Waiting, (await db.GetOutboxJob("orders", first.Id).GetAsync()).State);
+        Assert.True((await Assert.ThrowsAsync<JobResultException>(() => first.ResultAsync(TimeSpan.Zero))).Job.IsPending);
+        Task<JobResult> cancelling = first.CancelAsync();
+        IHost relay = await StartOutboxAsync(runsRelay: true);
+        Assert.True((await cancelling).Changed);
+
+        // The second handle makes its first call after a third run has started.
+        OutboxJobHandle second = await PublishedAsync(db);
+        await db.GetOutboxJob("orders", second.Id).CancelAsync();
+        OutboxJobHandle third = await PublishedAsync(db);
+        OutboxJobHandle duplicate = await PublishedAsync(db);
+
+        Assert.Equal((false, JobState.Cancelled), ((await second.CancelAsync()).Changed, (await second.GetAsync()).State));
+        Assert.Equal(await third.GetAsync(), await duplicate.GetAsync());
+        Assert.True((await duplicate.CancelAsync()).Changed);
+        await relay.StopAsync();
+    }
+
+    [Fact]
+    public async Task After_a_crash_the_relay_does_not_mistake_an_earlier_run_for_its_row()
+    {
+        await using ShopDb db = await OpenAsync();
+        OutboxJobHandle job = db.AddOutboxJob("orders", new OrderPlaced(1), Unique);
+        ProducerMessage earlier = ProducerMessage.OfText(null, "{}") with { MessageId = job.Id, IsUnique = true };
+        await (await Broker.Client.Jobs.EnqueueAsync("orders", earlier)).CancelAsync();
+        db.Set<OutboxMessage>().Local.Single().SentAt = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        await db.SaveChangesAsync();
+
+        IHost relay = await StartOutboxAsync(runsRelay: true);
+
+        Assert.True((await job.CancelAsync()).Changed);
+        await relay.StopAsync();
+    }
+
+    private static async Task<OutboxJobHandle> PublishedAsync(ShopDb db)
+    {
+        OutboxJobHandle job = db.AddOutboxJob("orders", new OrderPlaced(1), Unique);
+        await db.SaveChangesAsync();
+        await Eventually.TrueAsync(async () => !await db.Set<OutboxMessage>().AnyAsync(), "the outbox is empty");
+        return job;
+    }
+
+    private async Task<ShopDb> OpenAsync()
+    {
+        await Broker.Client.Jobs.CreateQueueAsync("orders", new() { Partitions = 2 });
+        await using ShopDb db = new(new DbContextOptionsBuilder<ShopDb>().UseSqlite(Database).Options);
+        await db.Database.EnsureCreatedAsync();
+        IHost host = await StartOutboxAsync(runsRelay: false);
+        return await host.Services.GetRequiredService<IDbContextFactory<ShopDb>>().CreateDbContextAsync();
+    }
+
+    /// <summary>A tenant's prefix changes the id, which the token's header must contain.</summary>
+    private Task<IHost> StartOutboxAsync(bool runsRelay) =>
+        StartAsync(goqueue =>
+            goqueue
+                .AddOutbox<ShopDb>(outbox =>
+                {
+                    (outbox.RunRelay, outbox.PollInterval) = (runsRelay, TimeSpan.FromMilliseconds(20));
+                    outbox.UseTenants(static _ => ["acme"], static (_, _) => { });
+                })
+                .Services.AddPooledDbContextFactory<ShopDb>(options => options.UseSqlite(Database))
+        );
+}
