@@ -89,7 +89,6 @@ export class Connection {
   sibling(): Connection {
     const sibling = new Connection(this.#options);
     sibling.#level = this.#level;
-    sibling.#current = this.#current;
     return sibling;
   }
 

@@ -85,7 +85,7 @@ export class JobHandle<T = unknown> {
     do {
       const wait = Math.ceil(Math.min(Math.max(deadline - performance.now(), 0), longPoll));
       try {
-        job = this.#remember(await this.#jobs.get(this.group, this.topic, this.#address, { ...options, wait, timeout: wait + responseTime }));
+        job = this.#remember(await this.#jobs.get(this.group, this.topic, this.#address, { ...options, wait, timeout: wait + responseTime, isResultWait: true }));
         if (!pendingStates.includes(job.state)) return job;
         cause = undefined;
       } catch (error) {

@@ -8,9 +8,9 @@ import { createQueue, type QueueOptions } from './job-queue';
 import { withToken, type OutgoingMessage, type Priority } from './messages';
 import { wholeNumber } from './options';
 import { Producer } from './producer';
+import { ResultWaits } from './result-waits';
 import { readable } from './text';
 import { abortable } from './time';
-import { WaitConnections } from './wait-connections';
 
 /**
  * `finished`: acknowledged; without a job history, also skipped. `skipped`: expired, filtered, purged or deleted. `failed`: failed permanently,
@@ -86,6 +86,8 @@ export interface GetJobOptions {
   /** The time limit of the call in ms. Default: `wait` plus the client's `requestTimeout`. */
   timeout?: number;
   signal?: AbortSignal;
+  /** @internal */
+  isResultWait?: boolean;
 }
 
 /** The beginning of a job's message. */
@@ -172,7 +174,9 @@ export class Jobs {
   readonly #admin: Admin;
   readonly #deadLetters: DeadLetters;
   readonly #producer: Producer;
-  readonly #waits: WaitConnections;
+  /** A connection carries a limited number of calls, so the long polls have their own. */
+  readonly #waitConnection: Connection;
+  readonly #resultWaits = new ResultWaits();
   readonly #longPolls = new Set<AbortController>();
 
   /** @internal */
@@ -181,7 +185,7 @@ export class Jobs {
     this.#admin = admin;
     this.#deadLetters = deadLetters;
     this.#producer = new Producer(connection, {});
-    this.#waits = new WaitConnections(connection);
+    this.#waitConnection = connection.sibling();
   }
 
   /**
@@ -231,9 +235,10 @@ export class Jobs {
     const call = new AbortController();
     if (waitMs) this.#longPolls.add(call);
     try {
-      const send = (connection: Connection) =>
-        connection.call<{ job: WireJob }>('Jobs', 'Get', { group, topic, ...address, waitMs }, { ...options, signal: call.signal, isRepeatable: true });
-      const response = waitMs === undefined ? send(this.#connection) : this.#waits.use(send);
+      const connection = waitMs ? this.#waitConnection : this.#connection;
+      const lookUp = (wait: number | undefined) =>
+        connection.call<{ job: WireJob }>('Jobs', 'Get', { group, topic, ...address, waitMs: wait }, { ...options, signal: call.signal, isRepeatable: true });
+      const response = options.isResultWait ? this.#resultWaits.takeTurn(waitMs ?? 0, lookUp) : lookUp(waitMs);
       return jobOf((await abortable(response, options.signal)).job);
     } finally {
       this.#longPolls.delete(call);
@@ -292,7 +297,7 @@ export class Jobs {
   /** @internal An open long poll would keep the process running. */
   close(): Promise<void> {
     this.#longPolls.forEach((call) => call.abort(new Error('the client is closed')));
-    this.#waits.close();
+    this.#waitConnection.close();
     return this.#producer.close();
   }
 

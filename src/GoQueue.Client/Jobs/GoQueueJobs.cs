@@ -14,12 +14,12 @@ public sealed class GoQueueJobs : IGoQueueJobs
 {
     private const string Service = "/goqueue.v1.Jobs/";
     private const int PageSize = 200;
-    private const int MaxWaitMillis = 30_000;
 
     private readonly GoQueueClient client;
     private readonly ClusterCaller caller;
     private readonly GoQueueClientOptions clientOptions;
     private readonly Lazy<GoQueueProducer> producer;
+    private readonly ResultWaits waits = new();
 
     internal GoQueueJobs(GoQueueClient client, ClusterCaller caller, GoQueueClientOptions clientOptions)
     {
@@ -98,19 +98,14 @@ public sealed class GoQueueJobs : IGoQueueJobs
         TimeSpan limit = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout;
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, nameof(timeout));
         long started = clientOptions.Time.GetTimestamp();
-        double maxPollMillis = Math.Min(MaxWaitMillis, clientOptions.RequestTimeout.TotalMilliseconds / 2);
         Job? job = null;
         for (int failures = 1; ; failures++)
         {
             try
             {
-                JobsGetRequest poll = new(request) { WaitMs = (int)Math.Clamp(MillisLeft(), 0, maxPollMillis) };
-                if (job is { HasRunId: true } && poll.HasMessageId)
-                {
-                    poll.RunId = job.RunId;
-                }
-
-                job = await GetAsync(poll, cancellationToken).ConfigureAwait(false);
+                job = await (limit > TimeSpan.Zero ? waits.TakeTurnAsync(PollAsync, cancellationToken) : PollAsync(0)).ConfigureAwait(
+                    false
+                );
                 failures = 0;
             }
             catch (GoQueueException failure) when (failure.IsRetriable && (job is not null || MillisLeft() > 0))
@@ -124,6 +119,18 @@ public sealed class GoQueueJobs : IGoQueueJobs
             }
 
             await Task.Delay(Backoff.After(failures + 1, clientOptions), clientOptions.Time, cancellationToken).ConfigureAwait(false);
+        }
+
+        Task<Job> PollAsync(int maxMillis)
+        {
+            double longest = Math.Min(maxMillis, clientOptions.RequestTimeout.TotalMilliseconds / 2);
+            JobsGetRequest poll = new(request) { WaitMs = (int)Math.Clamp(MillisLeft(), 0, longest) };
+            if (job is { HasRunId: true } && poll.HasMessageId)
+            {
+                poll.RunId = job.RunId;
+            }
+
+            return GetAsync(poll, cancellationToken);
         }
 
         double MillisLeft() => Math.Ceiling((limit - clientOptions.Time.GetElapsedTime(started)).TotalMilliseconds);
