@@ -7,6 +7,7 @@ import pytest
 from goqueue import GoQueueError
 from goqueue._operations.groups import declare_group
 from goqueue._operations.job_queues import create_queue
+from goqueue._operations.jobs import cancel_jobs, get_job
 from goqueue._operations.publishing import publish
 from goqueue._session import Session
 
@@ -67,6 +68,16 @@ def test_a_queue_is_marked_only_from_level_5_and_an_existing_topic_is_not_create
         request = operation.send(httpx.Response(200, json=body))
     assert isinstance(request, httpx.Request)
     assert (request.url.path, json.loads(request.content)["settings"].get("jobQueue")) == ("/v1/groups", mark)
+
+
+def test_a_cluster_at_level_4_gets_no_run_id() -> None:
+    session, run_id = Session("localhost", None, None, 5), "0000000000000001"
+    for operation in (
+        get_job(session, "g", "t", message_id="a", run_id=run_id),
+        cancel_jobs(session, "g", "t", message_ids=["a"], run_id=run_id),
+    ):
+        with pytest.raises(GoQueueError, match=r"a run id needs GoQueue 0\.4\.0"):
+            run(operation, {"version": "0.4.0", "formatLevel": 4}, 4, [])
 
 
 def test_an_unknown_job_route_names_the_version():

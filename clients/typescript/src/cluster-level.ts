@@ -16,6 +16,7 @@ interface WireMessage {
 
 interface Request {
   result?: string;
+  runId?: string;
   settings?: { jobHistoryMs?: number };
   definition?: { merge?: boolean; settings?: { burst?: number; keyBurst?: number; jobQueue?: boolean; observer?: boolean } };
   message?: WireMessage;
@@ -71,7 +72,8 @@ function refusal(error: unknown): GoQueueError {
   throw error;
 }
 
-function featureOf({ result, settings, definition, message, messages = message ? [message] : [] }: Request): Feature | undefined {
+function featureOf({ result, runId, settings, definition, message, messages = message ? [message] : [] }: Request): Feature | undefined {
+  if (runId !== undefined) return { name: 'a run id', level: 5 };
   if (definition?.merge) return { name: 'a merged declaration', level: 5 };
   if (definition?.settings?.observer) return { name: 'an observer group', level: 5 };
   if (definition?.settings?.jobQueue) return { name: 'the setting jobQueue', level: 5 };

@@ -10,7 +10,7 @@ export type { ReadOptions } from './reader';
 export type { ClientOptions, TlsOptions } from './options';
 export { DeadLetters, type DeadLetter, type DeadLetterFilter, type RedriveOptions, type RedriveResult } from './dead-letters';
 export { Jobs, type Job, type JobActionOptions, type JobCounts, type JobFilter, type JobMessage, type JobPosition, type JobResult, type JobState, type JobTarget } from './jobs';
-export type { EnqueueOptions, GetJobOptions, JobAddress } from './jobs';
+export type { EnqueueOptions, GetJobOptions, IdAddress, JobAddress } from './jobs';
 export { JobHandle, JobResultError } from './job-handle';
 export type { QueueOptions } from './job-queue';
 export type { GroupDeclaration } from './groups';

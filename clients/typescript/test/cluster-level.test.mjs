@@ -45,3 +45,7 @@ test('a cluster at level 4 gets no declaration that needs level 5', async () => 
     await cluster({ GetMetadata: 5 }).level.check(request);
   }
 });
+
+test('a cluster at level 4 gets no run id', async () => {
+  await assert.rejects(cluster({ GetMetadata: 4 }).level.check({ runId: '0000000000000001' }), /a run id needs GoQueue 0\.4\.0/);
+});

@@ -15,6 +15,7 @@ internal sealed record ClusterFeature(string Name, int Level, bool NeedsOnlyNode
 {
     private static readonly ClusterFeature Unique = new("a unique job", FeatureLevel.JobHistory);
     private static readonly ClusterFeature Result = new("a job result", FeatureLevel.JobHistory);
+    private static readonly ClusterFeature RunId = new("a run id", FeatureLevel.RunIds);
     private static readonly ClusterFeature Attempts = new("a message with an attempt limit", FeatureLevel.AttemptLimits);
     private static readonly ClusterFeature BackupOption = new("this backup option", FeatureLevel.BackupOptions);
 
@@ -36,6 +37,8 @@ internal sealed record ClusterFeature(string Name, int Level, bool NeedsOnlyNode
         request switch
         {
             GroupsAckRequest { HasResult: true } => Result,
+            JobsGetRequest { HasRunId: true } or JobsCancelRequest { HasRunId: true } => RunId,
+            JobsRetryRequest { HasRunId: true } or JobsDeadLetterRequest { HasRunId: true } => RunId,
             PublishRequest publish => Newest(publish.Messages.Select(Of)),
             DelayedPublishRequest publish => Newest(publish.Messages.Select(static delayed => Of(delayed.Message))),
             SchedulesCreateRequest create => OfSchedule(create.Message),

@@ -76,6 +76,24 @@ public sealed class OlderBrokerTests
     }
 
     [Fact]
+    public async Task A_cluster_at_level_4_gets_no_run_id()
+    {
+        await using ClientFixture fixture = await StartAsync(reported: 4, mayDescribe: true, probed: ErrorCode.None);
+        GoQueueJobs jobs = fixture.Client.Jobs;
+        JobHandle handle = new(jobs, "g", "t", "a") { RunId = "0000000000000001" };
+        JobTarget run = JobTarget.WithIds("g", "t", "a") with { RunId = handle.RunId };
+
+        foreach (Task call in (Task[])[handle.GetAsync(), handle.CancelAsync(), jobs.RetryAsync(run), jobs.DeadLetterAsync(run)])
+        {
+            Assert.Contains(
+                "needs GoQueue 0.4.0",
+                (await Assert.ThrowsAsync<GoQueueException>(() => call)).Detail,
+                StringComparison.Ordinal
+            );
+        }
+    }
+
+    [Fact]
     public async Task A_running_client_notices_the_finalization()
     {
         await using ClientFixture fixture = await StartAsync(reported: 3, mayDescribe: true, probed: ErrorCode.None);

@@ -24,6 +24,8 @@ def feature_of(route: str, body: Any) -> Feature | None:
     body = body if isinstance(body, dict) else {}
     settings = body.get("settings") or body
     messages = body.get("messages") or [body.get("message") or (body if route.endswith("/publish") else {})]
+    if "runId" in body:
+        return Feature("a run id", 5)
     if body.get("merge"):
         return Feature("a merged declaration", 5)
     if settings.get("observer") or settings.get("jobQueue"):

@@ -101,7 +101,7 @@ class Session:
     ) -> Operation[Any]:
         """Returns the parsed response. `wait` is the time for which the broker may hold a long poll."""
         if self._level < NEWEST_LEVEL and (feature := feature_of(route, body or query)):
-            yield from self._require(feature, retry)
+            yield from self._require(feature, retry, is_result_wait)
         content = None if body is None else json.dumps(body, ensure_ascii=False).encode()
         deadline = time.monotonic() + self.timeout + wait
         backoff = 0.05
@@ -139,11 +139,11 @@ class Session:
                 log.info("The broker at %s accepts requests again", self._urls[node])
             return result
 
-    def _require(self, feature: Feature, retry: bool) -> Operation[None]:
+    def _require(self, feature: Feature, retry: bool, is_result_wait: bool) -> Operation[None]:
         """The cluster's format level never falls, so only an insufficient one is looked up again."""
         if self._level < feature.level and time.monotonic() >= self._level_valid_until:
             try:
-                node = yield from self.call("GET", path("session"), retry=retry)
+                node = yield from self.call("GET", path("session"), retry=retry, is_result_wait=is_result_wait)
                 if "formatLevel" not in node and "describe" in node["cluster"]:  # release 0.3.0 or earlier
                     node |= yield from self.call("GET", path("admin", "cluster"), retry=retry)
             except GoQueueError as error:
