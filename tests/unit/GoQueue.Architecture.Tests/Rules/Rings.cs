@@ -184,7 +184,7 @@ internal static class Rings
         new(
             "GoQueue.EntityFrameworkCore",
             3,
-            ["GoQueue.Hosting", "GoQueue.Client", "GoQueue.Core"],
+            ["GoQueue.Hosting", "GoQueue.Client", "GoQueue.Contracts", "GoQueue.Core"],
             ["Microsoft.EntityFrameworkCore.Relational"],
             ["Microsoft.EntityFrameworkCore*", "Microsoft.Extensions.*"]
         ),
