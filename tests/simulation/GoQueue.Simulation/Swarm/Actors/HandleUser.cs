@@ -74,7 +74,7 @@ internal sealed class HandleUser(SwarmWorld world, Producer producer) : Actor(wo
     /// <summary>A work queue would keep its messages for the group.</summary>
     private async Task AddLateGroupAsync()
     {
-        await PauseAsync(12_000);
+        await PauseAsync(8000);
         if (!IsWild || Has(Feature.WorkQueue) || World.IsUpgrading)
         {
             return;
@@ -86,7 +86,7 @@ internal sealed class HandleUser(SwarmWorld world, Producer producer) : Actor(wo
             Ledger.LateGroupSince = Math.Min(Ledger.LateGroupSince, World.Now - Ledger.Skew);
         }
 
-        DeclareGroupRequest request = new(isObserver ? "observer" : "late", DeclareMode.CreateOrUpdate, stored =>
+        DeclareGroupRequest request = new(Ledger.Late, DeclareMode.CreateOrUpdate, stored =>
             stored with
             {
                 Topics = [World.Topic.Name],

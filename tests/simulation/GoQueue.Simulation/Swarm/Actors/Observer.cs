@@ -90,7 +90,9 @@ internal sealed class Observer(SwarmWorld world) : Actor(world, "observer")
             Task.FromResult(Has(Feature.Kafka) && World.KafkaIdleAt < published ? "the Kafka group does not drain" : null)
         );
         await UntilAsync(async () =>
-            (await MeasureAsync()).FirstOrDefault(static one => one.Queue.Counts != default || one.Queue.UnavailablePartitions > 0)
+            (await MeasureAsync()).FirstOrDefault(static one =>
+                one.Group != Ledger.Late && (one.Queue.Counts != default || one.Queue.UnavailablePartitions > 0)
+            )
                 is (string group, { } left)
                 ? $"the statistics of a drained group show work: {group} {left.Counts}"
                 : null

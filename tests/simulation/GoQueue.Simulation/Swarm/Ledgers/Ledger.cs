@@ -12,6 +12,9 @@ internal sealed class Ledger(IReadOnlySet<Feature> features, Func<double> now)
     public const string Bystander = "bystander";
     public const string Kafka = "kafka";
 
+    /// <summary>A group that is declared during the run and never polls. It has no accounts.</summary>
+    public const string Late = "late";
+
     /// <summary>The largest difference between two clocks, in ms.</summary>
     public const double Skew = 30;
 
