@@ -340,6 +340,7 @@ export function JobDetail({ job }: { job: Job }) {
           ...optional('Type', message?.type),
           ...optional('Key', message?.key ?? message?.keyBase64),
           ...optional('Message ID', message?.messageId),
+          ...optional('Run ID', job.runId),
         ]}
       />
       {job.result !== null && <><h2>Result</h2><TextOrJson text={job.result} /></>}
