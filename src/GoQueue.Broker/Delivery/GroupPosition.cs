@@ -1,7 +1,6 @@
 using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Delivery.Leasing;
 using GoQueue.Broker.Delivery.Limits;
-using GoQueue.Broker.Delivery.Settling;
 using GoQueue.Broker.Policies;
 using GoQueue.Core;
 using GoQueue.Metadata;
@@ -84,12 +83,10 @@ internal sealed record GroupPosition(Offset Start, long Lag)
             // clocks of leaders differ
             TimeSpan rest = TimeSpan.FromMilliseconds(Math.Clamp(run.RetryAt.Value - wall.Value, 0, run.BackoffMillis));
 
-            // Below format level 3, an expiry has no error. Whether other leases expired with it is not stored, so it is assumed.
-            bool isSuspect =
-                !isExclusive
-                && run is { Kind: FailureKind.Failed } and ({ Error: LeaseSettler.ExpiryError } or { Error: null, BackoffMillis: 0 })
-                && run.Failures >= isolatedFrom
-                && !HistoryOf(run).IsRejected;
+            // Most expiries are stored without a backoff. Whether other leases expired with it is not stored, so it is assumed.
+            bool isLast = run.BackoffMillis == 0 && run.Failures >= isolatedFrom;
+            bool isRepeated = isolatedFrom < int.MaxValue && HistoryOf(run).Expiries >= PoisonIsolation.SharedExpiries;
+            bool isSuspect = !isExclusive && run.Kind == FailureKind.Failed && (isLast || isRepeated) && !HistoryOf(run).IsRejected;
             MessageRun again = new(run.First, (int)(run.End - run.First), HistoryOf(run) with { IsSuspect = isSuspect });
             if (isOrdered && !again.History.IsRejected)
             {
@@ -109,5 +106,10 @@ internal sealed record GroupPosition(Offset Start, long Lag)
     }
 
     private static DeliveryAttempts HistoryOf(in FailedMessages run) =>
-        new(run.Failures, run.Failures) { WasSnoozed = run.Kind == FailureKind.Snoozed, Stamp = run.Stamp };
+        new(run.Failures, run.Failures)
+        {
+            WasSnoozed = run.Kind == FailureKind.Snoozed,
+            Stamp = run.Stamp,
+            Expiries = PoisonIsolation.ExpiriesOf(run.Error),
+        };
 }

@@ -672,7 +672,7 @@ internal sealed class MessageTransitions
             .OrderBy(static run => run.First)
             .Where(run => !TryDeadLetter(run, cause, request, moves))
             .Select(run => cause == FailureCause.Snooze ? run with { History = run.History.Withdrawn() with { WasSnoozed = true } } : run)
-            .ToLookup(run => cause == FailureCause.Nack || run.History.IsPoison ? run.History.Failures : 0);
+            .ToLookup(run => cause == FailureCause.Nack || run.History.IsPoison ? run.History.Failures : -run.History.Expiries);
         foreach (IGrouping<int, MessageRun> same in retries)
         {
             // Most expiries have no backoff, because the visibility timeout has already elapsed.

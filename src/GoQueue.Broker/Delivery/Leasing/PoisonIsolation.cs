@@ -11,13 +11,16 @@ namespace GoQueue.Broker.Delivery.Leasing;
 
 /// <summary>
 /// Keeps a poison message from taking other messages with it to the dead-letter topic. When a consumer crashes, all its leases expire, and
-/// any of those messages may be the cause. After their second failure, or before their last attempt, they become suspects: a suspect is the
+/// any of those messages may be the cause. After their second expiry, or before their last attempt, they become suspects: a suspect is the
 /// only message of its poll, and a consumer holds at most one suspect in the whole cluster, even if it prefetches. Thread-safe.
 /// </summary>
 internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRoutes> routes)
 {
-    /// <summary>The failures after which a crash isolates a message. A single crash is common, and isolation is slow.</summary>
-    public const int SharedFailures = 2;
+    /// <summary>The expiries after which a crash isolates a message. A single crash is common, and isolation is slow.</summary>
+    public const byte SharedExpiries = 2;
+
+    private const string ExpiryError = "the lease expired before the consumer settled the message";
+    private const string RepeatedExpiryError = ExpiryError + "; an earlier lease expired too";
 
     /// <summary>How often a waiting poll checks whether its consumer may receive the next suspect.</summary>
     public static readonly TimeSpan RecheckInterval = TimeSpan.FromMilliseconds(50);
@@ -35,6 +38,18 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
     /// <summary>The suspects that each consumer holds or has reserved on this node.</summary>
     public ConsumerLeases Held { get; } = new();
 
+    /// <summary>Returns the error that a job shows after its lease has expired. It also tells a new leader the number of expiries.</summary>
+    public static string ErrorOf(in DeliveryAttempts history) => history.Expiries < SharedExpiries ? ExpiryError : RepeatedExpiryError;
+
+    /// <summary>Returns the number of expiries that a stored error proves.</summary>
+    public static byte ExpiriesOf(string? error) =>
+        error switch
+        {
+            ExpiryError => 1,
+            RepeatedExpiryError => SharedExpiries,
+            _ => 0,
+        };
+
     /// <summary>Returns whether an expired lease is a suspect's last regular attempt, which is repeated if it was not isolated.</summary>
     public static bool MayRepeat(Lease lease, int maxFailures) =>
         lease.History.IsSuspect && lease.History.Failures + 1 >= maxFailures && lease.History.Failures < Math.Max(2, maxFailures);
@@ -48,7 +63,7 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
             NoteRetry(group, lease.Consumer, TimeSpan.Zero, now); // the consumer may have extended the lease
         }
 
-        DeliveryAttempts failed = lease.History.Failed();
+        DeliveryAttempts failed = lease.History.Failed() with { Expiries = (byte)Math.Min(SharedExpiries + 1, lease.History.Expiries + 1) };
         bool staysSuspect = MayRepeat(lease, maxFailures) && TakeDoubt(group, lease.Consumer);
         bool isShared = ExpiredWithOthers((group, lease.Consumer), otherLeases, now) || lease.Count > 1;
         bool hasAttempts = failed.Failures < maxFailures && maxFailures < int.MaxValue;
@@ -58,7 +73,7 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
             failed with
             {
                 IsSuspect = staysSuspect || (lease.History.IsSuspect && hasAttempts) || (isShared && MayIsolate(lease, maxFailures)),
-                IsPoison = hasAttempts && failed.Failures > SharedFailures && (lease.History.IsSuspect || !isShared),
+                IsPoison = hasAttempts && failed.Expiries > SharedExpiries && (lease.History.IsSuspect || !isShared),
             }
         );
     }
@@ -99,15 +114,15 @@ internal sealed class PoisonIsolation(IMetadataLog metadata, Func<IPartitionRout
     public async Task<bool> HadRetryElsewhereAsync(GroupId group, string consumer) =>
         metadata.Image.Level >= FeatureLevel.RetryCounts && await IsCountedElsewhereAsync(OperationKind.CountRetries, group, consumer);
 
-    /// <summary>Returns the failure count from which the next attempt may be isolated.</summary>
+    /// <summary>Returns the failure count from which any crash isolates a message, or the maximum value if none does.</summary>
     public int IsolatedFrom(int maxFailures) =>
-        metadata.Image.Level >= FeatureLevel.PoisonIsolation && maxFailures < int.MaxValue
-            ? Math.Min(SharedFailures, maxFailures - 1)
-            : int.MaxValue;
+        metadata.Image.Level >= FeatureLevel.PoisonIsolation && maxFailures < int.MaxValue ? maxFailures - 1 : int.MaxValue;
 
     /// <summary>Returns whether the messages of an expired lease become suspects if the consumer held other messages.</summary>
     public bool MayIsolate(Lease lease, int maxFailures) =>
-        !lease.History.IsSuspect && lease.History.Failures + 1 >= IsolatedFrom(maxFailures);
+        !lease.History.IsSuspect
+        && IsolatedFrom(maxFailures) is < int.MaxValue and int last
+        && (lease.History.Failures + 1 >= last || lease.History.Expiries + 1 >= SharedExpiries);
 
     /// <summary>Returns whether a lease of the consumer has expired on this node within the time of one crash.</summary>
     public bool HasJustExpired(GroupId group, string consumer, TimeSpan now)

@@ -15,9 +15,6 @@ namespace GoQueue.Broker.Delivery.Settling;
 /// <summary>Stores the changes that follow from receipts and from the expiry of leases. Thread-safe.</summary>
 internal sealed class LeaseSettler(DeliveryState state, DurableState durable, MessageEnder ender)
 {
-    /// <summary>The error that a job shows after its lease has expired.</summary>
-    public const string ExpiryError = "the lease expired before the consumer settled the message";
-
     private readonly MessageTransitions transitions = state.Transitions;
     private readonly DeliveryServices services = state.Services;
     private int expiring; // running tasks that handle expired leases
@@ -188,7 +185,7 @@ internal sealed class LeaseSettler(DeliveryState state, DurableState durable, Me
     private async Task RetryAsync(PendingChange retry)
     {
         Receipt[] followers = durable.KeptFollowersOf(retry.Runs);
-        string? error = retry.Request is { } request ? request.Reason : ExpiryError;
+        string? error = retry.Request is { } request ? request.Reason : PoisonIsolation.ErrorOf(retry.Runs[0].History);
         if (retry.Cause == FailureCause.LeaseExpiry)
         {
             transitions.Requeue(retry, state.Now);

@@ -268,6 +268,29 @@ public sealed class PoisonMessageTests
         }
     }
 
+    [Theory]
+    [InlineData(1, 3)]
+    [InlineData(2, 1)]
+    public async Task A_new_leader_knows_whether_leases_have_expired_twice(int crashes, int firstPoll)
+    {
+        VirtualDisk disk = new();
+        await using (TestBroker broker = TestBroker.Open(disk))
+        {
+            await broker.PublishAsync(
+                await broker.CreateAsync("jobs", new TopicSettingsPatch { MaxAttempts = 10 }),
+                Batches.Of("a", "b", "c")
+            );
+            for (int i = 0; i < crashes; i++)
+            {
+                Assert.Equal(3, (await new Worker(broker.Groups, "workers", "jobs").PollAsync(visibility: Visibility)).Count);
+                await broker.ExpireLeasesAsync(Visibility);
+            }
+        }
+
+        await using TestBroker restarted = TestBroker.Open(disk);
+        Assert.Equal(firstPoll, (await restarted.PollSoonAsync(new Worker(restarted.Groups, "workers", "jobs"))).Count);
+    }
+
     [Fact]
     public async Task Suspects_are_delivered_in_order_of_priority()
     {
