@@ -40,7 +40,8 @@ internal static class JobCommands
             group,
             new Command("retry", "Run retrying and snoozed jobs now."),
             new CommandText(
-                "The attempt counts stay. To retry a dead job, use goqueue dlq redrive --position." + Naming,
+                "The attempt counts stay. To retry a dead job, pass the dead letter that goqueue job get shows to goqueue dlq redrive --position."
+                    + Naming,
                 ("goqueue job retry senders mails 0/17", "run one job now"),
                 ("goqueue job retry senders mails --state retrying --error timeout", "run all jobs that failed with a timeout")
             ),
@@ -209,7 +210,15 @@ internal static class JobCommands
         Option<TimeSpan?> wait = OptionOf.Duration("--wait", "Wait at most this long for the job to end.");
         tree.Add(
             parent,
-            new Command("get", "Show one job with its state, result, error and message.") { options.Group, topic, position, id, wait },
+            new Command("get", "Show one job with its state, result, error and message.")
+            {
+                options.Group,
+                topic,
+                position,
+                id,
+                options.RunId,
+                wait,
+            },
             new CommandText(
                 "With --wait, the exit code is 0 if the job has finished, 1 if it has ended in another state, and 4 if it is pending.",
                 ("goqueue job get senders mails 0/17", "show the job at offset 17 of partition 0"),
@@ -219,27 +228,27 @@ internal static class JobCommands
             session =>
                 session.WithClientAsync(async client =>
                 {
-                    string group = session.Get(options.Group);
-                    Job job = (session.Find(position), session.Get(id)) switch
+                    JobsGetRequest request = new() { Group = session.Get(options.Group), Topic = session.Get(topic) };
+                    Copy(session.Get(id), value => request.MessageId = value);
+                    Copy(session.Get(options.RunId), value => request.RunId = value);
+                    if (session.Find(position) is null != request.HasMessageId)
                     {
-                        ({ } text, null) when JobOptions.ParsePosition(text) is var at => await client.Jobs.GetAsync(
-                            group,
-                            session.Get(topic),
-                            at.Partition,
-                            at.Offset,
-                            session.Cancel
-                        ),
-                        (null, { } messageId) => await client.Jobs.FindAsync(group, session.Get(topic), messageId, session.Cancel),
-                        _ => throw CommandFailure.Usage(
+                        throw CommandFailure.Usage(
                             "name the job either by its position or by --id",
                             "see the positions with goqueue job list"
-                        ),
-                    };
+                        );
+                    }
+
+                    if (session.Find(position) is { } text)
+                    {
+                        (int partition, long offset) = JobOptions.ParsePosition(text);
+                        request.Position = new JobPosition { Partition = partition, Offset = offset };
+                    }
+
+                    Job job = await client.Jobs.WaitAsync(request, TimeSpan.Zero, session.Cancel);
                     if (job.IsPending && session.Get(wait) is { } timeout)
                     {
-                        JobsGetRequest request = new() { Group = group, Topic = session.Get(topic) };
-                        Copy(session.Get(id), value => request.MessageId = value);
-                        request.Position = request.HasMessageId ? null : new JobPosition { Partition = job.Partition, Offset = job.Offset };
+                        Copy(job.HasRunId && request.HasMessageId ? job.RunId : null, value => request.RunId = value);
                         job = await client.Jobs.WaitAsync(request, timeout, session.Cancel);
                     }
 
@@ -265,7 +274,7 @@ internal static class JobCommands
         Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show which jobs would change, and change nothing.");
         Option<string?> reason = OptionOf.Text("--reason", "Stored with the dead-lettered message or in the message's trace.", "TEXT");
         Array.ForEach<Argument>([options.Group, topic, options.Positions], command.Add);
-        Array.ForEach<Option>([options.Ids, options.State, options.Key, options.Error, dryRun], command.Add);
+        Array.ForEach<Option>([options.Ids, options.RunId, options.State, options.Key, options.Error, dryRun], command.Add);
         bool hasReason = command.Name != "retry";
         if (hasReason)
         {
@@ -274,7 +283,11 @@ internal static class JobCommands
 
         tree.Add(parent, command, text, session => session.WithClientAsync(async client =>
             {
-                JobTarget target = options.ReadTarget(session, session.Get(topic)) with { IsDryRun = session.Get(dryRun) };
+                JobTarget target = options.ReadTarget(session, session.Get(topic)) with
+                {
+                    IsDryRun = session.Get(dryRun),
+                    RunId = session.Get(options.RunId),
+                };
                 IReadOnlyList<JobResult> results = await action(
                     client.Jobs,
                     target,

@@ -19,6 +19,8 @@ internal sealed class JobOptions
     public Option<string[]> Ids { get; } =
         OptionOf.Texts("--id", [], "Message id of a job, within the topic's job history or deduplication window.", "ID");
 
+    public Option<string?> RunId { get; } = OptionOf.Text("--run-id", "Select this run of the unique job that --id names.", "RUN");
+
     public Option<JobState?> State { get; } =
         OptionOf.Choice(
             "--state",

@@ -101,6 +101,8 @@ internal static class JobOutput
             ("error", job.Error),
             ("published", job.Message is null ? null : InstantText.Format(job.Message.TimestampMs)),
             ("message id", job.Message?.MessageId),
+            ("run id", job.RunId),
+            ("dead letter", job.DeadLetter is null ? null : DeadLetterOf(job)),
             ("type", job.Message?.Type),
             ("key", job.Message?.Key),
             ("value", ValueOf(job)),

@@ -103,6 +103,26 @@ public sealed class JobCommandTests(RunningBroker broker)
     }
 
     [Fact]
+    public async Task A_run_id_selects_one_run_and_a_dead_job_shows_its_dead_letter()
+    {
+        string queue = await CreateQueueAsync();
+        string[] produce = ["produce", queue, "-m", "run", "--unique", "--message-id", "sync"];
+        string[] job = [queue, queue, "--id", "sync"];
+        await broker.RunAsync(produce);
+        string run = (await JsonAsync(["job", "get", .. job])).GetProperty("runId").GetString()!;
+        await broker.RunAsync(["job", "dead-letter", .. job, "--run-id", run.ToUpperInvariant()]);
+        await broker.RunAsync(produce);
+
+        Assert.Equal(0, (await JsonAsync(["job", "cancel", .. job, "--run-id", run])).GetProperty("changed").GetInt32());
+        Assert.Matches(
+            $"run id +{run}\ndead letter +{queue}.dlq 0/0",
+            (await broker.RunAsync(["job", "get", .. job, "--run-id", run])).Text
+        );
+        Assert.Equal("waiting", (await JsonAsync(["job", "get", .. job])).GetProperty("state").GetString());
+        Assert.NotEqual(0, (await broker.RunAsync(["job", "cancel", .. job, "--run-id", "7"])).Code);
+    }
+
+    [Fact]
     public async Task A_unique_schedule_has_one_pending_run_and_shows_its_outcome()
     {
         string queue = await CreateQueueAsync();
