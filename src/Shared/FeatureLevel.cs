@@ -270,4 +270,7 @@ internal static class FeatureLevel
 
     // A group can be a job queue or an observer, and can store which settings a declaration has named.
     public const byte MergedDeclarations = FormatLevel.Five;
+
+    // A node reports the pending messages that fill a size limit or a storage quota.
+    public const byte PendingMessages = FormatLevel.Five;
 }

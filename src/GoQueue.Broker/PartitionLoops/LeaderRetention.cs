@@ -1,5 +1,6 @@
 using GoQueue.Broker.Cursors;
 using GoQueue.Broker.Policies;
+using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Peers;
@@ -39,7 +40,7 @@ internal sealed class LeaderRetention(
     private readonly Dictionary<GroupId, PriorityLane[]> expiring = [];
     private SettledOffsets? settled;
     private Offset firstUnsettled = Offset.Zero;
-    private string? slowestGroup;
+    private TopicReader slowest;
     private long retriesBelow;
     private long countedBelow;
     private long pausedAt = Offset.None.Value;
@@ -242,8 +243,8 @@ internal sealed class LeaderRetention(
 
         Measure(options, status);
         waitsForGroups |= excess > firstUnsettled;
-        string cause = slowestGroup is null ? "no group has processed" : $"group {slowestGroup} has not processed";
-        if (slowestGroup is null && DeadLetterTopic.IsDeadLetterTopic(NameOfTopic))
+        string cause = slowest.Group is null ? "no group has processed" : "a group has not processed";
+        if (slowest.Group is null && DeadLetterTopic.IsDeadLetterTopic(NameOfTopic))
         {
             cause = "were neither redriven nor discarded";
         }
@@ -257,8 +258,40 @@ internal sealed class LeaderRetention(
             : new Error(
                 ErrorCode.QuotaExceeded,
                 $"partition {partition.Partition} of topic {NameOfTopic} has reached retentionBytes, and keepUnsettled keeps the messages "
-                    + $"that {cause}: process or purge the backlog, or raise retentionBytes"
+                    + $"that {cause}: process or purge the backlog, or raise retentionBytes{DescribeOldestPending(status)}"
             );
+    }
+
+    /// <summary>Returns the message up to which the settled messages can be deleted, or null if deletion does not wait for a group.</summary>
+    public PendingMessage? FindOldestPending(PartitionLoopOptions options, ReplicaStatus status)
+    {
+        TopicSettings topic = options.Topic;
+        bool deletesSettled =
+            topic.DeleteSettledAfterMillis >= 0 || DeliveryPolicy.QueueOwning(metadata.Image, partition.Topic) is not null;
+        if (status.Role != ReplicaRole.Leader || !topic.CleanupPolicy.Deletes() || !(deletesSettled || topic.KeepUnsettled))
+        {
+            return null;
+        }
+
+        Measure(options, status);
+        bool nearsLimit =
+            topic is { KeepUnsettled: true, RetentionBytes: >= 0 }
+            && FindExpired(
+                -1,
+                topic with
+                {
+                    RetentionBytes = (long)(topic.RetentionBytes * PendingMessage.WarningShare),
+                },
+                status,
+                UnixMillis.None
+            ) > firstUnsettled;
+        bool isExpired = FindExpired(topic.RetentionMillis, topic, status, UnixMillis.From(environment.Time)) > firstUnsettled;
+        double keptShare = (double)(log.EndOffset.Value - firstUnsettled.Value) / Math.Max(1, log.EndOffset.Value - log.StartOffset.Value);
+        string? retentionStep =
+            deletesSettled || nearsLimit || isExpired ? null : $"; then run `goqueue topic alter {NameOfTopic} --delete-settled-after 0s`";
+        return DescribeOldestPending(status) is { } clause
+            ? new PendingMessage(partition, (long)(log.SizeBytes * Math.Min(1, keptShare)), nearsLimit, clause + retentionStep)
+            : null;
     }
 
     /// <summary>Returns the first unsettled offset of a range that is not held, or the end of the range.</summary>
@@ -274,6 +307,18 @@ internal sealed class LeaderRetention(
         }
 
         return first;
+    }
+
+    /// <summary>Describes the result of <see cref="Measure"/>, or returns null if no known group has an unsettled message.</summary>
+    private string? DescribeOldestPending(in ReplicaStatus status)
+    {
+        if (slowest.Group is null)
+        {
+            return null;
+        }
+
+        long count = new GroupBacklog(fold.State, slowest.Cursor).Count(firstUnsettled, status.StableEnd);
+        return PendingMessage.Describe(slowest, NameOfTopic, partition.Partition, firstUnsettled, count);
     }
 
     /// <summary>Returns the offset up to which retention may delete without removing a message that waits for a retry.</summary>
@@ -530,15 +575,15 @@ internal sealed class LeaderRetention(
         Offset end = Offset.Max(status.StableEnd, status.PromisedStart);
         bool keepsAll = groups.Count == 0 || (AwaitsFirstRedrive(groups) && (options.Topic.KeepUnsettled || ReceivesDeadLetters));
         firstUnsettled = keepsAll ? GroupBacklog.OfAll(fold.State).First(status.PromisedStart, end) : end;
-        slowestGroup = null;
+        slowest = default;
         bool isKafka = false;
-        foreach ((GroupImage? group, GroupCursor cursor, _) in groups)
+        foreach ((GroupImage? group, GroupCursor cursor, bool isDeclared) in groups)
         {
             Offset from =
                 options.Replica.Has(DeliberateBugs.DeleteUnsettled) && cursor.Settled is [.., var last] ? last.End : status.PromisedStart;
             if (new GroupBacklog(fold.State, cursor).First(from, end) is var first && first < firstUnsettled)
             {
-                (firstUnsettled, slowestGroup) = (first, group?.Name);
+                (firstUnsettled, slowest) = (first, new TopicReader(group, cursor, isDeclared));
                 isKafka = group is not null && IsKafkaConsumer(group);
             }
         }

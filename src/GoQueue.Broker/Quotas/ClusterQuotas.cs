@@ -29,6 +29,7 @@ public sealed class ClusterQuotas : IQuotas
     private readonly QuotaMetrics metrics;
     private readonly RateBuckets buckets;
     private readonly QueueSpace queues;
+    private readonly PendingMessageSearch pending;
     private readonly ReportedUsage reportedUsage;
     private readonly ReportedUsage reportedDeadLetters;
     private volatile FrozenDictionary<(QuotaSubject, QuotaResource), long> used = FrozenDictionary<
@@ -57,6 +58,7 @@ public sealed class ClusterQuotas : IQuotas
         this.metrics = metrics;
         buckets = new RateBuckets(time);
         queues = new QueueSpace(partitions, time, tasks);
+        pending = new PendingMessageSearch(metadata, peers, time, partitions, UsedBy);
         reportedUsage = new ReportedUsage(time);
         reportedDeadLetters = new ReportedUsage(time);
         full.ChargeAsync = ChargeTenantAsync;
@@ -154,6 +156,9 @@ public sealed class ClusterQuotas : IQuotas
 
     public long UsedBy(QuotaSubject subject, QuotaResource resource) => used.GetValueOrDefault((subject, resource));
 
+    public Task<IReadOnlyList<string>> ListWarningsAsync(CancellationToken cancellationToken) =>
+        pending.ListWarningsAsync(cancellationToken);
+
     /// <summary>Exchanges usage reports once a second while any quota exists. Runs until cancelled.</summary>
     /// <param name="connections">How many connections each subject has to this node.</param>
     public async Task RunAsync(Func<IReadOnlyDictionary<QuotaSubject, int>> connections, CancellationToken stopping)
@@ -209,7 +214,12 @@ public sealed class ClusterQuotas : IQuotas
         }
 
         used = heard.ToFrozenDictionary();
-        full.Update(image, UsedBy, await ReportDeadLettersAsync(image, deadLetterBytes, cancellationToken));
+        full.Update(
+            image,
+            UsedBy,
+            await ReportDeadLettersAsync(image, deadLetterBytes, cancellationToken),
+            await pending.ExplainQuotasAsync(image, cancellationToken)
+        );
         reportedUsage.Keep(image.Quotas);
         reportedDeadLetters.Keep(image.Quotas);
     }

@@ -40,4 +40,7 @@ public interface IQuotas
 
     /// <summary>Returns the subject's recent usage or per-second rate; 0 if no quota limits the resource.</summary>
     long UsedBy(QuotaSubject subject, QuotaResource resource);
+
+    /// <summary>Describes the size limits and storage quotas that are nearly full, each with its <see cref="PendingMessage"/>.</summary>
+    Task<IReadOnlyList<string>> ListWarningsAsync(CancellationToken cancellationToken);
 }

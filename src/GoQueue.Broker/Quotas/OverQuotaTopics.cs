@@ -41,16 +41,18 @@ internal sealed class OverQuotaTopics
 
     /// <param name="usedBy">Returns a subject's cluster-wide usage.</param>
     /// <param name="deadLetterBytes">The cluster-wide size of each subject's dead-letter topics.</param>
+    /// <param name="clauses">The <see cref="PendingMessage.Clause"/> that explains each subject's stored bytes.</param>
     public void Update(
         MetadataImage image,
         Func<QuotaSubject, QuotaResource, long> usedBy,
-        IReadOnlyDictionary<QuotaSubject, long> deadLetterBytes
+        IReadOnlyDictionary<QuotaSubject, long> deadLetterBytes,
+        IReadOnlyDictionary<QuotaSubject, string> clauses
     )
     {
         deadLetters = Find(image, QuotaResource.StoredBytes, (subject, _) =>
             deadLetterBytes.GetValueOrDefault(subject) is >= MinDeadLetterAllowance and long bytes ? bytes : 0
         );
-        stored = Find(image, QuotaResource.StoredBytes, usedBy);
+        stored = Find(image, QuotaResource.StoredBytes, usedBy, clauses);
         storedExceptDeadLetters = stored
             .Where(pair => image.TryGetTopic(pair.Key, out TopicImage? topic) && !DeadLetterTopic.IsDeadLetterTopic(topic.Name))
             .ToFrozenDictionary();
@@ -63,7 +65,8 @@ internal sealed class OverQuotaTopics
     private static FrozenDictionary<TopicId, Error> Find(
         MetadataImage image,
         QuotaResource resource,
-        Func<QuotaSubject, QuotaResource, long> usedBy
+        Func<QuotaSubject, QuotaResource, long> usedBy,
+        IReadOnlyDictionary<QuotaSubject, string>? clauses = null
     )
     {
         Dictionary<QuotaSubject, Error> holders = [];
@@ -71,7 +74,8 @@ internal sealed class OverQuotaTopics
         {
             if (usedBy(subject, resource) is var used && used >= quota.LimitOf(resource))
             {
-                holders.Add(subject, Quota.Exceeded(subject, resource, quota.LimitOf(resource), used));
+                Error exceeded = Quota.Exceeded(subject, resource, quota.LimitOf(resource), used);
+                holders.Add(subject, exceeded with { Detail = exceeded.Detail + clauses?.GetValueOrDefault(subject) });
             }
         }
 

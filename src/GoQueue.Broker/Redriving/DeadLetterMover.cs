@@ -2,6 +2,7 @@ using GoQueue.Broker.Controller;
 using GoQueue.Broker.Forwarding;
 using GoQueue.Broker.Groups;
 using GoQueue.Broker.Operations;
+using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Transactions;
 using GoQueue.Core;
 using GoQueue.Core.Records;
@@ -110,7 +111,7 @@ internal sealed class DeadLetterMover(
         {
             DeadLetterToSend first = messages[next];
             Fill(batch, next < rejectedEnd ? messages.AsSpan(next, 1) : messages.AsSpan(next));
-            Error error = Validate(first, batch.EstimatedSize) ?? await PublishAsync(batch, first, producer);
+            Error error = Validate(first, batch.EstimatedSize) ?? PendingMessage.WithoutNames(await PublishAsync(batch, first, producer));
             if (IsPermanent(error) && batch.Count > 1)
             {
                 rejectedEnd = next + batch.Count;

@@ -33,7 +33,7 @@ internal static class Advice
                 "Configure an API key, token or certificate that the cluster accepts, and check that it has not expired.",
             ErrorCode.PermissionDenied => "Ask an admin for permission; goqueue acl test shows which ACL applies.",
             ErrorCode.UnknownTenant => "Check the spelling against goqueue tenant list, or create the tenant.",
-            ErrorCode.QuotaExceeded => "Delete unused resources, or ask an admin for a larger quota.",
+            ErrorCode.QuotaExceeded => "Free space or resources, or ask an admin for a larger quota.",
             ErrorCode.UnknownJob => "Check the id against the list of jobs.",
             ErrorCode.Overloaded => "Reduce the load or retry with backoff; the request had no effect.",
             ErrorCode.NotLeader => "Retry; the client discovers the new leader automatically.",

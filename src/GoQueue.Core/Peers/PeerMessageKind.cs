@@ -44,6 +44,7 @@ public enum PeerMessageKind : ushort
     GroupTopics = 314,
     TraceQuestion = 320,
     QuotaUse = 330,
+    PendingMessages = 331,
     NodeFigures = 340,
     TroubleTimes = 341,
     MonitoringReport = 342,

@@ -96,6 +96,13 @@ internal static partial class HiddenNames
             case V1.TransactionDescription transaction:
                 Keep(transaction.Partitions, partition => Topic(partition.Topic));
                 break;
+            case V1.GetClusterHealthResponse health:
+                for (int i = 0; i < health.Problems.Count; i++)
+                {
+                    health.Problems[i] = authorizer.HidePendingMessage(http.Caller(), health.Problems[i]);
+                }
+
+                break;
             default:
                 break;
         }

@@ -70,7 +70,7 @@ internal sealed class DeadLetters(
                 $"retention or compaction removed {messages.Missing} of the {messages.Run.Count} messages from offset "
                     + $"{messages.Run.First} before they could be dead-lettered"
             )
-            : error;
+            : PendingMessage.WithoutNames(error);
     }
 
     public void TakeOver(ILeaderPartition source, IReadOnlyList<ProducerIdentity> open)

@@ -73,7 +73,8 @@ internal sealed partial class ClusterAdmin(
         }
 
         V1.Broker[] nodes = [.. cluster.Brokers().Select(ClusterMapping.ToWire)];
-        await collector.CompleteAsync(nodes, cancellationToken);
+        Task<IReadOnlyList<string>> storageWarnings = broker.Api.Quotas.ListWarningsAsync(cancellationToken);
+        await Task.WhenAll(storageWarnings, collector.CompleteAsync(nodes, cancellationToken));
         ClusterHealth health = cluster.Health();
         V1.GetClusterHealthResponse response = ClusterMapping.ToWire(health);
         await times.FillAsync(cluster, health, response, cancellationToken);
@@ -86,6 +87,7 @@ internal sealed partial class ClusterAdmin(
         response.Problems.AddRange(backups.Warnings);
         response.Problems.AddRange(shortages.Warnings());
         response.Problems.AddRange(disks.Problems(DiskLevel.Low));
+        response.Problems.AddRange(await storageWarnings);
         response.Problems.AddRange(access.OfCluster());
         response.Problems.AddRange(
             nodes.SelectMany(static node => node.CertificateWarnings, static (node, text) => $"node {node.Node}: {text}")

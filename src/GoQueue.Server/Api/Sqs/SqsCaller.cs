@@ -43,7 +43,7 @@ internal sealed class SqsCaller(HttpContext http, RestContext rest, PollEndpoint
 
     public string ToInternal(string name) => rest.Access.ToInternal(http, name);
 
-    public string ToExternal(string text) => http.Caller().Names.ToExternalText(text);
+    public string ToExternal(string text) => rest.Access.ToExternalText(http.Caller(), text);
 
     public bool IsAllowed(AccessActions action, ResourceKind kind, string name) =>
         rest.Access.Decide(http.Caller(), action, kind, name).IsAllowed;

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using GoQueue.Broker.Quotas;
 using GoQueue.Core;
 using GoQueue.Server.Security;
 using GoQueue.Server.Security.Audit;
@@ -40,9 +41,9 @@ internal sealed class AccessInterceptor(Authorizer authorizer) : Interceptor
 
             return response;
         }
-        catch (RpcException refused) when (http.Caller().Names != TenantNames.Default)
+        catch (RpcException refused) when (NeedsRewording(http, refused))
         {
-            throw GrpcErrors.Reworded(refused, http.Caller().Names.ToExternalText);
+            throw GrpcErrors.Reworded(refused, text => authorizer.ToExternalText(http.Caller(), text));
         }
         catch (RpcException refused) when (ForeignNames.ForClusterCall(http) is { } foreign)
         {
@@ -64,15 +65,18 @@ internal sealed class AccessInterceptor(Authorizer authorizer) : Interceptor
         DuplexStreamingServerMethod<TRequest, TResponse> continuation
     ) => TranslateErrorAsync(context, () => continuation(requestStream, responseStream, context));
 
-    private static async Task TranslateErrorAsync(ServerCallContext context, Func<Task> stream)
+    private static bool NeedsRewording(HttpContext http, RpcException refused) =>
+        http.Caller().Names != TenantNames.Default || PendingMessage.IsIn(refused.Status.Detail);
+
+    private async Task TranslateErrorAsync(ServerCallContext context, Func<Task> stream)
     {
         try
         {
             await stream();
         }
-        catch (RpcException refused) when (context.GetHttpContext().Caller().Names != TenantNames.Default)
+        catch (RpcException refused) when (NeedsRewording(context.GetHttpContext(), refused))
         {
-            throw GrpcErrors.Reworded(refused, context.GetHttpContext().Caller().Names.ToExternalText);
+            throw GrpcErrors.Reworded(refused, text => authorizer.ToExternalText(context.GetHttpContext().Caller(), text));
         }
     }
 }

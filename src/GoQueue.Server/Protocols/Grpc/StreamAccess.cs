@@ -1,3 +1,4 @@
+using GoQueue.Broker.Operations;
 using GoQueue.Core;
 using GoQueue.Metadata.Access;
 using GoQueue.Server.Security;
@@ -19,6 +20,9 @@ internal sealed class StreamAccess(Authorizer authorizer, HttpContext http, Acce
 
     /// <summary>Converts the names in an error to the caller's names.</summary>
     public Error ToExternal(Error rejection) => http.ToExternal(rejection);
+
+    /// <summary>Removes the names that the caller may not see from the error of a full topic. Thread-safe.</summary>
+    public PublishReceipt ToExternal(in PublishReceipt receipt) => authorizer.ToExternal(caller, receipt);
 
     /// <summary>Authorizes access to a topic. Returns null if allowed. Codes: Unauthenticated, PermissionDenied.</summary>
     /// <param name="decided">The cached decision, which the calling code stores with the topic.</param>

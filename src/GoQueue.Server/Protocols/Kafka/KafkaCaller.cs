@@ -193,7 +193,7 @@ internal sealed class KafkaCaller : IKafkaClient
 
     public string ToExternal(string name) => http.ToExternal(name);
 
-    public string ToExternalText(string text) => http.Caller().Names.ToExternalText(text);
+    public string ToExternalText(string text) => authorizer.ToExternalText(http.Caller(), text);
 
     public Error? Authorize(AccessActions action, ResourceKind kind, string name = "") =>
         Authorize(action, action.ToOperation(), kind, name);

@@ -35,7 +35,8 @@ internal static class SqsReply
         }
 
         using PooledBytes body = new(512);
-        string text = Secrets.Redact(http.Features.Get<Caller>()?.Names.ToExternalText(message) ?? message);
+        string visible = http.HidePendingMessage(message);
+        string text = Secrets.Redact(http.Features.Get<Caller>()?.Names.ToExternalText(visible) ?? visible);
         if (IsQueryJson(http) && code != SqsErrorCode.UnknownOperation)
         {
             QueryJson.WriteError(body, code, text, Begin(http));

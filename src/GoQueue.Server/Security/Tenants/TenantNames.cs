@@ -105,6 +105,11 @@ internal static class TenantNamesExtensions
     public static Error ToExternal(this HttpContext http, in Error error)
     {
         Error shown = http.ShowsServerPaths() ? error : error.WithoutPaths();
+        if (shown.Code == ErrorCode.QuotaExceeded)
+        {
+            shown = shown with { Detail = http.HidePendingMessage(shown.Detail) };
+        }
+
         return http.Features.Get<Caller>() is { } caller && caller.Names != TenantNames.Default
                 ? shown with
                 {

@@ -26,6 +26,28 @@ public sealed class QueueStorageTests(SqsNode node) : IClassFixture<SqsNode>
         await sqs.WaitForCountsAsync(queue, "0/0/0");
     }
 
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task A_full_quota_names_the_message_in_flight_and_a_command_that_ends_it()
+    {
+        await using TestNode own = await TestNode.StartAsync(["sqs-port=0"]);
+        SqsClient sqs = new(own);
+        string queue = await sqs.CreateAsync("full");
+        await sqs.SendAsync(queue, "in flight");
+        Assert.Single(await sqs.ReceiveAsync(queue));
+
+        await own.SendAsync("PATCH", "/v1/quotas", """{"tenant":"default","maxStoredBytes":1}""");
+
+        await Eventually.TrueAsync(
+            async () =>
+                (await own.SendAsync("GET", "/v1/admin/health"))
+                    .Json.GetProperty("problems")
+                    .EnumerateArray()
+                    .Any(static problem => $"{problem}".EndsWith("`goqueue group purge full.sqs full`", StringComparison.Ordinal)),
+            "health names the purge"
+        );
+    }
+
     [Theory]
     [InlineData("owned", false)]
     [InlineData("adopted", true)]

@@ -150,6 +150,37 @@ public sealed class QueueRetentionTests
     }
 
     [Fact]
+    public async Task One_pending_job_is_named_by_a_warning_and_then_by_the_error_of_the_size_limit()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await broker.CreateAsync(
+            "orders",
+            new TopicSettingsPatch { RetentionBytes = 1 << 20, KeepUnsettled = true }
+        );
+        await broker.GroupAdmin.DeclareAsync(DeclaredGroups.OfOrders);
+        Offset pending = (await broker.PublishAsync(partition, Batches.Of("pending"))).BaseOffset;
+        Worker worker = new(broker.Groups, "billing", "orders");
+        Delivered running = Assert.Single(await worker.PollAsync());
+        string clause =
+            $"0/{pending} of topic orders in group billing (1 pending in this partition), and it keeps all later messages on disk: "
+            + $"process it, or run `goqueue job cancel billing orders 0/{pending}`";
+
+        List<string?> warnings = [];
+        PublishReceipt receipt;
+        while ((receipt = await broker.PublishAsync(partition, Batches.Of(new string('x', 100_000)))).IsOk)
+        {
+            await worker.AckAsync(Assert.Single(await worker.PollAsync()));
+            warnings.Add((await broker.Api.Quotas.ListWarningsAsync(default)).SingleOrDefault());
+        }
+
+        Assert.Null(warnings[6]);
+        Assert.EndsWith(clause, warnings[^2], StringComparison.Ordinal);
+        Assert.EndsWith(clause, receipt.Error.Detail, StringComparison.Ordinal);
+        await worker.AckAsync(running);
+        Assert.Empty(await broker.Api.Quotas.ListWarningsAsync(default));
+    }
+
+    [Fact]
     public async Task A_full_partition_rejects_publishes_until_the_group_catches_up()
     {
         await using TestBroker broker = TestBroker.Open();

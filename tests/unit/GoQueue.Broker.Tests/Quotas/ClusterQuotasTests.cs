@@ -2,7 +2,9 @@ using GoQueue.Broker.Quotas;
 using GoQueue.Broker.Tests.Fixtures;
 using GoQueue.Core;
 using GoQueue.Metadata.Commands;
+using GoQueue.Metadata.Groups;
 using GoQueue.Metadata.Tenants;
+using GoQueue.Metadata.Topics;
 using GoQueue.Testing;
 
 namespace GoQueue.Broker.Tests.Quotas;
@@ -105,6 +107,37 @@ public sealed class ClusterQuotasTests
         await Eventually.TrueAsync(async () => (await PublishAsync(cluster)).Code == ErrorCode.None, "there is room again");
         await stopping.CancelAsync();
         await Task.WhenAll(rounds);
+    }
+
+    [Fact]
+    [Trait("Speed", "Slow")]
+    public async Task Every_node_names_the_pending_message_that_fills_a_storage_quota()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        await cluster.CreateAsync(TopicSettings.Default with { ReplicationFactor = 3, KeepUnsettled = true });
+        await cluster.Leader.Broker.Api.GroupAdmin.DeclareAsync(new GroupSettings { Topics = ["*"] });
+        Assert.True((await cluster.Leader.PublishAsync(Batches.Of("pending"))).IsOk);
+        using CancellationTokenSource stopping = new();
+        ClusterQuotas[] nodes = [.. ((string[])["n1", "n2", "n3"]).Select(node => cluster[node].Broker.Services.Quotas)];
+        Task[] rounds = [.. nodes.Select(node => node.RunAsync(static () => new Dictionary<QuotaSubject, int>(), stopping.Token))];
+
+        await LimitAsync(cluster, Default, QuotaResource.StoredBytes, 1);
+
+        foreach (ClusterQuotas node in nodes)
+        {
+            await Eventually.TrueAsync(
+                async () => await node.ListWarningsAsync(default) is [var warning] && NamesJob(warning),
+                "health warns"
+            );
+        }
+
+        await Eventually.TrueAsync(async () => NamesJob($"{(await PublishAsync(cluster)).Detail}"), "the error names the job");
+        await stopping.CancelAsync();
+        await Task.WhenAll(rounds);
+
+        static bool NamesJob(string text) =>
+            text.Contains("`goqueue job cancel billing ", StringComparison.Ordinal)
+            && text.EndsWith("--delete-settled-after 0s`", StringComparison.Ordinal);
     }
 
     private static Task LimitAsync(TestCluster cluster, QuotaSubject subject, QuotaResource resource, long limit) =>

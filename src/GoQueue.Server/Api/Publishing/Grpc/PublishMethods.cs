@@ -90,16 +90,8 @@ internal sealed class PublishMethods(
     {
         try
         {
-            if (
-                publish.Prepare(
-                    topics,
-                    authorizer.IsOn ? new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish) : null,
-                    limits,
-                    Interlocked.Increment(ref spread),
-                    UnixMillis.From(time)
-                ) is
-                { } rejection
-            )
+            StreamAccess? access = authorizer.IsOn ? new StreamAccess(authorizer, call.GetHttpContext(), AccessActions.Publish) : null;
+            if (publish.Prepare(topics, access, limits, Interlocked.Increment(ref spread), UnixMillis.From(time)) is { } rejection)
             {
                 throw GrpcErrors.Of(rejection);
             }
@@ -119,6 +111,11 @@ internal sealed class PublishMethods(
             if (PublishResponseWriter.CommonError(publish) is { } common)
             {
                 throw GrpcErrors.Of(common, isRecognised: false);
+            }
+
+            if (access is not null)
+            {
+                publish.HideNames(access);
             }
 
             recorder.Record(PublishRecorder.Grpc, publish.Topic, started, PublishResponseWriter.FirstError(publish));

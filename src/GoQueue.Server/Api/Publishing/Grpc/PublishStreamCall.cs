@@ -273,6 +273,11 @@ internal sealed class PublishStreamCall(
                 batch.Receipt = PublishReceipt.Refused(explained.Code, explained.Detail);
             }
 
+            if (batch.Receipt.Error.Code == ErrorCode.QuotaExceeded)
+            {
+                batch.Receipt = access.ToExternal(batch.Receipt);
+            }
+
             responses.Write(batch); // also returns the batch to its pool
         }
 

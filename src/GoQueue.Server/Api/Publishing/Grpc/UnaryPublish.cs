@@ -148,6 +148,15 @@ internal sealed class UnaryPublish : IDisposable
         }
     }
 
+    /// <summary>Removes the names that the caller may not see from the errors.</summary>
+    public void HideNames(StreamAccess access)
+    {
+        foreach (ref PublishedBatch batch in CollectionsMarshal.AsSpan(batches))
+        {
+            batch.Receipt = access.ToExternal(batch.Receipt);
+        }
+    }
+
     /// <summary>Resets the object for the next call.</summary>
     public void Reset()
     {

@@ -62,6 +62,11 @@ internal sealed class BatchEndpoint(RestContext rest, BrokerPorts broker, Partit
             return;
         }
 
+        foreach (ref PublishReceipt receipt in receipts.AsSpan())
+        {
+            receipt = rest.Access.ToExternal(context.Caller(), receipt);
+        }
+
         rest.Recorder.Record(PublishRecorder.Rest, topic.Name, started, Array.Find(receipts, static receipt => !receipt.IsOk).Error.Code);
         await JsonReply.SendAsync(
             context,
