@@ -81,10 +81,19 @@ internal sealed class UniqueJobs(JobHistoryReader history)
             : JobEndKind.Unknown;
 
     private (JobEndKind Kind, UnixMillis At) EndOf(IdEntry run) =>
-        pending
-            .Deciding.Select(group => history.FindOutcome(group.Cursor, run.Offset))
-            .Select(static end => (Kind: end?.Jobs.Kind ?? JobEndKind.Skipped, At: end?.EndedAt ?? UnixMillis.None))
-            .MinBy(static end => (!ScheduleRuns.IsFailure(end.Kind), end.Kind));
+        pending.Deciding.Select(group => EndOf(run, group)).MinBy(static end => (!ScheduleRuns.IsFailure(end.Kind), end.Kind));
+
+    /// <summary>The history records an offset commit as a skip, but an exclusive group commits what it has processed.</summary>
+    private (JobEndKind Kind, UnixMillis At) EndOf(IdEntry run, TopicReader reader)
+    {
+        EndEntry? end = history.FindOutcome(reader.Cursor, run.Offset);
+        JobEndKind kind = end?.Jobs.Kind ?? JobEndKind.Skipped;
+        bool isCommitted =
+            reader.Group is { Type: GroupType.Exclusive } group
+            && reader.Cursor.IsSettled(run.Offset)
+            && (end?.Jobs.Error == JobEnd.Purged || (end is null && group.Settings?.Filter is null));
+        return (isCommitted ? JobEndKind.Acknowledged : kind, end?.EndedAt ?? UnixMillis.None);
+    }
 
     private Result<List<DeduplicatedMessage>> FindOriginals(
         IReadOnlyList<IdHash> ids,
