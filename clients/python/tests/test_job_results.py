@@ -157,13 +157,13 @@ def test_a_token_stays_a_duplicate_after_its_run_has_ended(client: Client, queue
 
 
 def test_a_handle_an_action_and_a_redrive_stay_with_one_run(client: Client, queue: str) -> None:
-    client.enqueue(queue, "a", message_id="u", unique=True)
-    seen = client.job_handle(queue, "u")
-    run_id = seen.get().run_id
+    seen = client.enqueue(queue, "a", message_id="u", unique=True)
+    latest = client.job_handle(queue, "u")
+    run_id = latest.get().run_id
     client.dead_letter_jobs(queue, queue, message_ids=["u"])
     later = client.enqueue(queue, "a", message_id="u", unique=True)
     for job in (seen, client.job_handle(queue, "u", run_id=run_id)):
         assert (job.cancel().changed, job.get().state, job.run_id) == (False, "dead", run_id)
     assert client.redrive_job(queue, queue, message_id="u", run_id=run_id).count == 1
     assert len(client.cancel_jobs(queue, queue, message_ids=["u"], run_id=run_id)) == 1
-    assert (seen.get().state, later.get().state) == ("cancelled", "waiting")
+    assert (seen.get().state, later.get().state, latest.get().state) == ("cancelled", "waiting", "waiting")

@@ -44,7 +44,7 @@ export class JobHandle<T = unknown> {
     this.#address = { ...run, messageId: id };
   }
 
-  /** The run of a unique job that the handle follows. Unless it was given, it is undefined until a response has shown a run. */
+  /** The run of a unique job that the handle follows. A handle from `enqueue` learns it from its first response. Without it, a handle for a stored id follows the latest run. */
   get runId(): string | undefined {
     return this.#address.runId;
   }
@@ -74,7 +74,7 @@ export class JobHandle<T = unknown> {
   }
 
   #remember(job: Job): Job {
-    this.#address.runId ??= job.runId;
+    if (this.#address.origin) this.#address.runId ??= job.runId;
     return job;
   }
 
@@ -85,7 +85,7 @@ export class JobHandle<T = unknown> {
     do {
       const wait = Math.ceil(Math.min(Math.max(deadline - performance.now(), 0), longPoll));
       try {
-        job = this.#remember(await this.#jobs.get(this.group, this.topic, this.#address, { ...options, wait, timeout: wait + responseTime, isResultWait: true }));
+        job = this.#remember(await this.#jobs.get(this.group, this.topic, { ...this.#address, runId: this.runId ?? job?.runId }, { ...options, wait, timeout: wait + responseTime, isResultWait: true }));
         if (!pendingStates.includes(job.state)) return job;
         cause = undefined;
       } catch (error) {

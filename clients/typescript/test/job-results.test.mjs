@@ -171,13 +171,13 @@ test('a token stays a duplicate after its run has ended', async () => {
 test('a handle, an action and a redrive stay with one run', async () => {
   const { name, jobs } = await queue();
   const enqueue = () => jobs.enqueue(name, { value: 'a', messageId: 'u' }, { unique: true });
-  await enqueue();
-  const seen = jobs.handle(name, 'u');
-  const { runId } = await seen.get();
+  const seen = await enqueue();
+  const latest = jobs.handle(name, 'u');
+  const { runId } = await latest.get();
   await jobs.deadLetter(name, name, { messageIds: ['u'] });
   const next = await enqueue();
   for (const job of [seen, jobs.handle(name, 'u', { runId })]) assert.deepEqual([(await job.cancel()).changed, (await job.get()).state, job.runId], [false, 'dead', runId]);
   assert.equal((await jobs.redrive(name, name, { messageId: 'u', runId })).count, 1);
   assert.equal((await jobs.cancel(name, name, { messageIds: ['u'], runId })).length, 1);
-  assert.deepEqual([(await seen.get()).state, (await next.get()).state], ['cancelled', 'waiting']);
+  assert.deepEqual([(await seen.get()).state, (await next.get()).state, (await latest.get()).state], ['cancelled', 'waiting', 'waiting']);
 });

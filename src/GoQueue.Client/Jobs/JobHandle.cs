@@ -19,8 +19,8 @@ public sealed class JobHandle(IGoQueueJobs jobs, string group, string topic, str
     public string Id => id;
 
     /// <summary>
-    /// The run of a unique job that the handle follows. Set it to a stored <see cref="Job.RunId"/>, which needs format level 5. Otherwise
-    /// it is null until a response has shown a run, and the handle then stays with that run.
+    /// The run of a unique job that the handle follows. Set it to a stored <see cref="Job.RunId"/>, which needs format level 5. A handle
+    /// from an enqueue learns it from its first response. Without it, a handle for a stored id follows the latest run.
     /// </summary>
     public string? RunId
     {
@@ -97,7 +97,7 @@ public sealed class JobHandle(IGoQueueJobs jobs, string group, string topic, str
 
     private void Remember(Job? job)
     {
-        if (job is { HasRunId: true })
+        if (Origin is not null && job is { HasRunId: true })
         {
             Interlocked.CompareExchange(ref runId, job.RunId, null);
         }

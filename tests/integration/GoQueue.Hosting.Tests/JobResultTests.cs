@@ -98,23 +98,23 @@ public sealed class JobResultTests : HostTest
     }
 
     [Fact]
-    public async Task A_handle_stays_with_the_run_that_it_was_given_or_has_seen()
+    public async Task A_handle_stays_with_the_run_that_it_was_given_or_has_enqueued()
     {
         await CreateQueueAsync();
         ProducerMessage unique = Order with { MessageId = "sync", IsUnique = true };
         JobHandle first = await Jobs.EnqueueAsync("orders", unique);
-        JobHandle seen = new(Jobs, "orders", "orders", "sync");
-        JobHandle stored = new(Jobs, "orders", "orders", "sync") { RunId = (await seen.GetAsync()).RunId };
+        JobHandle latest = new(Jobs, "orders", "orders", "sync");
+        JobHandle stored = new(Jobs, "orders", "orders", "sync") { RunId = (await latest.GetAsync()).RunId };
         await first.CancelAsync();
         JobHandle next = await Jobs.EnqueueAsync("orders", unique);
 
-        foreach (JobHandle handle in (JobHandle[])[seen, stored])
+        foreach (JobHandle handle in (JobHandle[])[first, stored])
         {
             Assert.Equal((false, JobState.Cancelled), ((await handle.CancelAsync()).Changed, (await handle.GetAsync()).State));
         }
 
-        await Jobs.DeadLetterAsync(JobTarget.WithIds("orders", "orders", "sync") with { RunId = seen.RunId });
-        Assert.Equal(JobState.Waiting, (await next.GetAsync()).State);
+        await Jobs.DeadLetterAsync(JobTarget.WithIds("orders", "orders", "sync") with { RunId = first.RunId });
+        Assert.Equal((JobState.Waiting, JobState.Waiting), ((await next.GetAsync()).State, (await latest.GetAsync()).State));
     }
 
     [Fact]

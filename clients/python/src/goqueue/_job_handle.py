@@ -19,7 +19,7 @@ class _Handle:
 
     @property
     def run_id(self) -> str | None:
-        """The run of a unique job that the handle follows. Unless it was given, it is None until a response has shown a run."""
+        """The run of a unique job that the handle follows. A handle from enqueue learns it from its first response."""
         return self._scope.run_id
 
 

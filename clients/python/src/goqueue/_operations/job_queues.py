@@ -51,8 +51,8 @@ class JobScope:
         return fields(message_id=self.id, origin_partition=partition, origin_offset=offset, run_id=self.run_id)
 
     def remember(self, job: Job) -> Job:
-        """Makes the handle stay with the first run that a response shows."""
-        if self.run_id is None:
+        """Stores the run id of an enqueued job. A handle for a stored id alone follows the latest run."""
+        if self.run_id is None and self.origin is not None:
             self.run_id = job.run_id
         return job
 
@@ -166,10 +166,12 @@ def result(scope: JobScope, timeout: Duration | None = None) -> Operation[Any]:
 def _await_end(scope: JobScope, timeout: float) -> Operation[Job]:
     deadline = time.monotonic() + timeout
     job: Job | None = None
+    address = scope.address
     while True:
         wait, cause = min(max(deadline - time.monotonic(), 0), _LONG_POLL_SECONDS), None
         try:
-            job = scope.remember((yield from poll_job(scope.session, scope.group, scope.topic, scope.address, wait, is_result_wait=True)))
+            job = scope.remember((yield from poll_job(scope.session, scope.group, scope.topic, address, wait, is_result_wait=True)))
+            address = {**address, **fields(run_id=job.run_id)}
             if job.state not in _PENDING_STATES:
                 return job
         except GoQueueError as error:
