@@ -172,6 +172,12 @@ internal sealed class LeaseGranter(DeliveryState state)
 
                     DeliveryAttempts attempts = known ?? default;
                     poll.Dropped.Check(record);
+                    if (known is null && leases.IsOrdered && poll.Dropped.Retires(record.Offset, leases.HistoryOf(record.Offset)))
+                    {
+                        leases.TryBegin(leases.KeyOf(record), record.Offset, null, now, out _); // it is dropped once it holds its key
+                        continue;
+                    }
+
                     if (poll.Dropped.Includes(record.Offset, known ?? leases.HistoryOf(record.Offset)))
                     {
                         Drop(poll, new MessageRun(record.Offset, 1, known ?? leases.TakeHistory(record.Offset)));
@@ -187,6 +193,7 @@ internal sealed class LeaseGranter(DeliveryState state)
 
                     if (state.Runs.MustWait(record.Offset))
                     {
+                        leases.Keys?.Forget(record.Offset, record.Offset.Next); // its predecessor may need the key's capacity
                         leases.Postpone(key, record.Offset, known, now, now + UniqueRunOrder.Wait);
                         continue;
                     }
@@ -274,10 +281,17 @@ internal sealed class LeaseGranter(DeliveryState state)
         return rest.First;
     }
 
-    /// <summary>Releases the keys immediately: the messages are never delivered, even if their settlement fails.</summary>
+    /// <summary>A retry keeps its key until it is dead-lettered, because the next leader could otherwise deliver it after its successor.</summary>
     private void Drop(Poll poll, in MessageRun run)
     {
         poll.Dropped.Add(run);
-        leases.End(run.First, run.End);
+        if (poll.Dropped.Retires(run.First, run.History))
+        {
+            leases.Keys?.Forget(run.First, run.End);
+        }
+        else
+        {
+            leases.End(run.First, run.End);
+        }
     }
 }

@@ -313,13 +313,12 @@ internal sealed class MessageEnder(DeliveryState state, DurableState durable)
     /// </summary>
     private async Task PostponeAsync(PendingChange move)
     {
-        // A poll that retires a message releases its key, so a redelivery would follow later messages of the key.
-        bool hasReleasedKey = state.Leases.IsOrdered && move is { Request: null, Reason: DeliveryPolicy.RetentionReason };
+        // With key order, a message that retention has retired waits only for the dead-letter topic.
+        bool isRetired = state.Leases.IsOrdered && move is { Request: null, Reason: DeliveryPolicy.RetentionReason };
 
         // Only the leader's copy of a deleted message remains. It can be dead-lettered, but not delivered.
         MessageRun run = move.Runs[0];
-        int undeliverable =
-            run.History.IsRejected || hasReleasedKey ? run.Count : (int)Math.Clamp(state.RetainedFrom - run.First, 0, run.Count);
+        int undeliverable = run.History.IsRejected || isRetired ? run.Count : (int)Math.Clamp(state.RetainedFrom - run.First, 0, run.Count);
 
         // An expired message may never have failed. The record is appended first, so that it cannot follow a later settlement.
         int added = run.History.Failures == 0 ? 1 : 0;

@@ -122,6 +122,10 @@ internal sealed class DroppedMessages(UnixMillis now, Offset retriesBelow, Offse
     /// <summary>Returns whether a scanned message must be dropped.</summary>
     public bool Includes(Offset message, in DeliveryAttempts attempts) => IsExpired(message) || message < DroppedBelow(attempts);
 
+    /// <summary>Returns whether a scanned message must be dead-lettered, because retention ends before its next attempt.</summary>
+    public bool Retires(Offset message, in DeliveryAttempts attempts) =>
+        attempts.IsDeferred && !IsExpired(message) && message < DroppedBelow(attempts);
+
     /// <summary>Returns the longest prefix of scanned messages that are all leased, or all dropped for the same reason.</summary>
     public MessageRun PrefixOf(in MessageRun run)
     {

@@ -126,38 +126,36 @@ public sealed class PostponedDeadLetterTests
         Assert.Single(await ReasonsAsync(broker));
     }
 
-    [Fact]
-    public async Task A_retry_that_retention_has_ended_does_not_follow_the_next_message_of_its_key()
+    /// <summary>A leader that releases the key earlier lets its successor deliver the retry after the next message.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_retry_that_retention_has_ended_keeps_its_key_until_it_is_dead_lettered(bool restarts)
     {
-        await using TestBroker broker = TestBroker.Open();
-        TopicPartition orders = await broker.CreateAsync("orders", Source with { MaxAttempts = 3, RetryBackoffMillis = 0 });
-        await broker.CreateAsync("orders.dlq", Rejecting);
-        await broker.PublishAsync(orders, Batches.Keyed("k=a"));
-        Worker worker = new(broker.Groups, "billing", "orders", order: GroupOrder.Key);
+        VirtualDisk disk = new();
+        await using TestBroker first = TestBroker.Open(disk);
+        TopicPartition orders = await first.CreateAsync("orders", Source with { MaxAttempts = 3, RetryBackoffMillis = 0 });
+        await first.CreateAsync("orders.dlq", Rejecting);
+        await first.PublishAsync(orders, Batches.Keyed("k=a"));
+        Worker worker = new(first.Groups, "billing", "orders", order: GroupOrder.Key);
         await worker.SettleAsync(Settlement.Return, await worker.PollAsync(), TimeSpan.FromHours(10));
+        await (restarts ? first.DisposeAsync() : ValueTask.CompletedTask);
+        await using TestBroker? second = restarts ? TestBroker.Open(disk) : null;
+        TestBroker broker = second ?? first;
+        worker = new(broker.Groups, "billing", "orders", order: GroupOrder.Key);
         await ExpireAsync(broker, TimeSpan.FromMinutes(2));
         await broker.PublishAsync(orders, Batches.Keyed("k=b"));
-        IReadOnlyList<Delivered> next = [];
-        await Eventually.TrueAsync(
-            async () =>
-            {
-                await ExpireAsync(broker, TimeSpan.FromMilliseconds(100));
-                return (next = await worker.PollAsync()).Count > 0;
-            },
-            "retention releases the key"
-        );
-        Assert.Equal("b", Assert.Single(next).Value);
-        await worker.AckAsync(next);
 
-        for (int second = 0; second < 20; second++)
+        for (int i = 0; i < 20; i++)
         {
-            broker.Time.Advance(TimeSpan.FromSeconds(1));
+            await ExpireAsync(broker, TimeSpan.FromSeconds(1));
             Assert.Empty(await worker.PollAsync());
         }
 
         await AcceptAsync(broker);
         await Eventually.TrueAsync(async () => await ExpireAsync(broker, TimeSpan.FromMilliseconds(100)) > 0, "retention proceeds");
         Assert.Equal("retention ended before the next attempt", (await ReasonsAsync(broker))[0]);
+        Assert.Equal("b", Assert.Single(await broker.PollSoonAsync(worker)).Value);
     }
 
     private static async Task AcceptAsync(TestBroker broker) =>

@@ -26,10 +26,16 @@ internal static class JobHistoryCalls
     }
 
     /// <summary>The id is also the key and the value.</summary>
-    public static SharedBuffer BatchOf(TestBroker broker, string id, RecordHeader? header, ProducerIdentity? transaction = null)
+    public static SharedBuffer BatchOf(
+        TestBroker broker,
+        string id,
+        RecordHeader? header,
+        ProducerIdentity? transaction = null,
+        PriorityLane lane = PriorityLane.Normal
+    )
     {
         using RecordBatchBuilder builder = new();
-        builder.Reset(isTransactional: transaction is not null);
+        builder.Reset(lane: lane, isTransactional: transaction is not null);
         byte[] text = Encoding.UTF8.GetBytes(id);
         Assert.True(
             builder.TryAppend(UnixMillis.From(broker.Time), text, false, text, false, header is { } one ? [one] : [], int.MaxValue, text)
@@ -58,16 +64,19 @@ internal static class JobHistoryCalls
         long dead = (await broker.Api.CountJobsAsync()).Dead;
         StoredMessage job = await EnqueueAsync(broker, id, token is null ? null : UniqueJob.ToHeader(token, id));
         await SettleNextAsync(broker, Settlement.Reject, "bad");
-        await Eventually.TrueAsync(
+        await AwaitDeadAsync(broker, dead + 1);
+        return job;
+    }
+
+    public static Task AwaitDeadAsync(TestBroker broker, long count) =>
+        Eventually.TrueAsync(
             async () =>
             {
                 broker.Time.Advance(TimeSpan.FromMilliseconds(5));
-                return await broker.Api.CountJobsAsync() is { Waiting: 0, Running: 0 } counts && counts.Dead > dead;
+                return await broker.Api.CountJobsAsync() is { Waiting: 0, Running: 0 } counts && counts.Dead == count;
             },
             "the job is dead"
         );
-        return job;
-    }
 
     public static async Task<bool> IsDuplicateAsync(TestBroker broker, string id, string token, TimeSpan? delay = null) =>
         (await EnqueueAsync(broker, id, UniqueJob.ToHeader(token, id), delay)).IsDuplicate;

@@ -69,6 +69,34 @@ public sealed class UniqueRunTests
         Assert.Equal(new JobCounts(0, 1, 0, 0, 0, 0), await broker.Api.CountJobsAsync());
     }
 
+    [Fact]
+    public async Task An_urgent_run_leaves_the_capacity_of_its_key_to_its_predecessor()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        TopicPartition partition = await CreateAsync(broker, DeclaredGroups.OfOrders with { KeyConcurrency = 1 });
+        foreach (PriorityLane lane in (PriorityLane[])[PriorityLane.Low, PriorityLane.Low, PriorityLane.High])
+        {
+            long dead = (await broker.Api.CountJobsAsync()).Dead;
+            await broker.PublishAsync(partition, BatchOf(broker, "a", UniqueJob.ToHeader($"{dead}", "a"), lane: lane));
+            await SettleNextAsync(broker, Settlement.Reject, "bad");
+            await AwaitDeadAsync(broker, dead + 1);
+        }
+
+        await broker.RunRedriveAsync("orders.dlq", new RedriveChoice { Max = 2 });
+        Worker worker = new(broker.Groups, "billing", "orders");
+        Delivered first = Assert.Single(await broker.PollSoonAsync(worker));
+        await broker.PublishAsync(partition, Batches.Keyed("a=parked"));
+        Assert.Empty(await worker.PollAsync());
+        await broker.RunRedriveAsync("orders.dlq", new RedriveChoice());
+        Assert.Empty(await worker.PollAsync());
+        await worker.AckAsync(first);
+
+        for (int left = 3; left > 0; left--)
+        {
+            await worker.AckAsync(Assert.Single(await broker.PollSoonAsync(worker)));
+        }
+    }
+
     [Theory]
     [InlineData(true, false, true, false)]
     [InlineData(true, false, false, true)]
