@@ -16,7 +16,7 @@ internal sealed class PortChoice(IPAddress bind)
     private const int Attempts = 10_000;
 
     private readonly List<string> notes = [];
-    private readonly HashSet<int> known = [];
+    private readonly HashSet<int> known = []; // chosen, but not bound yet
 
     /// <summary>Notices about replaced ports.</summary>
     public IReadOnlyList<string> Notes => notes;
@@ -26,7 +26,7 @@ internal sealed class PortChoice(IPAddress bind)
     public int Choose(string option, string listener, int? asked, int usual)
     {
         int port = asked ?? usual;
-        if (port == 0 || IsFree(port))
+        if (port == 0 || (IsFree(port) && known.Add(port)))
         {
             return port;
         }

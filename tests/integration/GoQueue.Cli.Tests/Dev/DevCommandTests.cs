@@ -197,6 +197,20 @@ public sealed class DevCommandTests : IDisposable
     }
 
     [Fact]
+    public void Two_listeners_do_not_get_one_usual_port()
+    {
+        using TcpListener probe = new(IPAddress.Loopback, 0);
+        probe.Start();
+        int port = ((IPEndPoint)probe.LocalEndpoint).Port;
+        probe.Stop();
+        GoQueue.Cli.Dev.PortChoice ports = new(IPAddress.Loopback);
+
+        ports.Choose("--kafka-port", "Kafka", asked: null, port);
+
+        Assert.Equal(0, ports.Choose("--metrics-port", "metrics", asked: null, port));
+    }
+
+    [Fact]
     public async Task Without_a_server_program_it_says_where_it_looked()
     {
         CommandOutcome outcome = await GoQueueProcess.WithServer("/no/such/server").RunAsync("dev", "--ephemeral");
