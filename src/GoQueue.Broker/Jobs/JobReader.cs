@@ -17,9 +17,14 @@ namespace GoQueue.Broker.Jobs;
 /// <summary>Reads the messages of jobs for one request. It hides what the group would not receive. Not thread-safe.</summary>
 internal sealed class JobReader(ILeaderPartition log, GroupId group, DeliveryServices services)
 {
-    private readonly GroupView partition = new(log, group, services);
+    /// <summary>A job history tells a finished job from a purged one, so the messages of both stay visible.</summary>
+    private readonly GroupView partition = new(log, group, services) { ShowsPurged = log.Topic.JobHistoryMillis > 0 };
 
-    private readonly GroupView unisolated = new(log, group, services) { IgnoresIsolation = true };
+    private readonly GroupView unisolated = new(log, group, services)
+    {
+        IgnoresIsolation = true,
+        ShowsPurged = log.Topic.JobHistoryMillis > 0,
+    };
 
     private readonly GroupFilter? filter = FilterScope.FilterOf(services.Image, group, log.Partition.Topic) is { } text
         ? GroupFilter.Parse(text).Value

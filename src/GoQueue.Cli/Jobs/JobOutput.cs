@@ -67,7 +67,8 @@ internal static class JobOutput
                 .Column("NEXT-RUN", static job => InstantText.Format(job.NextRunMs))
                 .Column("ERROR", static job => Cell(TerminalText.FirstLine(job.Error))),
             JobState.Throttled => list.Column("LIMIT", static job => Cell(job.ThrottledBy)),
-            JobState.Dead => list.NumberColumn("ATTEMPTS", static job => job.Attempts)
+            JobState.Dead => list.Column("ID", static job => Cell(job.Message?.MessageId))
+                .NumberColumn("ATTEMPTS", static job => job.Attempts)
                 .Column("DEAD-LETTER", DeadLetterOf)
                 .Column("ERROR", static job => Cell(TerminalText.FirstLine(job.Error))),
             JobState.Finished => list.Column("ID", static job => Cell(job.Message?.MessageId))

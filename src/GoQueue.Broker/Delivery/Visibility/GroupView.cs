@@ -63,6 +63,9 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
     /// <summary>Overrides the group's isolation level, for a reader that hides open and aborted transactions itself.</summary>
     public bool IgnoresIsolation { get; init; }
 
+    /// <summary>Whether reads include the settled delayed messages, among which are those that the group has purged or cancelled.</summary>
+    public bool ShowsPurged { get; init; }
+
     private bool ReadsUncommitted => IgnoresIsolation || services.SettingsOf(group).ReadUncommitted;
 
     public string? CheckWritable() => partition.CheckWritable();
@@ -118,7 +121,7 @@ internal sealed class GroupView(ILeaderPartition partition, GroupId group, Deliv
             ReadsUncommitted ? request with { MayReadUncommitted = true } : request,
             cancellationToken
         );
-        return read.Slices.Count > 0 && PurgingCursors.TryGetValue(group, out GroupCursor? cursor)
+        return read.Slices.Count > 0 && !ShowsPurged && PurgingCursors.TryGetValue(group, out GroupCursor? cursor)
             ? PurgedBatches.Hide(read, cursor, StableEnd)
             : read;
     }

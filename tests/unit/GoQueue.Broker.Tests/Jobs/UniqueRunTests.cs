@@ -12,6 +12,20 @@ namespace GoQueue.Broker.Tests.Jobs;
 /// <summary>One run of a unique id at a time, and the groups that decide when a run has ended.</summary>
 public sealed class UniqueRunTests
 {
+    [Fact]
+    public async Task A_finished_delayed_run_keeps_its_message_while_a_cancelled_one_is_not_due()
+    {
+        await using TestBroker broker = TestBroker.Open();
+        await CreateAsync(broker);
+        await EnqueueAsync(broker, "cancelled", UniqueJob.ToHeader("1", "cancelled"), 60 * Minute);
+        Assert.True((await broker.Api.ActAsync(JobAction.Cancel, "cancelled")).IsChanged);
+        await EnqueueAsync(broker, "a", UniqueJob.ToHeader("2", "a"), TimeSpan.FromMilliseconds(100));
+
+        await SettleNextAsync(broker, Settlement.Acknowledge);
+
+        Assert.NotNull((await broker.Api.ActAsync(JobAction.None, "a")).Job.Message);
+    }
+
     [Theory]
     [InlineData(GroupOrder.None)]
     [InlineData(GroupOrder.Key)]
