@@ -51,7 +51,7 @@ public sealed partial record PendingMessage(TopicPartition Partition, long KeptB
         string remedy = reader switch
         {
             _ when group == topic && DeadLetterTopic.IsDeadLetterTopic(topic) =>
-                $"redrive the dead letters, or run `goqueue dlq discard {topic}`",
+                $"redrive the dead letters, which needs room in a storage quota, or run `goqueue dlq discard {topic}`",
             { Group.Type: GroupType.Exclusive } => $"process it, or {purge}",
             { Cursor.Leases: [var lease, ..] } when lease.Message == offset =>
                 $"it is in flight, so let its consumer finish, run {cancel} and wait for the lease to end, or {purge}",

@@ -20,6 +20,9 @@ internal sealed class PendingMessageSearch
     /// <summary>A node examines this many of the largest partitions of each quota. Health lists this many warnings of each kind.</summary>
     private const int MaxPartitions = 10;
 
+    /// <summary>A message that keeps less than this fraction of the stored bytes does not explain a quota.</summary>
+    private const int NegligibleDivisor = 1000;
+
     private const int MaxReported = 1000;
     private const int MaxClauseBytes = 4096;
 
@@ -80,14 +83,17 @@ internal sealed class PendingMessageSearch
     private static IEnumerable<QuotaSubject> SubjectsOf(MetadataImage image, TopicPartition partition) =>
         image.TryGetTopic(partition.Topic, out TopicImage? topic) ? topic.Creator.HoldersIn(image.Tenants.OwnerOf(topic.Name)) : [];
 
-    private static Dictionary<QuotaSubject, string> ClausesBySubject(MetadataImage image, List<PendingMessage> largestFirst)
+    private Dictionary<QuotaSubject, string> ClausesBySubject(MetadataImage image, List<PendingMessage> largestFirst)
     {
         Dictionary<QuotaSubject, string> clauses = [];
         foreach (PendingMessage message in largestFirst)
         {
             foreach (QuotaSubject subject in SubjectsOf(image, message.Partition))
             {
-                clauses.TryAdd(subject, message.Clause);
+                if (message.KeptBytes >= usedBy(subject, QuotaResource.StoredBytes) / NegligibleDivisor)
+                {
+                    clauses.TryAdd(subject, message.Clause);
+                }
             }
         }
 
