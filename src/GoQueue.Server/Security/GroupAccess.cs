@@ -48,15 +48,23 @@ internal sealed class GroupAccess(BrokerPorts broker, Authorizer access)
             return error;
         }
 
-        // The defaults of a job queue are not a declaration. Nor are the settings of a new Kafka share group, which expire.
-        bool refinesQueue = settings.IsJobQueue && before.DeliversLike(GroupSettings.OfJobQueue(settings.Topics));
+        // The defaults of a job queue are not a declaration, even with an operator's limits that stay. Nor are the settings of a new Kafka
+        // share group, which expire.
+        GroupSettings defaults = GroupSettings.OfJobQueue(settings.Topics) with
+        {
+            Rate = before.Rate is null ? null : settings.Rate,
+            Concurrency = before.Concurrency is null ? null : settings.Concurrency,
+            KeyRate = before.KeyRate is null ? null : settings.KeyRate,
+            KeyConcurrency = before.KeyConcurrency is null ? null : settings.KeyConcurrency,
+        };
+        bool refinesQueue = settings.IsJobQueue && before.DeliversLike(defaults);
         bool needsAlter =
             (group.Settings is { ExpiresWhenIdle: false } && !refinesQueue)
             || access.Decide(http.Caller(), AccessActions.Alter, ResourceKind.Group, group.Name).Rule is { IsDenied: true };
         return needsAlter && access.Authorize(http, AccessActions.Alter, ResourceKind.Group, group.Name) is { } denied
             ? denied with
             {
-                Detail = $"{denied.Detail}; the declaration would change the settings of the group",
+                Detail = $"{denied.Detail}; the declaration would change the settings of the group, which an operator may have altered",
             }
             : await AuthorizeChangeAsync(http, group.Name, cancellationToken);
     }

@@ -13,6 +13,9 @@ internal static class GroupSettingsMapping
     /// <summary>The key in <see cref="GroupSettings.Properties"/> that stores <c>declared_by</c>.</summary>
     public const string DeclaredByProperty = "goqueue.declared.by";
 
+    /// <summary>The settings that an operator usually sets, so that an application's first merge does not count them as its own.</summary>
+    private static readonly string[] Limits = ["rate", "burst", "concurrency", "keyRate", "keyBurst", "keyConcurrency"];
+
     private static readonly IList<FieldDescriptor> Fields = V1.GroupSettings.Descriptor.Fields.InDeclarationOrder();
 
     public static V1.GroupDefinition ToWire(GroupImage group)
@@ -148,7 +151,7 @@ internal static class GroupSettingsMapping
         V1.GroupSettings before = ToWire(stored);
         string[] named = NamesIn(wire);
         IEnumerable<string> owned = stored.DeclaredFields
-            ?? (before.HasDeclaredBy && before.DeclaredBy == wire.DeclaredBy ? NamesIn(before) : []);
+            ?? (before.HasDeclaredBy && before.DeclaredBy == wire.DeclaredBy ? NamesIn(before).Except(Limits, StringComparer.Ordinal) : []);
         return Patch(stored, wire, [.. owned.Except(named, StringComparer.Ordinal)]) with { DeclaredFields = named };
     }
 

@@ -26,4 +26,23 @@ public sealed class JobQueueDeclarationTests
 
         async Task<HttpStatusCode> DeclareAsync(string body) => (await node.SendAsync(key, "PUT", "/v1/groups/mails", body)).Status;
     }
+
+    [Theory]
+    [InlineData("true", "", HttpStatusCode.OK)]
+    [InlineData("false", "", HttpStatusCode.Forbidden)]
+    [InlineData("true", ",\"rate\":\"99/s\"", HttpStatusCode.Forbidden)]
+    public async Task The_first_declaration_must_keep_the_limit_of_an_operator(string merges, string rate, HttpStatusCode expected)
+    {
+        await using SecureNode node = await SecureNode.StartAsync();
+        await using GoQueueClient admin = node.Connect(node.AdminKey);
+        await admin.Jobs.CreateQueueAsync("mails", new() { Partitions = 1 });
+        await admin.Groups.AlterAsync("mails", new() { Rate = "9/s" });
+        string body = $$$"""{"merge":{{{merges}}},"settings":{"topics":["mails"],"maxAttempts":5{{{rate}}}}}""";
+
+        Assert.Equal(
+            expected,
+            (await node.SendAsync(await node.CreateKeyAsync("mailer", "consumer"), "PUT", "/v1/groups/mails", body)).Status
+        );
+        Assert.Equal("9/s", (await admin.Groups.DescribeAsync("mails")).Settings?.Rate);
+    }
 }

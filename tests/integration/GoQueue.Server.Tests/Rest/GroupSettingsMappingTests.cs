@@ -57,12 +57,20 @@ public sealed class GroupSettingsMappingTests
     [Theory]
     [InlineData("shop", null)]
     [InlineData("other", "true")]
-    public void An_application_that_has_replaced_the_settings_owns_all_of_them(string application, string? filter)
+    public void An_application_that_has_replaced_the_settings_owns_all_but_the_limits(string application, string? filter)
     {
-        GroupSettings replaced = Replace(Queue, new() { Filter = "true", DeclaredBy = "shop" });
+        GroupSettings replaced = Replace(
+            Queue,
+            new()
+            {
+                Filter = "true",
+                Concurrency = 2,
+                DeclaredBy = "shop",
+            }
+        );
 
         GroupSettings merged = Merge(replaced, new() { DeclaredBy = application });
 
-        Assert.Equal((filter, true, true), (merged.Filter, merged.IsJobQueue, merged.DurableLeases));
+        Assert.Equal((filter, 2, true, true), (merged.Filter, merged.Concurrency, merged.IsJobQueue, merged.DurableLeases));
     }
 }
