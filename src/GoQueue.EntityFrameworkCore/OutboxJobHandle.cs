@@ -45,14 +45,14 @@ public sealed class OutboxJobHandle
             return waiting;
         }
 
-        return await FollowAsync(handle => handle.GetAsync(cancellationToken)).ConfigureAwait(false);
+        return await FollowAsync(handle => handle.GetAsync(cancellationToken), changes: false, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Waits for the relay, and cancels the job. A worker can start the job first. Error codes: UnknownJob.</summary>
     public async Task<JobResult> CancelAsync(string? reason = null, CancellationToken cancellationToken = default)
     {
         await AwaitRelayAsync(null, cancellationToken).ConfigureAwait(false);
-        return await FollowAsync(CancelKnownAsync).ConfigureAwait(false);
+        return await FollowAsync(CancelKnownAsync, changes: true, cancellationToken).ConfigureAwait(false);
 
         async Task<JobResult> CancelKnownAsync(JobHandle handle)
         {
@@ -67,7 +67,8 @@ public sealed class OutboxJobHandle
     public async Task<JsonElement?> ResultAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         TimeSpan? left = await AwaitRelayAsync(timeout, cancellationToken).ConfigureAwait(false);
-        return await FollowAsync(handle => handle.ResultAsync(left, cancellationToken)).ConfigureAwait(false);
+        return await FollowAsync(handle => handle.ResultAsync(left, cancellationToken), changes: false, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <inheritdoc cref="JobHandle.ResultAsync{T}"/>
@@ -78,7 +79,8 @@ public sealed class OutboxJobHandle
     )
     {
         TimeSpan? left = await AwaitRelayAsync(timeout, cancellationToken).ConfigureAwait(false);
-        return await FollowAsync(handle => handle.ResultAsync<T>(left, json, cancellationToken)).ConfigureAwait(false);
+        return await FollowAsync(handle => handle.ResultAsync<T>(left, json, cancellationToken), changes: false, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private async Task<Job?> FindWaitingAsync(CancellationToken cancellationToken)
@@ -115,30 +117,48 @@ public sealed class OutboxJobHandle
         TimeSpan? Left() => limit is { } time ? TimeSpan.FromTicks(Math.Max(0, (time - Stopwatch.GetElapsedTime(started)).Ticks)) : null;
     }
 
-    /// <summary>Calls the handle of the row's own run, or that of its id if the broker has never had this run.</summary>
-    private async Task<T> FollowAsync<T>(Func<JobHandle, Task<T>> call)
+    /// <summary>
+    /// Calls the handle of the row's own run. If the broker has never had this run, a read follows the run that had the id at the first
+    /// call, and a change fails, because the row may have been rolled back.
+    /// </summary>
+    private async Task<T> FollowAsync<T>(Func<JobHandle, Task<T>> call, bool changes, CancellationToken cancellationToken)
     {
-        if (published is null && job.Token is { } token)
+        JobHandle handle = Volatile.Read(ref published) ?? await FindAsync(cancellationToken).ConfigureAwait(false);
+        handle = Interlocked.CompareExchange(ref published, handle, null) ?? handle;
+        return changes && handle.IsDuplicate
+            ? throw GoQueueModelFactory.Exception(
+                ErrorCode.UnknownJob,
+                $"the outbox row has started no run of job {Id}: it was a duplicate or was rolled back; cancel another run by its id"
+            )
+            : await call(handle).ConfigureAwait(false);
+    }
+
+    private async Task<JobHandle> FindAsync(CancellationToken cancellationToken)
+    {
+        JobHandle latest = new(jobs, job.Group, job.Topic, Id);
+        if (job.Token is not { } token)
         {
-            JobHandle own = new(jobs, job.Group, job.Topic, Id) { RunId = UniqueJob.RunIdOf(token, Id) };
-            try
-            {
-                T result = await call(own).ConfigureAwait(false);
-                published = own;
-                return result;
-            }
-            catch (JobResultException)
-            {
-                published = own;
-                throw;
-            }
-            catch (GoQueueException failure) when (failure.Code is ErrorCode.UnknownJob or ErrorCode.InvalidArgument)
-            {
-                // The row was a duplicate of a pending job, or the cluster has no run ids.
-            }
+            return latest;
         }
 
-        return await call(LazyInitializer.EnsureInitialized(ref published, () => new(jobs, job.Group, job.Topic, Id)))
-            .ConfigureAwait(false);
+        JobHandle own = new(jobs, job.Group, job.Topic, Id) { RunId = UniqueJob.RunIdOf(token, Id) };
+        try
+        {
+            await own.GetAsync(cancellationToken).ConfigureAwait(false);
+            return own;
+        }
+        catch (GoQueueException failure) when (failure.Code == ErrorCode.InvalidArgument)
+        {
+            return latest; // the cluster has no run ids
+        }
+        catch (GoQueueException failure) when (failure.Code == ErrorCode.UnknownJob)
+        {
+            Job other = await latest.GetAsync(cancellationToken).ConfigureAwait(false);
+            return new JobHandle(jobs, job.Group, job.Topic, Id)
+            {
+                RunId = other.HasRunId ? other.RunId : null,
+                IsDuplicate = other.RunId != own.RunId,
+            };
+        }
     }
 }

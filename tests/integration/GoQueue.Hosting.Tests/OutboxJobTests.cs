@@ -34,7 +34,10 @@ public sealed class OutboxJobTests : HostTest
 
         Assert.Equal((false, JobState.Cancelled), ((await second.CancelAsync()).Changed, (await second.GetAsync()).State));
         Assert.Equal(await third.GetAsync(), await duplicate.GetAsync());
-        Assert.True((await duplicate.CancelAsync()).Changed);
+        await third.CancelAsync();
+        OutboxJobHandle fourth = await PublishedAsync(db);
+        await Assert.ThrowsAsync<GoQueueException>(() => duplicate.CancelAsync());
+        Assert.Equal((JobState.Cancelled, JobState.Waiting), ((await duplicate.GetAsync()).State, (await fourth.GetAsync()).State));
         await relay.StopAsync();
     }
 
