@@ -167,3 +167,10 @@ def test_a_handle_an_action_and_a_redrive_stay_with_one_run(client: Client, queu
     assert client.redrive_job(queue, queue, message_id="u", run_id=run_id).count == 1
     assert len(client.cancel_jobs(queue, queue, message_ids=["u"], run_id=run_id)) == 1
     assert (seen.get().state, later.get().state, latest.get().state) == ("cancelled", "waiting", "waiting")
+
+
+def test_a_redrive_by_id_finds_a_dead_run_behind_a_later_run(client: Client, queue: str) -> None:
+    client.enqueue(queue, "a", message_id="u", unique=True)
+    client.dead_letter_jobs(queue, queue, message_ids=["u"])
+    client.enqueue(queue, "b", message_id="u", unique=True).cancel()
+    assert client.redrive_job(queue, queue, message_id="u").count == 1

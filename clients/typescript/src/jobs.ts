@@ -264,10 +264,12 @@ export class Jobs {
     const found = 'messageId' in address ? await this.get(group, topic, address) : { partition: address.partition, offset: address.offset, deadLetter: undefined };
     if (found.deadLetter) return this.#deadLetters.redriveOne(found.deadLetter);
 
-    // On brokers up to 0.3.0, only the list has the position of a job's dead letter.
+    // Only the list has an earlier dead run of an id, and on brokers up to 0.3.0 the position of a dead letter.
     const { partition, offset } = found;
+    const anyRun = 'messageId' in address && address.runId === undefined && !address.origin ? address.messageId : undefined;
     for await (const job of this.list(group, 'dead', { topic })) {
-      if (job.deadLetter && job.partition === partition && job.offset === BigInt(offset)) return this.#deadLetters.redriveOne(job.deadLetter);
+      const isEarlierRun = anyRun !== undefined && job.message?.messageId === anyRun;
+      if (job.deadLetter && (isEarlierRun || (job.partition === partition && job.offset === BigInt(offset)))) return this.#deadLetters.redriveOne(job.deadLetter);
     }
 
     return { count: 0, skipped: 0 };

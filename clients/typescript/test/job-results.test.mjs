@@ -181,3 +181,12 @@ test('a handle, an action and a redrive stay with one run', async () => {
   assert.equal((await jobs.cancel(name, name, { messageIds: ['u'], runId })).length, 1);
   assert.deepEqual([(await seen.get()).state, (await next.get()).state, (await latest.get()).state], ['cancelled', 'waiting', 'waiting']);
 });
+
+test('a redrive by id finds a dead run behind a later run', async () => {
+  const { name, jobs } = await queue();
+  const enqueue = () => jobs.enqueue(name, { value: 'a', messageId: 'u' }, { unique: true });
+  await enqueue();
+  await jobs.deadLetter(name, name, { messageIds: ['u'] });
+  await (await enqueue()).cancel();
+  assert.equal((await jobs.redrive(name, name, { messageId: 'u' })).count, 1);
+});

@@ -199,11 +199,13 @@ def redrive_job(
         if found.dead_letter:
             return (yield from redrive_one(session, *found.dead_letter))
         position = found.position
+    any_run = message_id if run_id is None else None
     token = None
-    while True:  # On brokers up to 0.3.0, only the list has the position of a job's dead letter.
+    while True:  # Only the list has an earlier dead run of an id, and on brokers up to 0.3.0 the position of a dead letter.
         page: JobPage = yield from list_jobs(session, group, "dead", topic=topic, page_size=200, page_token=token)
         for job in page.jobs:
-            if job.dead_letter and job.position == tuple(position):
+            is_earlier_run = any_run is not None and job.message is not None and job.message.message_id == any_run
+            if job.dead_letter and (is_earlier_run or job.position == tuple(position)):
                 return (yield from redrive_one(session, *job.dead_letter))
         if not (token := page.next_page_token):
             return RedriveResult(0, 0)
