@@ -13,6 +13,9 @@ internal sealed class EvictionChecks(TieredStorage storage, BrokerOptions option
 {
     private const int ConcurrentPartitions = 16;
 
+    /// <summary>The ranges of one partition that are downloaded at a time.</summary>
+    private const int ConcurrentRanges = 4;
+
     /// <summary>A check evicts after this many bytes, which keeps its evidence fresh and one backlog from delaying the others.</summary>
     private const long BytesPerEviction = 256 << 20;
 
@@ -67,11 +70,9 @@ internal sealed class EvictionChecks(TieredStorage storage, BrokerOptions option
             {
                 for (long bytes = 0; bytes < BytesPerEviction && error.Code == ErrorCode.None && tier.WantsCheck; )
                 {
-                    if ((await repair.VerifyAsync(tier.CheckedEnd, cancellationToken)).TryGet(out TieredRange? range, out error))
-                    {
-                        tier.MarkReadable(new OffsetRange(range.First, range.End));
-                        bytes += range.DataBytes;
-                    }
+                    (List<TieredRange> intact, error) = await VerifyNextAsync(loop, repair, cancellationToken);
+                    intact.ForEach(range => tier.MarkReadable(new OffsetRange(range.First, range.End)));
+                    bytes += intact.Sum(static range => (long)range.DataBytes);
                 }
 
                 await loop.MaintainAsync();
@@ -86,6 +87,38 @@ internal sealed class EvictionChecks(TieredStorage storage, BrokerOptions option
         {
             Warn(loop.Partition, error);
         }
+    }
+
+    /// <summary>Returns the next consecutive ranges that are intact. Only the first is repaired, because a repair holds it in memory.</summary>
+    private async Task<(List<TieredRange> Intact, Error Error)> VerifyNextAsync(
+        PartitionLoop loop,
+        RangeRepair repair,
+        CancellationToken cancellationToken
+    )
+    {
+        List<TieredRange> ranges = [];
+        Offset next = loop.Tier.CheckedEnd;
+        while (ranges.Count < ConcurrentRanges && next < loop.Tier.EvictableEnd && await repair.FindAsync(next) is { IsOk: true } found)
+        {
+            ranges.Add(found.Value);
+            next = found.Value.End;
+        }
+
+        Task<Result<TieredRange>> first = repair.VerifyAsync(loop.Tier.CheckedEnd, cancellationToken);
+        Task<Error>[] later = [.. ranges.Skip(1).Select(range => storage.Ranges.VerifyAsync(loop.Partition, range, cancellationToken))];
+        await TaskWaiting.AllAsync([first, .. later]);
+        if (!(await first).TryGet(out TieredRange? verified, out Error error))
+        {
+            return ([], error);
+        }
+
+        List<TieredRange> intact = [verified];
+        while (intact.Count <= later.Length && (await later[intact.Count - 1]).Code == ErrorCode.None)
+        {
+            intact.Add(ranges[intact.Count]);
+        }
+
+        return (intact, default);
     }
 
     private void Warn(TopicPartition partition, Error error)

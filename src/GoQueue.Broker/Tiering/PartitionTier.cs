@@ -53,7 +53,10 @@ internal sealed class PartitionTier(PartitionLog log, PartitionFold fold)
     public Offset CheckedEnd => Offset.Max(log.StartOffset, new Offset(Volatile.Read(ref checkedEnd)));
 
     /// <summary>Whether an eviction waits for <see cref="EvictionChecks"/>.</summary>
-    public bool WantsCheck => Volatile.Read(ref evictableEnd) > CheckedEnd.Value;
+    public bool WantsCheck => EvictableEnd > CheckedEnd;
+
+    /// <summary>The offset up to which an eviction waits.</summary>
+    public Offset EvictableEnd => new(Volatile.Read(ref evictableEnd));
 
     /// <summary>Makes the next pass treat the disk as full, even if another partition has freed some space by then. Thread-safe.</summary>
     public void NoteFullDisk() => Volatile.Write(ref wasDiskFull, true);

@@ -134,8 +134,7 @@ internal sealed class RangeRepair(TieredStorage storage, BrokerEnvironment envir
         }
     }
 
-    private ValueTask<Result<TieredRange>> FindAsync(Offset offset) =>
-        new RangeReader(storage.Cache, partition, Manifest).FindAsync(offset);
+    public ValueTask<Result<TieredRange>> FindAsync(Offset offset) => new RangeReader(storage.Cache, partition, Manifest).FindAsync(offset);
 
     /// <summary>Returns the upload records of the range at an offset and of its predecessor. Both follow that offset in the log.</summary>
     private async Task<(TierManifest? Earlier, TieredRange? Range)> FindRecordsAsync(Offset first)

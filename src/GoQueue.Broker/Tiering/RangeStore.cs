@@ -11,12 +11,14 @@ namespace GoQueue.Broker.Tiering;
 /// Writes and reads range objects, and verifies their checksums. A missing or corrupt object is reported as the retriable
 /// ObjectStoreUnavailable, because the store may recover or an operator may restore the object. Thread-safe.
 /// </summary>
-internal sealed class RangeStore(IObjectStore store)
+/// <param name="verifiedChunks">The number of chunks that all verifications download at a time.</param>
+internal sealed class RangeStore(IObjectStore store, int verifiedChunks = 1)
 {
     public const int PageSize = 1000;
 
     private const int ConcurrentDeletes = 16;
 
+    private readonly SemaphoreSlim verifying = new(verifiedChunks, verifiedChunks);
     private long badReads;
 
     /// <summary>The number of reads that found an object missing or corrupt.</summary>
@@ -43,7 +45,7 @@ internal sealed class RangeStore(IObjectStore store)
         FooterIn(partition, range, bytes) is { } footer
         && footer.Chunks.All(chunk => Crc32C.Compute(bytes.AsSpan(chunk.Position, chunk.Length)) == chunk.Checksum);
 
-    /// <summary>Downloads a range one chunk at a time, and verifies all its checksums.</summary>
+    /// <summary>Downloads the chunks of a range concurrently, and verifies all its checksums.</summary>
     public async Task<Error> VerifyAsync(TopicPartition partition, TieredRange range, CancellationToken cancellationToken)
     {
         if (!(await ReadFooterAsync(partition, range, cancellationToken)).TryGet(out RangeFooter? footer, out Error error))
@@ -51,22 +53,32 @@ internal sealed class RangeStore(IObjectStore store)
             return error;
         }
 
-        foreach (RangeChunk chunk in footer.Chunks)
-        {
-            if (
-                !(await ReadChunkAsync(partition, range, chunk, hasChecksum: true, cancellationToken)).TryGet(
-                    out SharedBuffer? bytes,
-                    out error
-                )
-            )
+        ConcurrentQueue<Error> failures = new();
+        await TaskWaiting.AllAsync(
+            footer.Chunks.Select(async chunk =>
             {
-                return error;
-            }
+                await verifying.EnterAsync(cancellationToken);
+                try
+                {
+                    if (!failures.IsEmpty)
+                    {
+                        return;
+                    }
 
-            bytes.Release();
-        }
-
-        return default;
+                    Result<SharedBuffer> read = await ReadChunkAsync(partition, range, chunk, hasChecksum: true, cancellationToken);
+                    using SharedBuffer? bytes = read.IsOk ? read.Value : null;
+                    if (bytes is null)
+                    {
+                        failures.Enqueue(read.Error);
+                    }
+                }
+                finally
+                {
+                    verifying.Release();
+                }
+            })
+        );
+        return failures.FirstOrDefault();
     }
 
     /// <summary>Stores a range and reads its footer back, which shows that the object has its full length and is readable.</summary>

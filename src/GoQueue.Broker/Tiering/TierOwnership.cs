@@ -13,7 +13,7 @@ internal readonly record struct TierOwnership(int Generation, bool MayDelete)
     /// <summary>The metadata version of that backup. Topics that were removed later keep their objects.</summary>
     public long BackupVersion { get; init; } = long.MaxValue;
 
-    /// <summary>Reads what the backups need that were listed together with this ownership; null if the node takes no backups.</summary>
+    /// <summary>Lists the backups and reads what they need; null if the node takes no backups.</summary>
     public Func<CancellationToken, Task<Result<BackupNeeds>>>? Needs { get; init; }
 
     public async Task<Result<BackupNeeds>> ReadNeedsAsync(CancellationToken cancellationToken) =>

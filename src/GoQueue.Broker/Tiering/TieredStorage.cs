@@ -30,7 +30,9 @@ internal sealed class TieredStorage
         this.environment = environment;
         time = environment.Time;
         Store = store;
-        Ranges = new RangeStore(store);
+
+        // Verifications use at most an eighth of the memory budget.
+        Ranges = new RangeStore(store, (int)Math.Clamp(environment.Memory.MaxBytes / 8 / Storage.Tiering.RangeBuilder.ChunkBytes, 1, 64));
         IgnoresAborted = broker.Replication.Replica.Has(DeliberateBugs.IgnoreAbortedRanges);
         Cache = new RangeCache(
             Ranges,
