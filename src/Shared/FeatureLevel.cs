@@ -273,4 +273,16 @@ internal static class FeatureLevel
 
     // A node reports the pending messages that fill a size limit or a storage quota.
     public const byte PendingMessages = FormatLevel.Five;
+
+    // A store has bookmarks of its recent backups, and a record of each erased topic.
+    public const byte StoreRecords = FormatLevel.Five;
+
+    // A backup lists the options that a standby needs too.
+    public const byte SharedOptions = FormatLevel.Five;
+
+    // A new cluster is passive if its store names another region as the primary.
+    public const byte PassiveRole = FormatLevel.Five;
+
+    // An SQS receipt handle has a leader epoch.
+    public const byte HandleEpochs = FormatLevel.Five;
 }

@@ -134,7 +134,14 @@ internal sealed class MessageSender(SqsCall call, SqsQueue queue)
                 new FetchRequest(partition, message.Offset, 1, TimeSpan.Zero),
                 CancellationToken.None
             );
-            List<ReceivedMessage> original = ReceivedMessage.Read(queue, partition, read.Slices, [new(message.Offset, 1, 0, 0)], now);
+            List<ReceivedMessage> original = ReceivedMessage.Read(
+                queue,
+                partition,
+                read.Slices,
+                [new(message.Offset, 1, 0, 0)],
+                now,
+                hasEpochs: false
+            );
             message.Id = original is [var found] ? found.Id : message.Id; // retention may have deleted it
         }
     }

@@ -1,6 +1,7 @@
 using System.Text;
 using GoQueue.Broker.Groups;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Access;
 using GoQueue.Sqs.Queues;
 using GoQueue.Sqs.Serving;
@@ -61,8 +62,11 @@ internal static class ReceiveApi
         List<ReceivedMessage> messages;
         using (PollResult polled = SqsException.ValueOf(await call.Caller.PollAsync(poll)))
         {
-            UnixMillis now = call.Now;
-            messages = [.. polled.Partitions.SelectMany(one => ReceivedMessage.Read(queue, one.Partition, one.Slices, one.Leases, now))];
+            (UnixMillis now, bool hasEpochs) = (call.Now, call.Image.Level >= FeatureLevel.HandleEpochs);
+            messages =
+            [
+                .. polled.Partitions.SelectMany(one => ReceivedMessage.Read(queue, one.Partition, one.Slices, one.Leases, now, hasEpochs)),
+            ];
         }
 
         if (visibility == 0 && messages.Count > 0)

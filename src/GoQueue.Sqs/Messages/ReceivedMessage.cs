@@ -105,7 +105,8 @@ internal sealed class ReceivedMessage
         TopicPartition partition,
         IReadOnlyList<BufferSlice> slices,
         IReadOnlyList<LeasedRange> leased,
-        UnixMillis now
+        UnixMillis now,
+        bool hasEpochs
     )
     {
         List<ReceivedMessage> messages = [];
@@ -126,7 +127,8 @@ internal sealed class ReceivedMessage
                     {
                         ReceiptHandle handle = new(
                             new Receipt(partition, record.Offset, 1, leases.Current.Delivery),
-                            leases.Current.Stamp?.Last ?? now
+                            leases.Current.Stamp?.Last ?? now,
+                            hasEpochs ? new RecordBatchHeader(batch).LeaderEpoch : null
                         );
                         messages.Add(new ReceivedMessage(queue, record, handle, leases.Current));
                     }

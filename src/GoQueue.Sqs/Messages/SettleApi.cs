@@ -36,16 +36,21 @@ internal static class SettleApi
             failures[i] = BatchEntries.Try(() => entries.Add(Read(call, queue, given[i], i, isDeletion)));
         }
 
-        foreach (IGrouping<int?, Entry> same in entries.GroupBy(static entry => entry.Seconds))
+        for (int i = 0; i < entries.Count; i++)
         {
-            Receipt?[] receipts = [.. same.Select(static entry => (Receipt?)entry.Receipt)];
-            SettleRequest request = same.Key is { } seconds
+            entries[i] = entries[i] with { MayBeLate = await entries[i].Parsed.IsInLogAsync(call, queue) };
+        }
+
+        foreach (IGrouping<(int? Seconds, bool MayBeLate), Entry> same in entries.GroupBy(static entry => (entry.Seconds, entry.MayBeLate)))
+        {
+            Receipt?[] receipts = [.. same.Select(static entry => (Receipt?)entry.Parsed.Receipt)];
+            SettleRequest request = same.Key.Seconds is { } seconds
                 ? ToSetVisibility(queue, receipts, seconds)
                 : new(queue.Group.Name, Settlement.Acknowledge, receipts);
             Result<IReadOnlyList<SettleOutcome>> settled = await call.Broker.Groups.SettleAsync(
                 request with
                 {
-                    AcceptsLateReceipts = true,
+                    AcceptsLateReceipts = same.Key.MayBeLate,
                 },
                 CancellationToken.None
             );
@@ -71,7 +76,7 @@ internal static class SettleApi
         ReceiptHandle handle = ReceiptHandle.Parse(queue, text);
         if (isDeletion)
         {
-            return new Entry(index, text, handle.Receipt, null);
+            return new Entry(index, text, handle, null);
         }
 
         int seconds = given.Integer("VisibilityTimeout", 0, AttributeRules.MaxVisibilitySeconds, "Must be between 0 and 43200.")
@@ -83,13 +88,14 @@ internal static class SettleApi
                 seconds,
                 "Total VisibilityTimeout for the message is beyond the limit [43200 seconds]."
             )
-            : new Entry(index, text, handle.Receipt, seconds);
+            : new Entry(index, text, handle, seconds);
     }
 
     private static SqsException? ToFailure(Error error, Entry entry) =>
         error.Code switch
         {
             ErrorCode.None => null,
+            ErrorCode.LeaseExpired or ErrorCode.UnknownReceipt when !entry.MayBeLate => ReceiptHandle.Invalid(entry.Handle),
             ErrorCode.LeaseExpired => SqsException.Invalid("ReceiptHandle", entry.Handle, "The receipt handle has expired."),
             ErrorCode.UnknownReceipt => SqsException.Invalid(
                 "ReceiptHandle",
@@ -100,5 +106,9 @@ internal static class SettleApi
         };
 
     /// <param name="Seconds">The new visibility timeout; null for a deletion.</param>
-    private sealed record Entry(int Index, string Handle, Receipt Receipt, int? Seconds);
+    private sealed record Entry(int Index, string Handle, ReceiptHandle Parsed, int? Seconds)
+    {
+        /// <summary>If false, the handle acts only on its own lease.</summary>
+        public bool MayBeLate { get; init; }
+    }
 }

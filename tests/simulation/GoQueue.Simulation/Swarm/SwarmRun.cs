@@ -150,18 +150,21 @@ internal sealed class SwarmRun
         Await(observer, observer.ReadLogsAsync);
     }
 
+    /// <summary>Starts all clients, except the consumers that still run.</summary>
     private void StartClients()
     {
         Producer producer = new(world);
         Operator @operator = new(world, producer);
         HandleUser handles = new(world, producer);
         Observer watcher = new(world);
-        List<Consumer> consumers =
-        [
-            new NativeConsumer(world, "first", Ledger.Main),
-            plan.Has(Feature.Sqs) ? new SqsConsumer(world) : new NativeConsumer(world, "second", Ledger.Main),
-        ];
-        consumers.AddRange(plan.Has(Feature.Bystander) ? [new NativeConsumer(world, "bystander", Ledger.Bystander)] : []);
+        List<Consumer> consumers = [];
+        if (clients.Count == 0)
+        {
+            consumers.Add(new NativeConsumer(world, "first", Ledger.Main));
+            consumers.Add(plan.Has(Feature.Sqs) ? new SqsConsumer(world) : new NativeConsumer(world, "second", Ledger.Main));
+            consumers.AddRange(plan.Has(Feature.Bystander) ? [new NativeConsumer(world, "bystander", Ledger.Bystander)] : []);
+        }
+
         consumers.AddRange(plan.Has(Feature.Kafka) ? [new KafkaConsumer(world)] : []);
         Start(producer, producer.RunAsync);
         Start(@operator, @operator.RunAsync);
@@ -177,10 +180,10 @@ internal sealed class SwarmRun
     }
 
     /// <summary>The clients vanish with their leases and open transactions.</summary>
-    private void KillClients()
+    private void KillClients(Predicate<Actor> selects)
     {
-        clients.ForEach(static client => client.Process.Kill());
-        clients.Clear();
+        clients.FindAll(selects).ForEach(static client => client.Process.Kill());
+        clients.RemoveAll(selects);
     }
 
     private void Move(Feature feature, Action move)
@@ -193,7 +196,7 @@ internal sealed class SwarmRun
         RunFor(1500);
     }
 
-    /// <summary>The clients keep their receipts and handles through a planned switch. A forced one loses them with their region.</summary>
+    /// <summary>The clients keep their receipts and handles through a planned switch. The workers and members also survive a forced one.</summary>
     private void Promote()
     {
         SimulatedCluster standby = CreateCluster("r");
@@ -205,7 +208,7 @@ internal sealed class SwarmRun
         bool isForced = plan.Draw("forced", 3) == 0;
         if (isForced)
         {
-            KillClients();
+            KillClients(static client => client is not (NativeConsumer or SqsConsumer));
         }
         else
         {
@@ -226,7 +229,7 @@ internal sealed class SwarmRun
 
     private void Restore()
     {
-        KillClients();
+        KillClients(static _ => true);
         RunFor(10); // the last requests arrive
         Await(observer, observer.AwaitChangesAsync);
         Await(administrator, () => administrator.RestoreAsync(StoreOf("backups").Url));

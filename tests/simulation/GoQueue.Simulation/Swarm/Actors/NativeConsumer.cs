@@ -11,7 +11,7 @@ namespace GoQueue.Simulation.Swarm.Actors;
 /// </summary>
 internal sealed class NativeConsumer(SwarmWorld world, string name, string group) : Consumer(world, name, group)
 {
-    private readonly List<Delivery> settled = [];
+    private readonly List<(Delivery Delivery, Call Call)> settled = [];
     private MemberIdentity? member;
     private IReadOnlyList<TopicPartition> owned = [];
     private ReceivedDeliveries received = ReceivedDeliveries.Nothing;
@@ -211,7 +211,7 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
         }
 
         Confirm(entry.Call, transaction is null);
-        settled.AddRange(step == Step.Released || transaction is not null ? [] : [delivery]);
+        settled.AddRange(step == Step.Released || transaction is not null ? [] : [(delivery, entry.Call)]);
         message.Effects.AddRange(transaction is null ? [] : [(Feature.Transaction, World.Now)]);
         message.Effects.AddRange(step == Step.Failed ? [(settlement == Settlement.Snooze ? Feature.Snooze : Feature.Nack, World.Now)] : []);
         return true;
@@ -293,11 +293,11 @@ internal sealed class NativeConsumer(SwarmWorld world, string name, string group
     {
         if (IsWild && settled.Count > 0 && Random.Below(8) == 0)
         {
-            Delivery old = Random.Pick(settled);
+            (Delivery old, Call call) = Random.Pick(settled);
             SettleRequest request = new(GroupName, Settlement.Acknowledge, [old.Receipt]);
             Result<IReadOnlyList<SettleOutcome>> result = await CallAsync(api => api.Groups.SettleAsync(request, default));
             SimulationFailure.Unless(
-                result is not { IsOk: true, Value: [{ Error.Code: ErrorCode.None }] },
+                !call.IsConfirmed || result is not { IsOk: true, Value: [{ Error.Code: ErrorCode.None }] }, // a forced promotion can undo it
                 "W4",
                 $"a used receipt is accepted: {old.Message}"
             );

@@ -8,6 +8,10 @@ namespace GoQueue.Simulation.Swarm.Actors;
 /// <summary>Receives through the SQS listener, and uses some receipt handles after their visibility timeout.</summary>
 internal sealed class SqsConsumer(SwarmWorld world) : Consumer(world, "sqs", Ledger.Main)
 {
+    private const int ReusedHandles = 12;
+
+    private readonly List<(Message Message, string Handle)> deleted = [];
+
     public override async Task RunAsync()
     {
         while (true)
@@ -39,20 +43,31 @@ internal sealed class SqsConsumer(SwarmWorld world) : Consumer(world, "sqs", Led
             foreach ((Message message, string handle) in batch)
             {
                 await WorkAsync();
-                await SettleAsync(message, handle);
+                await SettleAsync(message, handle, isDeletion: !Uses(Feature.Nack, 4) && !Uses(Feature.DeadLetter, 5));
+                await ReuseHandleAsync();
             }
         }
     }
 
-    private async Task SettleAsync(Message message, string handle)
+    /// <summary>A forced promotion can give the position of a deleted message to another one.</summary>
+    private async Task ReuseHandleAsync()
     {
-        bool isDeletion = !Uses(Feature.Nack, 4) && !Uses(Feature.DeadLetter, 5);
+        foreach ((Message message, string handle) in deleted.Where(one => IsWild && one.Message.IsCut).TakeLast(ReusedHandles).ToArray())
+        {
+            await SettleAsync(message, handle, isDeletion: true);
+        }
+    }
+
+    private async Task SettleAsync(Message message, string handle, bool isDeletion)
+    {
         object request = new { ReceiptHandle = handle, VisibilityTimeout = Random.Below(4) / 3 };
         Entry entry = new(Group, isDeletion ? Step.Acknowledged : Step.Released, Ledger.Begin());
         message.Entries.Add(entry);
         if (isDeletion)
         {
             Complete(message);
+            deleted.Remove((message, handle));
+            deleted.Add((message, handle));
         }
 
         string operation = isDeletion ? "DeleteMessage" : "ChangeMessageVisibility";
