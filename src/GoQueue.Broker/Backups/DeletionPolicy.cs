@@ -10,7 +10,7 @@ namespace GoQueue.Broker.Backups;
 internal static class DeletionPolicy
 {
     /// <summary>This many backups are kept without thinning, so that a backup on request is not replaced by the next one.</summary>
-    private const int RecentBackups = 60;
+    public const int RecentBackups = 60;
 
     /// <summary>Returns the backups that retention no longer keeps.</summary>
     /// <param name="cuts">All listed backups, oldest first. The last one is the backup that this cluster has just written.</param>

@@ -20,6 +20,9 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
     /// <summary>Whether a standby has stored the logs in advance. Their nodes are then fixed, and their segments can be old.</summary>
     public bool IsStaged { get; init; }
 
+    /// <summary>The time from which retention continues, so that expired messages stay expired. Null restarts retention.</summary>
+    public UnixMillis? RetentionTime { get; init; }
+
     /// <summary>The sources of the backup's dead-letter topics.</summary>
     public DeadLetterSources Sources { get; init; } = DeadLetterSources.Empty;
 
@@ -75,12 +78,15 @@ internal sealed record SavedTopic(TopicImage Topic, string Name, ProducerId Next
     /// <summary>
     /// Returns the entry that creates the restored topic. Segments restart their retention period when they are built. A pause does the
     /// same for tiered ranges, and for the timestamps by which an SQS queue expires. It covers all time, because an earlier restore or
-    /// <c>keepUnsettled</c> can keep messages of any age.
+    /// <c>keepUnsettled</c> can keep messages of any age. After a promotion, it covers only the time since the backup.
     /// </summary>
     /// <param name="epoch">Higher than every leader epoch in the restored logs.</param>
     public MetadataImage ToEntry(TopicId id, IReadOnlyList<RestoreReplicas> placement, LeaderEpoch epoch, UnixMillis now) =>
         IsStaged || Topic.Settings is { Tiered: true } or { TimestampType: TimestampType.Append }
-            ? BackupEntries.WithPause(EntryOf(id, placement, epoch), new RetentionPause(now.Value, now))
+            ? BackupEntries.WithPause(
+                EntryOf(id, placement, epoch),
+                new RetentionPause(Math.Max(0, now.Value - (RetentionTime?.Value ?? 0)), now)
+            )
             : EntryOf(id, placement, epoch);
 
     private MetadataImage EntryOf(TopicId id, IReadOnlyList<RestoreReplicas> placement, LeaderEpoch epoch) =>

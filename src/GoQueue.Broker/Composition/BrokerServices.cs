@@ -1,5 +1,6 @@
 using GoQueue.Broker.Backups;
 using GoQueue.Broker.Backups.Cuts;
+using GoQueue.Broker.Backups.Standby;
 using GoQueue.Broker.Controller;
 using GoQueue.Broker.Delayed;
 using GoQueue.Broker.Delayed.Recurring;
@@ -49,7 +50,8 @@ internal sealed class BrokerServices
         TraceWriter? traces
     )
     {
-        metadata = new ReplicaLimitLog(metadata, ReplicaLoad.ResourceOf(environment.Memory, environment.Time));
+        PassiveGuardLog guard = new(metadata, environment);
+        metadata = new ReplicaLimitLog(guard, ReplicaLoad.ResourceOf(environment.Memory, environment.Time));
         metadata = new TenantShareLog(metadata, new SharedUsage(environment.Time));
         this.options = options;
         this.environment = environment;
@@ -101,7 +103,7 @@ internal sealed class BrokerServices
             Tiering = new TieringRequests(options, environment, partitions),
             Backups = new BackupRequests(environment, metadata, Leader.Routes),
             Restores = restores,
-            BackupJobs = new BackupJobs(new BackupServices(options, environment, metadata, Leader.Routes, restores, partitions)),
+            BackupJobs = new BackupJobs(new BackupServices(options, environment, metadata, Leader.Routes, restores, partitions), guard),
             Schemas = new SchemaRequests(environment, metadata, Leader.Documents),
             Acts = CreatePlanner(topicQuotas),
             CatchUps = new CatchUpRequests(options.Node, partitions, metadata, environment.Peers),

@@ -13,7 +13,9 @@ internal static class BackupOutput
     public static Action<BackupJob> Progress(Session session) =>
         job =>
             session.Notices.Info(
-                job.Partitions == 0 ? "in progress; no partition is done yet" : $"{job.PartitionsDone} of {job.Partitions} partitions done"
+                job.BackupId.Length > 0 ? $"copying backup {job.BackupId} from {job.Url}: {job.LocalBytes >> 20} MiB done"
+                : job.Partitions == 0 ? "in progress; no partition is done yet"
+                : $"{job.PartitionsDone} of {job.Partitions} partitions done"
             );
 
     /// <param name="whenDamaged">The exit code if the job reports damage.</param>

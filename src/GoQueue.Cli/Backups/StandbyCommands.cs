@@ -34,10 +34,17 @@ internal static class StandbyCommands
 
     public static void AddPromote(CommandTree tree, Command group)
     {
-        Option<bool> force = OptionOf.Flag("--force", "Promote without the primary. Its writes after the last copied backup are missing.");
-        Option<string?> backup = BackupCommands.NonEmpty("--backup", "With --force, an earlier backup from `goqueue backup list`.", "ID");
+        Option<bool> force = OptionOf.Flag(
+            "--force",
+            "Promote without the primary. Its writes after the last reachable backup are missing."
+        );
+        Option<string?> backup = BackupCommands.NonEmpty(
+            "--backup",
+            "With --force, a backup from `goqueue backup list`. Newer ones are left behind.",
+            "ID"
+        );
         Option<bool> partial = OptionOf.Flag("--allow-partial", "Accept a damaged or incomplete backup, and exit with code 4.");
-        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Show the backup that a promotion would use, and keep following.");
+        Option<bool> dryRun = OptionOf.Flag("--dry-run", "Check that a promotion would succeed, and keep following.");
         tree.Add(
             group,
             new Command("promote", "Make a standby the active cluster.") { force, backup, partial, dryRun },

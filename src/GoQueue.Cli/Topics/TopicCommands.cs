@@ -128,9 +128,19 @@ internal static class TopicCommands
             session =>
                 session.WithClientAsync(async client =>
                 {
-                    session.Results.Write(
-                        TopicResult.OfMany(await client.Admin.ListTopicsAsync(session.Get(search) ?? string.Empty, session.Cancel))
+                    IReadOnlyList<TopicDescription> topics = await client.Admin.ListTopicsAsync(
+                        session.Get(search) ?? string.Empty,
+                        session.Cancel
                     );
+                    session.Results.Write(TopicResult.OfMany(topics));
+                    if (
+                        topics.Count == 0
+                        && await client.Admin.ListTopicPageAsync(new() { PageSize = 1 }, session.Cancel) is { HasNotice: true } page
+                    )
+                    {
+                        session.Notices.Info($"there are no topics yet: {page.Notice}");
+                    }
+
                     return ExitCode.Ok;
                 })
         );

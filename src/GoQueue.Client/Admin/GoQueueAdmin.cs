@@ -121,17 +121,18 @@ public sealed class GoQueueAdmin : IGoQueueAdmin
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(string search, CancellationToken cancellationToken = default)
     {
-        ListTopicsResponse response = await caller
-            .CallAsync(
-                "ListTopics",
-                new ListTopicsRequest { Search = search },
-                ListTopicsResponse.Parser,
-                isRepeatable: true,
-                cancellationToken
-            )
+        ListTopicsResponse response = await ListTopicPageAsync(new ListTopicsRequest { Search = search }, cancellationToken)
             .ConfigureAwait(false);
         return [.. response.Topics.Select(TopicMapping.FromWire)];
     }
+
+    /// <summary>Lists one page of topics. The response also says why a standby has none. Error codes: InvalidArgument.</summary>
+    /// <param name="request">The filter and the page.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public async Task<ListTopicsResponse> ListTopicPageAsync(ListTopicsRequest request, CancellationToken cancellationToken = default) =>
+        await caller
+            .CallAsync("ListTopics", request, ListTopicsResponse.Parser, isRepeatable: true, cancellationToken)
+            .ConfigureAwait(false);
 
     /// <summary>Lists one page of topics with their size and activity. Error codes: InvalidArgument.</summary>
     /// <param name="request">The filters, sort order and page.</param>

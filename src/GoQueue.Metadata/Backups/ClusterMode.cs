@@ -8,6 +8,8 @@ namespace GoQueue.Metadata.Backups;
 /// Standby   -> Promoting -> Active      promote; back to Standby if the backup is damaged
 /// Active    -> Frozen    -> Active      freeze, and freeze --undo
 /// Active or Frozen -> Superseded        the cluster sees the promotion of its standby
+/// Active    -> Passive                  a new cluster's store names another region as the primary
+/// Passive   -> Standby, Restoring or Active    restore --follow, restore, or create --take-over
 /// </code>
 /// </remarks>
 public enum ClusterMode
@@ -18,4 +20,7 @@ public enum ClusterMode
     Promoting = 3,
     Frozen = 4,
     Superseded = 5,
+
+    /// <summary>Needs format level 5.</summary>
+    Passive = 6,
 }

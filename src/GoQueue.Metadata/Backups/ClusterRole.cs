@@ -22,7 +22,7 @@ public sealed record ClusterRole(long Revision, ClusterMode Mode)
     /// <summary>The object key of the cut that a restore or a promotion has chosen.</summary>
     public string Cut { get; init; } = string.Empty;
 
-    /// <summary>Whether the cluster has yet to record its promotion in <see cref="Source"/>.</summary>
+    /// <summary>Whether the cluster has yet to record its promotion in <see cref="Source"/>, or to learn that the old primary has stopped.</summary>
     public bool MustFence { get; init; }
 
     public bool IsFrozen => Mode is ClusterMode.Frozen or ClusterMode.Superseded;
@@ -37,6 +37,7 @@ public sealed record ClusterRole(long Revision, ClusterMode Mode)
             ClusterMode.Standby or ClusterMode.Promoting => "the cluster is a standby, and accepts changes after its promotion",
             ClusterMode.Frozen => "the cluster is frozen, and accepts no changes",
             ClusterMode.Superseded => "the cluster is frozen, because its standby has been promoted",
+            ClusterMode.Passive => "the cluster is passive, because its tiering.url records that another region is the primary",
             _ => null,
         };
 
@@ -61,6 +62,9 @@ public sealed record ClusterRole(long Revision, ClusterMode Mode)
             ReportLossCommand or RecordLossCommand or ClearLossCommand => null,
             RebalanceGroupCommand or UpdateMembersCommand or AlterSettingsCommand { Node: not null } or ImportCommand => null,
 
+            // These keys and ACLs belong to the operators of a cluster without topics.
+            AlterAccessCommand when Mode is ClusterMode.Standby or ClusterMode.Passive => null,
+
             // A leaked key must be revocable, unless a planned promotion would make it valid again.
             AlterAccessCommand access when Mode != ClusterMode.Frozen && access.Changes.All(static one => one is AccessChange.RemoveKey) =>
                 null,
@@ -84,7 +88,7 @@ public sealed record ClusterRole(long Revision, ClusterMode Mode)
             ? new Error(ErrorCode.MetadataUnavailable, "another command has changed the cluster's role; retry")
         : imported.Mode == ClusterMode.Restoring && image is { TopicCount: > 0, Backup: not { IsRestoring: true } }
             ? new Error(ErrorCode.PreconditionFailed, "a restore needs a new cluster, but this cluster has topics")
-        : imported.Mode == ClusterMode.Standby && CheckUnused(image) is { } used ? used
+        : imported.Mode is ClusterMode.Standby or ClusterMode.Passive && CheckUnused(image) is { } used ? used
         : imported;
 
     internal void Write(IBufferWriter<byte> to, byte level)

@@ -35,6 +35,7 @@ internal static class BackupComposition
         return options.Backup with
         {
             Locations = locations,
+            SharedOptions = () => [.. ListSharedOptions(options)],
         };
     }
 
@@ -65,5 +66,26 @@ internal static class BackupComposition
             // Reading the logs blocks on disk I/O, and the listeners must stay responsive.
             await Task.Run(() => ClusterRecovery.CompleteAsync(claim, options.Broker, store, logger, cancellationToken), cancellationToken);
         }
+    }
+
+    /// <summary>Backups store these texts, so they must not change between releases.</summary>
+    private static IEnumerable<string> ListSharedOptions(ServerOptions options)
+    {
+        (bool hasSqs, bool hasAccessControl) = (options.Listeners.SqsPort is not null, options.Access.IsOn);
+        (bool IsSet, string Text)[] plain =
+        [
+            (hasAccessControl, "auth.enabled"),
+            (hasAccessControl && options.Access.Tokens is not null, "auth.jwt-issuer"),
+            (options.Listeners.KafkaPort is not null, "kafka-port"),
+            (hasSqs, "sqs-port"),
+            (hasSqs, $"sqs.account={options.Sqs.Account}"),
+        ];
+        return plain
+            .Where(static option => option.IsSet)
+            .Select(static option => option.Text)
+            .Concat(
+                from secret in hasSqs ? options.SqsSecrets?.Current ?? [] : []
+                select $"the secret in sqs.secret-file with the fingerprint {Convert.ToHexStringLower(secret.Mac("fingerprint"u8), 0, 6)}"
+            );
     }
 }

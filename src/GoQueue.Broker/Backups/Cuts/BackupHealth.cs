@@ -20,7 +20,7 @@ internal sealed record BackupHealth
 
     public UnixMillis CompleteAt { get; init; }
 
-    /// <summary>The listed backups of this generation, oldest first.</summary>
+    /// <summary>The listed backups of this generation, oldest first. Until retention has run, it has only the recent ones.</summary>
     public CutName[] Listed { get; init; } = [];
 
     /// <summary>The time of the newest complete backup that is not known to be damaged.</summary>
@@ -82,6 +82,18 @@ internal sealed record BackupHealth
             Damage = inherited,
             DamagedBackups = inherited.Length > 0 ? [.. DamagedBackups.Union([cut.Name.Id], StringComparer.Ordinal)] : DamagedBackups,
             DamagedParts = [.. DamagedParts.Except(replaced, StringComparer.Ordinal)],
+        };
+    }
+
+    /// <summary>Replaces what is known of the backups up to one, and keeps the later ones.</summary>
+    /// <param name="listed">Of all generations, oldest first.</param>
+    public BackupHealth WithListed(CutName[] listed, CutName newest)
+    {
+        CutName[] later = Array.FindAll(Listed, cut => cut.Generation == newest.Generation && cut.Number > newest.Number);
+        return this with
+        {
+            Listed = [.. listed.Where(cut => cut.Generation == newest.Generation || Listed.Contains(cut)), .. later],
+            DamagedBackups = [.. DamagedBackups.Intersect(listed.Concat(later).Select(static cut => cut.Id), StringComparer.Ordinal)],
         };
     }
 

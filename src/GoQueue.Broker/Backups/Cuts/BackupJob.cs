@@ -1,5 +1,6 @@
 using GoQueue.Broker.Backups.Standby;
 using GoQueue.Core;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Backups;
 
 namespace GoQueue.Broker.Backups.Cuts;
@@ -24,7 +25,7 @@ internal sealed class BackupJob(
 
         int readers =
             store.IsTieringStore && (request.IsReadOnly || request.Kind is BackupJobKind.Restore or BackupJobKind.Promote) ? 1 : 0;
-        continuous.AddReaders(readers);
+        continuous.Retention.AddReaders(readers);
         try
         {
             return await (
@@ -41,6 +42,9 @@ internal sealed class BackupJob(
                     BackupJobKind.Unfreeze => new ClusterFreeze(services, continuous, store, cancellationToken).UndoAsync(
                         request.TakesOver
                     ),
+                    BackupJobKind.Delete or BackupJobKind.Pin when services.Role.IsStandby => standby
+                        .RequireMirror()
+                        .ChangeAsync(image => ChangeAsync(store, image), cancellationToken),
                     BackupJobKind.Delete or BackupJobKind.Pin when store.IsTieringStore && !request.IsPreview => continuous.ChangeAsync(
                         store,
                         () => ChangeAsync(store),
@@ -59,13 +63,25 @@ internal sealed class BackupJob(
         }
         finally
         {
-            continuous.AddReaders(-readers);
+            continuous.Retention.AddReaders(-readers);
         }
     }
 
     /// <summary>The claims in a standby's store name its primary, which must not write there.</summary>
     private async Task CheckWritableAsync(BackupStore store)
     {
+        if (
+            store.IsTieringStore
+            && (services.Role.Mode, request)
+                is
+                    (ClusterMode.Standby, { Kind: not BackupJobKind.Create })
+                    or
+                    (ClusterMode.Passive, { Kind: BackupJobKind.Create, TakesOver: true })
+        )
+        {
+            return;
+        }
+
         services.RequireMode(ClusterMode.Active, ClusterMode.Restoring, ClusterMode.Frozen, ClusterMode.Superseded);
         if (
             !store.IsTieringStore
@@ -75,7 +91,7 @@ internal sealed class BackupJob(
         {
             throw new BackupException(
                 ErrorCode.PreconditionFailed,
-                $"{store.Url} belongs to a standby or to a former primary, so this cluster only reads it"
+                $"{store.Url} belongs to a standby or to a former primary, so this cluster only reads it; a standby changes its own store"
             );
         }
     }
@@ -93,8 +109,12 @@ internal sealed class BackupJob(
 
         if (request.TakesOver)
         {
-            services.RequireMode(ClusterMode.Active);
+            services.RequireMode(ClusterMode.Active, ClusterMode.Passive);
             await services.Claims.SeizeAsync(store, cancellationToken);
+            if (services.Role is { Mode: ClusterMode.Passive } passive)
+            {
+                await services.ChangeRoleAsync(passive.Next(ClusterMode.Active), cancellationToken);
+            }
         }
 
         if (store.IsTieringStore)
@@ -169,9 +189,9 @@ internal sealed class BackupJob(
         };
     }
 
-    private Task<BackupReport> ChangeAsync(BackupStore store)
+    private Task<BackupReport> ChangeAsync(BackupStore store, MetadataImage? primary = null)
     {
-        CutCollector collector = new(services, store, cancellationToken) { IsDryRun = request.IsPreview };
+        CutCollector collector = new(services, store, cancellationToken) { IsDryRun = request.IsPreview, Image = primary };
         return request.Kind == BackupJobKind.Pin ? PinAsync(store)
             : request.Topic.Length > 0 ? collector.EraseAsync(request.Topic)
             : collector.DeleteAsync(request.Backup.Trim());

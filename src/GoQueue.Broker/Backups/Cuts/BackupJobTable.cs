@@ -37,7 +37,7 @@ internal sealed class BackupJobTable(
         }
         catch (TimeoutException)
         {
-            return new BackupReport
+            return (job.Progress.Copying ?? new BackupReport()) with
             {
                 Job = job.Request.Job,
                 Partitions = job.Progress.Total,

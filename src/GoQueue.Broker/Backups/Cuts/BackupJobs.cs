@@ -18,12 +18,12 @@ public sealed class BackupJobs
     private readonly StandbyLoops standby;
     private readonly BackupJobTable jobs;
 
-    internal BackupJobs(BackupServices services)
+    internal BackupJobs(BackupServices services, PassiveGuardLog guard)
     {
         this.services = services;
         continuous = new ContinuousBackup(services);
         watch = new StoreWatch(services, continuous);
-        standby = new StandbyLoops(services, continuous, watch);
+        standby = new StandbyLoops(services, continuous, watch, guard);
         Monitor = new BackupMonitor(services, continuous, watch, standby);
         jobs = new BackupJobTable(services, (request, progress, token) =>
             new BackupJob(services, continuous, standby, request, progress, token).RunAsync()

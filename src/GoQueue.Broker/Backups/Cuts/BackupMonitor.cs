@@ -36,6 +36,9 @@ public sealed class BackupMonitor
     /// <summary>The time between continuous backups; zero if there are none.</summary>
     public TimeSpan Interval => services.Interval;
 
+    /// <summary>Why the cluster accepts no changes from clients, or may not accept them; null if it is active.</summary>
+    public string? InactiveReason => services.Role.Reason ?? (standby.IsRoleKnown ? null : "the new cluster has not read its store yet");
+
     private bool TakesBackups => services.Role is { IsStandby: false, Mode: not ClusterMode.Superseded };
 
     private BackupHealth Health => services.IsController ? continuous.Health : BackupHealth.Unknown;

@@ -27,6 +27,9 @@ public sealed record BackupOptions
     /// <summary>The number of partitions that are copied concurrently, if the memory budget allows it.</summary>
     public int MaxConcurrency { get; init; } = 32;
 
+    /// <summary>Names the node's options on which clients rely. A standby must have all those of its primary. They contain no secrets.</summary>
+    public Func<IReadOnlyList<string>>? SharedOptions { get; init; }
+
     /// <summary>The stores that a request may name, including any path below them.</summary>
     public IReadOnlyList<IObjectStore> Locations { get; init; } = [];
 }

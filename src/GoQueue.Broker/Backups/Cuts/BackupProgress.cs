@@ -9,6 +9,9 @@ internal sealed class BackupProgress
 
     public int Done => Volatile.Read(ref done);
 
+    /// <summary>While a promotion copies a backup from its primary: the location, the backup and the copied bytes.</summary>
+    public BackupReport? Copying { get; set; }
+
     public void Start(int total, int alreadyDone) => (Total, done) = (total, alreadyDone);
 
     public void Advance() => Interlocked.Increment(ref done);

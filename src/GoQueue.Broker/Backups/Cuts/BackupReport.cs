@@ -4,7 +4,7 @@ using GoQueue.Core.Fields;
 
 namespace GoQueue.Broker.Backups.Cuts;
 
-/// <summary>The progress or the result of a backup job. Until the job has finished, only its id and the partition counts are set.</summary>
+/// <summary>The progress or the result of a backup job. An unfinished job has only its id and the fields of <see cref="BackupProgress"/>.</summary>
 public sealed record BackupReport
 {
     private const int MaxNames = 20;

@@ -48,6 +48,8 @@ internal sealed record BackupServices(
 
     public ClusterRole Role => Metadata.Image.Role;
 
+    public IReadOnlyList<string> SharedOptions => Environment.Backup?.SharedOptions?.Invoke() ?? [];
+
     public byte Level => Metadata.Image.Level;
 
     public BackupLocations Locations { get; } = new(Environment);
@@ -126,6 +128,18 @@ internal sealed record BackupServices(
         await ImportAsync([BackupEntries.Of(next)], cancellationToken);
         BackupLog.RoleChanged(Environment.Logger, Role.Mode);
     }
+
+    /// <summary>Changes the role of a new cluster, which any node can make passive meanwhile.</summary>
+    public Task ChangeNewRoleAsync(ClusterMode mode, Func<ClusterRole, ClusterRole> change, CancellationToken cancellationToken) =>
+        BackupSteps.RetryAsync(
+            async () =>
+            {
+                await ChangeRoleAsync(change(RequireMode(ClusterMode.Active, ClusterMode.Passive, mode).Next(mode)), cancellationToken);
+                return true;
+            },
+            Time,
+            cancellationToken
+        );
 
     public ClusterRole RequireMode(params ClusterMode[] modes) =>
         Role is var role && modes.Contains(role.Mode)

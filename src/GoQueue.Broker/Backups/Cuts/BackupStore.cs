@@ -40,7 +40,7 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
     public Task ClaimRemoteAsync(Generation generation, CancellationToken cancellationToken) =>
         PutAsync(Generation.Root + generation, RemoteClaim, cancellationToken);
 
-    /// <summary>Returns the complete backups, oldest first.</summary>
+    /// <summary>Returns all backups, oldest first. This is slow in an old store; see <see cref="RecentCuts"/>.</summary>
     public async Task<CutName[]> ListCutsAsync(CancellationToken cancellationToken)
     {
         Generation[] generations = await ListGenerationsAsync(cancellationToken);
@@ -49,13 +49,14 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
             .. (await ListAsync(CutName.Root, cancellationToken))
                 .Select(static one => CutName.FromKey(one.Key))
                 .OfType<CutName>()
-                .Where(cut => !Array.Exists(generations, winner => winner.Number == cut.Generation.Number && winner != cut.Generation)),
+                .Where(cut => cut.Generation.IsWinnerAmong(generations)),
         ];
     }
 
-    public async Task<CutName[]> ListCutsAsync(Generation generation, CancellationToken cancellationToken) =>
+    /// <summary>Returns a generation's backups from a number on, oldest first.</summary>
+    public async Task<CutName[]> ListCutsAsync(Generation generation, long first, CancellationToken cancellationToken) =>
         [
-            .. (await ListAsync($"{CutName.Root}{generation}/", cancellationToken))
+            .. (await ListAsync($"{CutName.Root}{generation}/", first > 0 ? CutName.PrefixOf(generation, first) : null, cancellationToken))
                 .Select(static one => CutName.FromKey(one.Key))
                 .OfType<CutName>(),
         ];
@@ -136,6 +137,11 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
         CancellationToken cancellationToken
     )
     {
+        if (manifest.Parts.All(part => part.Cut < cut))
+        {
+            return static _ => true;
+        }
+
         string prefix = cut is { } number ? BackupPart.PrefixOf(generation, number) : BackupPart.PrefixOf(generation);
         Dictionary<string, long> sizes = (await ListAsync(prefix, cancellationToken))
             .DistinctBy(static one => one.Key, StringComparer.Ordinal)
@@ -158,13 +164,16 @@ internal sealed class BackupStore(IObjectStore store, TimeProvider time)
             ChangeAsync(() => store.DeleteAsync(key, cancellationToken), cancellationToken)
         );
 
-    public async Task<List<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken)
+    public Task<List<StoredObject>> ListAsync(string prefix, CancellationToken cancellationToken) =>
+        ListAsync(prefix, null, cancellationToken);
+
+    public async Task<List<StoredObject>> ListAsync(string prefix, string? startAfter, CancellationToken cancellationToken)
     {
         List<StoredObject> all = [];
         StoredObject[] page;
         do
         {
-            string? after = all.Count == 0 ? null : all[^1].Key;
+            string? after = all.Count == 0 ? startAfter : all[^1].Key;
             page = await ListPageAsync(prefix, after, RangeStore.PageSize, cancellationToken);
             all.AddRange(page);
         } while (page.Length == RangeStore.PageSize);

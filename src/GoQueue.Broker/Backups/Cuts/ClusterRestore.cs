@@ -65,8 +65,7 @@ internal sealed class ClusterRestore(
             return await CheckAndRestoreAsync(stored, own, topics);
         }
 
-        ClusterRole role = services.RequireMode(ClusterMode.Active, ClusterMode.Restoring);
-        await services.ChangeRoleAsync(role.Next(ClusterMode.Restoring) with { Cut = cut.Key }, cancellationToken);
+        await services.ChangeNewRoleAsync(ClusterMode.Restoring, role => role with { Cut = cut.Key }, cancellationToken);
         try
         {
             return await CheckAndRestoreAsync(stored, own, topics);
@@ -291,6 +290,11 @@ internal sealed class ClusterRestore(
             {
                 IsEmpty = empty.Contains(topic.Id),
                 IsStaged = isStaged,
+                RetentionTime = isStaged
+                    ? manifest
+                        .Image.DeletedTopics.PauseOf(topic.Id)
+                        .TimeFor(manifest.Details?.End ?? cut.Time, topic.Settings.RetentionMillis)
+                    : null,
                 Sources = manifest.Image.DeadLetterSources,
             };
             TopicId id = saved.IsEmpty ? saved.IdIn(image, cut.Key) : topic.Id;

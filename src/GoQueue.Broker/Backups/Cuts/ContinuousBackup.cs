@@ -1,5 +1,6 @@
 using GoQueue.Core;
 using GoQueue.Core.Peers;
+using GoQueue.Core.Scheduling;
 using GoQueue.Metadata.Backups;
 
 namespace GoQueue.Broker.Backups.Cuts;
@@ -7,24 +8,37 @@ namespace GoQueue.Broker.Backups.Cuts;
 /// <summary>
 /// Backs up the cluster to the tiering store once per interval and verifies the backups, while this node is the controller.
 /// </summary>
-internal sealed class ContinuousBackup(BackupServices services)
+internal sealed class ContinuousBackup
 {
-    /// <summary>Each backup reads this many of the objects that it reuses, in turn.</summary>
+    /// <summary>A backup reads this many of the objects that it reuses, in turn.</summary>
     private const int SampledObjects = 2;
+
+    /// <summary>Periodic backups skip their sample to stay within this download rate.</summary>
+    private const int SampledBytesPerSecond = 32 << 10;
 
     /// <summary>A verification that failed or found damage in the newest backup is repeated after this many backup intervals.</summary>
     private const int RetryIntervals = 10;
 
     private static readonly TimeSpan LongestTick = TimeSpan.FromSeconds(1);
 
+    private readonly BackupServices services;
     private readonly SemaphoreSlim writing = new(1, 1);
     private readonly Lock gate = new();
     private bool listsReusedParts = true;
     private bool hasCheckedRanges;
     private string sampledKey = string.Empty;
+    private TimeSpan nextSampleAt = TimeSpan.MinValue;
+    private (long Term, ClusterRole Role, CutName Name)? written; // null after a failure or a change to the store
     private long failures;
-    private int readers;
     private volatile bool isSuspect; // a backup has found damage, which earlier backups may share
+
+    public ContinuousBackup(BackupServices services)
+    {
+        this.services = services;
+        Retention = new RetentionPasses(services, Update, Suspect);
+    }
+
+    public RetentionPasses Retention { get; }
 
     public BackupHealth Health { get; private set; } = BackupHealth.Unknown;
 
@@ -70,7 +84,7 @@ internal sealed class ContinuousBackup(BackupServices services)
                         services is { Level: >= FeatureLevel.BackupOptions, Environment.Backup.SkipsUnavailable: true }
                         && Health is { Failure: not null } or { Outdated.Length: > 0 },
                 };
-                await BackupSteps.CatchAsync(() => BackUpAsync(request, new BackupProgress(), cancellationToken));
+                await BackupSteps.CatchAsync(() => BackUpAsync(request, new BackupProgress(), isRoutine: true, cancellationToken));
             }
         }
     }
@@ -121,14 +135,11 @@ internal sealed class ContinuousBackup(BackupServices services)
     {
         if (!Health.IsLoaded)
         {
-            CutName[] cuts = await store.ListCutsAsync(own, cancellationToken);
+            CutName[] cuts = await new RecentCuts(store, own, cancellationToken).ListAsync(null);
             Heartbeat? heartbeat = await new HeartbeatObjects(store, own, cancellationToken).ReadAsync();
             Update(health => health.IsLoaded ? health : health.With(cuts, heartbeat));
         }
     }
-
-    /// <summary>Counts the jobs that read backups. Retention waits for them.</summary>
-    public void AddReaders(int count) => Interlocked.Add(ref readers, count);
 
     /// <summary>Starts the background verification early, because other backups may need an object that is damaged.</summary>
     public void Suspect() => isSuspect = true;
@@ -148,11 +159,18 @@ internal sealed class ContinuousBackup(BackupServices services)
     /// <summary>Deletes or pins backups while no continuous backup is being written.</summary>
     public async Task<BackupReport> ChangeAsync(BackupStore store, Func<Task<BackupReport>> change, CancellationToken cancellationToken)
     {
+        await Retention.Running.UnlessCancelledAsync(cancellationToken); // backups continue during this wait
         await writing.EnterAsync(cancellationToken);
         try
         {
+            await Retention.Running.UnlessCancelledAsync(cancellationToken);
+            written = null;
             BackupReport report = await change();
-            await ForgetDeletedAsync(store, cancellationToken);
+            if (await store.ListCutsAsync(cancellationToken) is [.., var newest] listed)
+            {
+                Update(health => health.WithListed(listed, newest) with { CollectionFailure = null });
+            }
+
             return report;
         }
         finally
@@ -161,7 +179,16 @@ internal sealed class ContinuousBackup(BackupServices services)
         }
     }
 
-    public async Task<BackupReport> BackUpAsync(BackupJobRequest request, BackupProgress progress, CancellationToken cancellationToken)
+    public Task<BackupReport> BackUpAsync(BackupJobRequest request, BackupProgress progress, CancellationToken cancellationToken) =>
+        BackUpAsync(request, progress, isRoutine: false, cancellationToken);
+
+    /// <param name="isRoutine">Whether the timer has started the backup, which then saves requests.</param>
+    private async Task<BackupReport> BackUpAsync(
+        BackupJobRequest request,
+        BackupProgress progress,
+        bool isRoutine,
+        CancellationToken cancellationToken
+    )
     {
         BackupStore store = services.Locations.Resolve(string.Empty).OrThrow();
         await writing.EnterAsync(cancellationToken);
@@ -176,15 +203,23 @@ internal sealed class ContinuousBackup(BackupServices services)
 
             string[] damaged = [];
             StoredCut? earlier = null;
+            (long term, ClusterRole role, CutName? known) = (services.Term, services.Role, Health.Listed.LastOrDefault());
             CutWriter writer = new(services, store, progress, cancellationToken)
             {
                 AllowsPartial = request.AllowsPartial,
                 Pins = request.Pins,
+                Known = known,
+                FollowsKnown = isRoutine && role.Mode == ClusterMode.Active && written == (term, role, known),
             };
+            written = null;
             StoredCut cut = await writer.WriteAsync(async previous =>
             {
                 earlier = previous;
-                await SampleAsync(previous, cancellationToken);
+                await (
+                    isRoutine && services.Time.GetElapsedTime(0) < nextSampleAt
+                        ? Task.CompletedTask
+                        : SampleAsync(previous, cancellationToken)
+                );
                 damaged = Health.DamagedParts;
                 TopicPartition[] affected = [.. await FindDamageAsync(previous, damaged, cancellationToken)];
                 isSuspect |= affected.Length > 0;
@@ -197,9 +232,10 @@ internal sealed class ContinuousBackup(BackupServices services)
             }
 
             BackupHealth after = Update(health => health.With(cut, damaged));
+            (written, listsReusedParts, Retention.HasSwept) = ((term, role, cut.Name), false, false);
             if (ownsStore)
             {
-                await CollectAsync(store, cut.Name, cancellationToken);
+                await Retention.RunAsync(store, cut.Name, isRoutine, cancellationToken);
             }
 
             return BackupReport.Of(cut) with
@@ -260,6 +296,8 @@ internal sealed class ContinuousBackup(BackupServices services)
             sample.Contains
         );
         sampledKey = sample.LastOrDefault(string.Empty);
+        long bytes = previous.Manifest.Parts.Where(part => sample.Contains(previous.KeyOf(part))).Sum(static part => (long)part.Size);
+        nextSampleAt = services.Time.GetElapsedTime(0) + TimeSpan.FromSeconds((double)bytes / SampledBytesPerSecond);
         if (damage.Length > 0)
         {
             Record(BackupAudit.Of(previous, damage));
@@ -273,45 +311,15 @@ internal sealed class ContinuousBackup(BackupServices services)
     )
     {
         HashSet<string> keys = new(damaged, StringComparer.Ordinal);
-        Func<BackupPart, bool> exists = listsReusedParts
-            ? await previous.Store.ListPartsAsync(previous.Name.Generation, previous.Manifest, null, cancellationToken)
-            : static _ => true;
+
+        // In a long history, retention and the verification find missing parts.
+        Func<BackupPart, bool> exists =
+            (listsReusedParts || Retention.HasSwept) && !previous.Name.HasLongHistory
+                ? await previous.Store.ListPartsAsync(previous.Name.Generation, previous.Manifest, null, cancellationToken)
+                : static _ => true;
         return previous
             .Manifest.Partitions.Where(copy => copy.Parts.Any(part => !exists(part) || keys.Contains(previous.KeyOf(part))))
             .Select(static copy => copy.Partition);
-    }
-
-    /// <summary>Applies retention, unless a job is reading backups.</summary>
-    public async Task CollectAsync(BackupStore store, CutName newest, CancellationToken cancellationToken)
-    {
-        try
-        {
-            listsReusedParts =
-                Volatile.Read(ref readers) == 0
-                && await new CutCollector(services, store, cancellationToken) { IsMirror = services.Role.IsStandby }.CollectAsync(newest);
-            if (listsReusedParts)
-            {
-                await ForgetDeletedAsync(store, cancellationToken);
-            }
-        }
-        catch (BackupException failure)
-        {
-            BackupLog.CollectionFailed(services.Environment.Logger, failure.Message);
-            Update(health => health with { CollectionFailure = failure.Message });
-        }
-    }
-
-    private async Task ForgetDeletedAsync(BackupStore store, CancellationToken cancellationToken)
-    {
-        string[] listed = Array.ConvertAll(await store.ListCutsAsync(cancellationToken), static cut => cut.Id);
-        Update(health =>
-            health with
-            {
-                CollectionFailure = null,
-                Listed = [.. health.Listed.IntersectBy(listed, static cut => cut.Id, StringComparer.Ordinal)],
-                DamagedBackups = [.. health.DamagedBackups.Intersect(listed, StringComparer.Ordinal)],
-            }
-        );
     }
 
     private BackupHealth Started(BackupHealth health) =>

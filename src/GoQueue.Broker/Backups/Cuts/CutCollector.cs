@@ -1,6 +1,8 @@
 using System.Globalization;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
+using GoQueue.Core.ObjectStores;
+using GoQueue.Core.Peers;
 using GoQueue.Core.Tiering;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Topics;
@@ -8,7 +10,7 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Backups.Cuts;
 
 /// <summary>
-/// Deletes backups, and then the objects that no remaining backup uses. Must not run concurrently with a backup to the same location. An
+/// Deletes backups, and then the objects that no remaining backup uses. Only retention may run during a backup to the location. An
 /// unreadable manifest stops the deletion of objects, because its needs are unknown. Throws <see cref="BackupException"/>.
 /// </summary>
 internal sealed class CutCollector(BackupServices services, BackupStore store, CancellationToken cancellationToken)
@@ -19,33 +21,75 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
     /// <summary>Whether the store belongs to a standby, which has no partition leaders that would delete ranges.</summary>
     public bool IsMirror { get; init; }
 
+    /// <summary>The metadata that decides which topics exist; null for that of this cluster.</summary>
+    public MetadataImage? Image { get; init; }
+
+    /// <summary>Called before retention deletes objects. A listing can take long.</summary>
+    public Func<bool> MayCollect { get; init; } = static () => true;
+
+    /// <summary>Whether retention has found that the store lacks a part of a listed backup.</summary>
+    public bool HasFoundLoss { get; private set; }
+
+    private bool OwnsEarlier => IsMirror || StoreClaims.OwnsEarlierGenerations(services.Metadata.Image);
+
+    /// <param name="cuts">Oldest first.</param>
+    public CutName[] FindExpired(CutName[] cuts) =>
+        DeletionPolicy.ExpiredBackups(cuts, services.Environment.Backup!.Retention, services.Options.Tiering.DeleteDelay, OwnsEarlier);
+
     /// <summary>
-    /// Applies retention after a continuous backup. Returns false if too few backups have expired to justify listing all parts.
+    /// Applies retention up to a backup, unless too few have expired to justify listing all parts. Later backups may be written
+    /// meanwhile. Returns the kept and the deleted backups, or null if another controller or cluster has taken over.
     /// </summary>
-    public async Task<bool> CollectAsync(CutName newest)
+    public async Task<(CutName[] Kept, CutName[] Deleted)?> CollectAsync(CutName newest)
     {
         CutName[] cuts = await store.ListCutsAsync(cancellationToken);
-        if (cuts.LastOrDefault() != newest)
+        if (!cuts.Contains(newest) || cuts[^1].Generation != newest.Generation || !MayCollect())
         {
-            return false; // another controller or cluster has taken over
+            return null;
         }
 
-        bool ownsEarlier = IsMirror || StoreClaims.OwnsEarlierGenerations(services.Metadata.Image);
-        BackupRetention retention = services.Environment.Backup!.Retention;
-        CutName[] expired = DeletionPolicy.ExpiredBackups(cuts, retention, services.Options.Tiering.DeleteDelay, ownsEarlier);
+        cuts = cuts[..(Array.IndexOf(cuts, newest) + 1)];
+        CutName[] expired = FindExpired(cuts);
         if (expired.Length * 10 < cuts.Count(cut => cut.Generation == newest.Generation))
         {
-            return false;
+            return (cuts, []);
         }
 
         await store.DeleteAsync(expired.Select(static cut => cut.Key), cancellationToken);
-        BackupNeeds needs = await SweepAsync(newest.Generation, newest.Number, ownsEarlier);
+        BackupNeeds needs = await SweepAsync(newest.Generation, newest.Number, OwnsEarlier);
         if (IsMirror)
         {
             await DeleteExpiredRangesAsync(newest, needs);
         }
 
-        return true;
+        return ([.. cuts.Except(expired)], expired);
+    }
+
+    /// <summary>
+    /// Like <see cref="CollectAsync"/>, but lists and deletes only the backups after a number and their parts. No earlier backup can
+    /// use those parts.
+    /// </summary>
+    /// <param name="known">The backups that the controller knows, oldest first. They only affect which backups are thinned out.</param>
+    public async Task<(CutName[] Kept, CutName[] Deleted)?> CollectRecentAsync(CutName[] known, long after)
+    {
+        (Generation own, CutName newest) = (known[^1].Generation, known[^1]);
+        CutName[] recent = await store.ListCutsAsync(own, after + 1, cancellationToken);
+        if (recent.LastOrDefault() != newest)
+        {
+            return null;
+        }
+
+        CutName[] cuts = [.. known.Where(cut => cut.Generation != own || cut.Number <= after), .. recent];
+        CutName[] expired = [.. FindExpired(cuts).Intersect(recent)];
+        await store.DeleteAsync(expired.Select(static cut => cut.Key), cancellationToken);
+        List<StoredObject> parts = await store.ListAsync(BackupPart.PrefixOf(own), BackupPart.PrefixOf(own, after + 1), cancellationToken);
+        if (parts.Count > 0)
+        {
+            (HashSet<string> used, _) = await ReadUsesAsync(await store.ListCutsAsync(own, after + 1, cancellationToken));
+            await DeletePartsAsync(parts, used, own, newest.Number, ownsEarlier: false);
+        }
+
+        return ([.. cuts.Except(expired)], expired);
     }
 
     /// <summary>Deletes one backup, or the unpinned backups of a generation such as 0-*.</summary>
@@ -109,7 +153,8 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
     public async Task<BackupReport> EraseAsync(string name)
     {
         Generation own = await services.Claims.RequireRightToDeleteAsync(store, cancellationToken);
-        MetadataImage image = await services.ReadMetadataAsync(cancellationToken);
+        MetadataImage image = Image ?? await services.ReadMetadataAsync(cancellationToken);
+        HashSet<TopicId> gone = Image is null ? [] : await Erasures.ListAsync(store, cancellationToken); // the image can be older
         HashSet<TopicId> erased = [];
         List<string> warnings = [];
         bool hasDeadLetters = false;
@@ -118,7 +163,7 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
         {
             CutManifest manifest = await store.ReadAsync(cut, cancellationToken);
             hasDeadLetters |= manifest.Image.TryGetTopic(DeadLetterTopic.Of(name), out _);
-            if (manifest.Image.TryGetTopic(name, out TopicImage? topic) && !Exists(image, topic.Id))
+            if (manifest.Image.TryGetTopic(name, out TopicImage? topic) && (gone.Contains(topic.Id) || !Exists(image, topic.Id)))
             {
                 erased.Add(topic.Id);
             }
@@ -131,7 +176,9 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
             }
         }
 
-        bool exists = image.TryGetTopic(name, out _) || image.DeletedTopics.Named(name).Any();
+        bool exists =
+            (image.TryGetTopic(name, out TopicImage? live) && !gone.Contains(live.Id))
+            || image.DeletedTopics.Named(name).Any(one => !gone.Contains(one.Topic.Id));
         if (erased.Count == 0)
         {
             throw exists
@@ -171,7 +218,8 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
         };
     }
 
-    private async Task EraseAsync(Generation own, HashSet<TopicId> erased)
+    /// <summary>Removes the messages of topics that are known to be permanently deleted.</summary>
+    public async Task EraseAsync(Generation own, HashSet<TopicId> erased)
     {
         // An undeleted topic keeps its id, so other backups can have it under another name.
         foreach (CutName cut in await store.ListCutsAsync(cancellationToken))
@@ -184,6 +232,10 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
         foreach (TopicId topic in erased)
         {
             await DeleteRangesAsync(RangeName.PrefixOf(topic), static (_, _) => true);
+            if (store.IsTieringStore && services.Level >= FeatureLevel.StoreRecords)
+            {
+                await Erasures.RecordAsync(store, topic, cancellationToken);
+            }
         }
     }
 
@@ -196,7 +248,8 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
             static copy => copy.Head.LogStart
         );
         await DeleteRangesAsync(RangeName.Root, (partition, range) =>
-            (range.End <= starts.GetValueOrDefault(partition, Offset.Zero) || manifest.Image.IsRemoved(partition.Topic))
+            MayCollect()
+            && (range.End <= starts.GetValueOrDefault(partition, Offset.Zero) || manifest.Image.IsRemoved(partition.Topic))
             && RangeDeletionPolicy.MayDeleteRange(partition, range, newest.Generation.Number, needs)
         );
     }
@@ -224,9 +277,18 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
     /// <summary>Deletes the unused parts, and returns the ranges that the remaining backups need.</summary>
     private async Task<BackupNeeds> SweepAsync(Generation own, long firstUnfinished, bool ownsEarlier)
     {
+        (HashSet<string> used, BackupNeeds needs) = await ReadUsesAsync(await store.ListCutsAsync(cancellationToken));
+        List<StoredObject> parts = await store.ListAsync(BackupPart.Root, cancellationToken);
+        HasFoundLoss = !used.IsSubsetOf(parts.Select(static stored => stored.Key));
+        await DeletePartsAsync(parts, used, own, firstUnfinished, ownsEarlier);
+        return needs;
+    }
+
+    private async Task<(HashSet<string> Parts, BackupNeeds Ranges)> ReadUsesAsync(CutName[] cuts)
+    {
         HashSet<string> used = new(StringComparer.Ordinal);
         BackupNeeds needs = BackupNeeds.None;
-        await BackupSteps.ForEachAsync(await store.ListCutsAsync(cancellationToken), services.Concurrency, async cut =>
+        await BackupSteps.ForEachAsync(cuts, services.Concurrency, async cut =>
         {
             StoredCut stored = await StoredCut.OpenAsync(store, cut, cancellationToken);
             lock (used)
@@ -235,15 +297,16 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
                 needs = store.IsTieringStore && !IsMirror ? needs : needs.With(cut.Key, stored.Manifest.TieredOffsets());
             }
         });
+        return (used, needs);
+    }
 
-        await store.DeleteAsync(
-            (await store.ListAsync(BackupPart.Root, cancellationToken))
+    private Task DeletePartsAsync(List<StoredObject> parts, HashSet<string> used, Generation own, long firstUnfinished, bool ownsEarlier) =>
+        store.DeleteAsync(
+            parts
                 .Select(static stored => stored.Key)
-                .Where(key => DeletionPolicy.MayDeletePart(key, used, own, firstUnfinished, ownsEarlier)),
+                .Where(key => DeletionPolicy.MayDeletePart(key, used, own, firstUnfinished, ownsEarlier) && MayCollect()),
             cancellationToken
         );
-        return needs;
-    }
 
     /// <summary>Overwrites the bytes of each pack that no backup uses with zeros. The other parts keep their positions.</summary>
     private async Task ClearPacksAsync()

@@ -10,6 +10,9 @@ namespace GoQueue.Broker.Backups.Cuts;
 /// <param name="IsFinal">Whether the cluster was frozen, so that the backup has every acknowledged write.</param>
 internal sealed record CutDetails(UnixMillis End, TimeSpan Interval, bool IsFinal)
 {
+    /// <summary>See <see cref="BackupOptions.SharedOptions"/>. Needs format level 5, and is encoded by the manifest.</summary>
+    public IReadOnlyList<string> Options { get; init; } = [];
+
     public void Write(IBufferWriter<byte> to)
     {
         to.WriteInt64(End.Value);

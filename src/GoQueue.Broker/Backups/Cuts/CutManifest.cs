@@ -40,6 +40,11 @@ internal sealed record CutManifest(MetadataImage Image, PartitionCopy[] Partitio
             ? (PackSlot.KeyOf(generation, part.Cut, slot.Pack), slot.Position)
             : (part.KeyIn(generation), 0);
 
+    /// <summary>Returns whether another backup has the same metadata and log ends.</summary>
+    public bool HasStateOf(CutManifest other) =>
+        Image.Version == other.Image.Version
+        && Partitions.Select(static copy => copy.CutEnd).SequenceEqual(other.Partitions.Select(static copy => copy.CutEnd));
+
     /// <summary>Names a partition for users.</summary>
     public string Describe(TopicPartition partition) =>
         $"topic {(Image.TryGetTopic(partition.Topic, out TopicImage? topic) ? topic.Name : partition.Topic.ToString())} "
@@ -72,6 +77,11 @@ internal sealed record CutManifest(MetadataImage Image, PartitionCopy[] Partitio
         {
             Details.Write(to);
             Array.ForEach(Partitions, copy => to.WriteGuid(copy.Lineage));
+        }
+
+        if (Details is { Options.Count: > 0 })
+        {
+            to.WriteList(Details.Options, to.WriteUtf8);
         }
 
         return to.WrittenMemory;
@@ -111,6 +121,7 @@ internal sealed record CutManifest(MetadataImage Image, PartitionCopy[] Partitio
             copies[i] = copies[i] with { Lineage = from.ReadGuid() };
         }
 
+        details = details is null || from.IsAtEnd ? details : details with { Options = from.ReadList(CutFields.ReadUtf8) };
         bool hasWholeTopics = copies
             .GroupBy(static copy => copy.Partition.Topic, static copy => copy.Partition.Partition)
             .All(found =>

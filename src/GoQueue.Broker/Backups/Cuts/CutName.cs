@@ -24,12 +24,25 @@ internal sealed record CutName(Generation Generation, long Number, UnixMillis Ti
     public bool IsIncomplete { get; init; }
 
     public string Key =>
-        string.Create(CultureInfo.InvariantCulture, $"{Root}{Generation}/{Number:D12}-{Time.Value:D15}-{Version}-{Checksum:x8}")
+        string.Create(CultureInfo.InvariantCulture, $"{PrefixOf(Generation, Number)}-{Time.Value:D15}-{Version}-{Checksum:x8}")
         + (IsIncomplete ? Incomplete : string.Empty)
         + (IsPinned ? Pinned : string.Empty);
 
+    /// <summary>Whether a listing of all backups of the generation can be slow.</summary>
+    public bool HasLongHistory => Number >= 1024;
+
     /// <summary>The name that users see.</summary>
     public string Id => string.Create(CultureInfo.InvariantCulture, $"{Generation.Number}-{Number}");
+
+    /// <summary>Returns whether this is a later backup than another. A pin or an erasure does not make it later.</summary>
+    public bool Follows(CutName? other) =>
+        other is null
+        || (Generation.Number, Number).CompareTo((other.Generation.Number, other.Number)) > 0
+        || (Id == other.Id && Time > other.Time);
+
+    /// <summary>Sorts before the keys with this number, and after those with lower numbers.</summary>
+    public static string PrefixOf(Generation generation, long number) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Root}{generation}/{number:D12}");
 
     /// <summary>Returns null if the key does not name a cut.</summary>
     public static CutName? FromKey(string key) =>

@@ -54,6 +54,12 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
 
     public bool Pins { get; init; }
 
+    /// <summary>The newest backup that the controller knows, or null.</summary>
+    public CutName? Known { get; init; }
+
+    /// <summary>Whether the controller has written <see cref="Known"/> in its current term and role, so that nothing is listed first.</summary>
+    public bool FollowsKnown { get; init; }
+
     /// <summary>The partitions whose copies lack a tiered range.</summary>
     public ICollection<TopicPartition> Damaged => damaged.Keys;
 
@@ -71,7 +77,7 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
         }
 
         (isPacking, role) = (services.Level >= FeatureLevel.BackupPacks, services.Role);
-        generation = await RequireGenerationAsync();
+        generation = FollowsKnown ? Known!.Generation : await RequireGenerationAsync();
         StoredCut? previous = await LoadPreviousAsync(findDamage);
         long? finalAt = previous?.Manifest is { Details.IsFinal: true, Image.Role: var frozen } ? frozen.Revision : null;
         if (IsLast && finalAt == role.Revision)
@@ -95,7 +101,13 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
         MetadataImage stored = CutMetadata.WithSchemasOf(manifest.Image, await services.ReadMetadataAsync(cancellationToken));
         bool isIncomplete = manifest.Outdated.Length > 0 || !damaged.IsEmpty;
         bool isFinal = IsDraining && stored.Role == role && !isIncomplete;
-        CutDetails? details = stored.Level < FeatureLevel.Standby ? null : new(UnixMillis.From(services.Time), services.Interval, isFinal);
+        CutDetails? details =
+            stored.Level < FeatureLevel.Standby
+                ? null
+                : new(UnixMillis.From(services.Time), services.Interval, isFinal)
+                {
+                    Options = stored.Level < FeatureLevel.SharedOptions ? [] : services.SharedOptions,
+                };
         ReadOnlyMemory<byte> bytes = (manifest with { Image = stored, Details = details }).Encode();
         CutName name = new(generation, number, passStarted, manifest.Image.Version, Crc32C.Compute(bytes.Span))
         {
@@ -103,8 +115,13 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
             IsPinned = Pins || (isFinal ? finalAt is null || finalAt < role.Revision - 1 : IsLast && previous?.Manifest.Image.Role != role),
             IsIncomplete = isIncomplete,
         };
-        await RequireGenerationAsync();
+        if (await RequireGenerationAsync() != generation)
+        {
+            throw new BackupException(ErrorCode.MetadataUnavailable, $"the cluster has claimed {store.Url} again; retry");
+        }
+
         await store.PutAsync(name.Key, bytes, cancellationToken);
+        await new RecentCuts(store, generation, cancellationToken).NoteAsync(name, previous?.Name, services.Level);
         return await StoredCut.OpenAsync(store, name, cancellationToken);
     }
 
@@ -115,7 +132,9 @@ internal sealed class CutWriter(BackupServices services, BackupStore store, Back
 
     private async Task<StoredCut?> LoadPreviousAsync(Func<StoredCut, Task<IEnumerable<TopicPartition>>> findDamage)
     {
-        CutName? name = (await store.ListCutsAsync(generation, cancellationToken)).LastOrDefault();
+        CutName? name = FollowsKnown
+            ? Known
+            : (await new RecentCuts(store, generation, cancellationToken).ListAsync(Known)).LastOrDefault();
         number = (name?.Number ?? 0) + 1;
         packs = new PackWriter(store, generation, number, services.Environment.NewId);
         if (name is null)

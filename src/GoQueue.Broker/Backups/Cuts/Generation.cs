@@ -9,6 +9,13 @@ internal readonly record struct Generation(int Number, Guid Owner)
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Number:D10}-{Owner:N}");
 
+    /// <summary>Returns false if another cluster has won this number.</summary>
+    public bool IsWinnerAmong(Generation[] listed)
+    {
+        Generation own = this;
+        return !Array.Exists(listed, winner => winner.Number == own.Number && winner != own);
+    }
+
     /// <summary>Parses the second segment of a key. Returns null if that segment is not a generation.</summary>
     public static Generation? FromKey(string key) =>
         key.Split('/', '-') is [_, string number, string owner, ..]

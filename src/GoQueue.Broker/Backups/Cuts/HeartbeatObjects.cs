@@ -14,6 +14,9 @@ internal sealed class HeartbeatObjects(BackupStore store, Generation owner, Canc
 
     private const int ListedKeys = 8;
 
+    /// <summary>A reader may have just listed the previous heartbeat. A store also looks ahead for the key after the listed one.</summary>
+    private const int KeptKeys = 2;
+
     private string Prefix => $"{Root}{owner}/";
 
     /// <summary>The claim has the first heartbeat, and all heartbeats below format level 4.</summary>
@@ -25,21 +28,30 @@ internal sealed class HeartbeatObjects(BackupStore store, Generation owner, Canc
         return Heartbeat.Read(content);
     }
 
-    /// <summary>Keeps the previous heartbeat for a reader that has just listed it. Needs format level 4.</summary>
-    public async Task WriteAsync(byte[] heartbeat)
+    /// <summary>Returns whether old heartbeats may remain. Needs format level 4.</summary>
+    /// <param name="tidies">Whether to look for such heartbeats. A versioned bucket then walks over all deleted ones.</param>
+    public async Task<bool> WriteAsync(byte[] heartbeat, bool tidies = false)
     {
-        StoredObject[] listed = await store.ListPageAsync(Prefix, null, ListedKeys, cancellationToken);
+        StoredObject[] listed = await store.ListPageAsync(Prefix, null, tidies ? ListedKeys : 1, cancellationToken);
         long number =
             listed is [var newest, ..] && long.TryParse(newest.Key[Prefix.Length..], CultureInfo.InvariantCulture, out long last)
                 ? last - 1
                 : CutName.MaxNumber;
-        await store.PutAsync(FormattableString.Invariant($"{Prefix}{number:D12}"), heartbeat, cancellationToken);
-        foreach (StoredObject old in listed.Skip(1))
+        await store.PutAsync(KeyOf(number), heartbeat, cancellationToken);
+        IEnumerable<string> old =
+            tidies ? listed.Skip(KeptKeys - 1).Select(static one => one.Key)
+            : number + KeptKeys <= CutName.MaxNumber ? [KeyOf(number + KeptKeys)]
+            : [];
+        foreach (string key in old)
         {
-            if (await store.Objects.DeleteAsync(old.Key, cancellationToken) is { Code: not ErrorCode.None })
+            if (await store.Objects.DeleteAsync(key, cancellationToken) is { Code: not ErrorCode.None })
             {
-                return; // the next heartbeat retries
+                return true;
             }
         }
+
+        return listed.Length == ListedKeys;
     }
+
+    private string KeyOf(long number) => FormattableString.Invariant($"{Prefix}{number:D12}");
 }

@@ -13,18 +13,24 @@ internal sealed record LaterHistory(SkippedIds Ids, AccessRule[] Denials)
     public static async Task<LaterHistory> ReadAsync(StoredCut restored, Guid? self, CancellationToken cancellationToken)
     {
         (MetadataImage image, int first) = (restored.Manifest.Image, restored.Name.Generation.Number);
-        MetadataImage newest = await ReadNewestAsync(restored, cancellationToken);
         Generation[] generations = await restored.Store.ListGenerationsAsync(cancellationToken);
+        MetadataImage newest = await ReadNewestAsync(restored, generations, cancellationToken);
         return new LaterHistory(
             new SkippedIds(image, newest, 1 + generations.Count(one => one.Number > first && one.Owner != self)),
             [.. DenialsOf(newest).Except(DenialsOf(image)), .. RestoredAccess.DenialsOfFormerSources(image)]
         );
     }
 
-    private static async Task<MetadataImage> ReadNewestAsync(StoredCut restored, CancellationToken cancellationToken)
+    private static async Task<MetadataImage> ReadNewestAsync(
+        StoredCut restored,
+        Generation[] generations,
+        CancellationToken cancellationToken
+    )
     {
-        CutName[] cuts = await restored.Store.ListCutsAsync(cancellationToken);
-        foreach (CutName later in Enumerable.Reverse(cuts).TakeWhile(cut => cut != restored.Name))
+        IEnumerable<CutName> cuts = (await restored.Store.ListAsync(CutName.Root, restored.Name.Key, cancellationToken))
+            .Select(static one => CutName.FromKey(one.Key))
+            .OfType<CutName>();
+        foreach (CutName later in cuts.Where(cut => cut.Generation.IsWinnerAmong(generations)).Reverse())
         {
             Result<CutManifest> newest = await BackupSteps.CatchAsync(() => restored.Store.ReadAsync(later, cancellationToken));
             if (newest.Error.Code is not (ErrorCode.CorruptLog or ErrorCode.ObjectNotFound))

@@ -59,7 +59,7 @@ internal sealed class OwnerActivity(BackupServices services, BackupStore store, 
     private async Task<Signs> ObserveAsync()
     {
         Generation owner = (await store.ListGenerationsAsync(cancellationToken)).LastOrDefault();
-        CutName[] cuts = await store.ListCutsAsync(owner, cancellationToken);
+        CutName[] cuts = await new RecentCuts(store, owner, cancellationToken).ListAsync(seen?.Cut);
         Heartbeat? heartbeat = await new HeartbeatObjects(store, owner, cancellationToken).ReadAsync();
         return new Signs(owner, heartbeat?.Time, heartbeat?.Period, cuts.LastOrDefault());
     }

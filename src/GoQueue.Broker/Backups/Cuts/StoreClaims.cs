@@ -22,7 +22,11 @@ internal sealed class StoreClaims(
     /// <summary>A superseded cluster may upload for this long. It deletes only ranges that its newest backup does not need.</summary>
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long the listing of a long history is reused. It can only name backups that have been deleted since.</summary>
+    private static readonly TimeSpan HistoryTime = TimeSpan.FromHours(1);
+
     private volatile Checked? cached;
+    private volatile Listing? history;
     private volatile BackupNeeds needs = BackupNeeds.None;
 
     /// <summary>A restored cluster continues the backups of its predecessors. A recovered cluster leaves them alone.</summary>
@@ -78,13 +82,21 @@ internal sealed class StoreClaims(
             : null;
     }
 
-    /// <summary>Returns the newest generation if it belongs to this cluster, or if a predecessor wrote this one-off location.</summary>
+    /// <summary>
+    /// Returns the newest generation if it belongs to this cluster or to this standby's primary, or if a predecessor wrote this one-off
+    /// location.
+    /// </summary>
     public async Task<Generation> RequireRightToDeleteAsync(BackupStore store, CancellationToken cancellationToken)
     {
         Generation[] generations = await store.ListGenerationsAsync(cancellationToken);
         if (generations.Length == 0)
         {
             throw new BackupException(ErrorCode.InvalidArgument, $"{store.Url} has no backups");
+        }
+
+        if (store.IsTieringStore && metadata.Image.Role.IsStandby && await store.IsRemoteAsync(generations[^1], cancellationToken))
+        {
+            return generations[^1];
         }
 
         Guid? owner = metadata.Image.Backup?.Owner;
@@ -183,17 +195,27 @@ internal sealed class StoreClaims(
     private async Task<BackupNeeds> ReadNeedsAsync(Checked known, CancellationToken cancellationToken)
     {
         BackupStore store = new(environment.ObjectStore!, environment.Time);
-        BackupNeeds found = needs is var last && last.Cuts.IsSubsetOf(known.Cuts.Select(static cut => cut.Key)) ? last : BackupNeeds.None;
-        foreach (CutName cut in known.Cuts.Where(cut => !found.Cuts.Contains(cut.Key)))
+        Listing? listed =
+            history is { Cuts: [.., { HasLongHistory: true } newest] } kept && newest.Generation == known.Generation ? kept : null;
+        history = null; // after a failure, the next call lists again
+        listed =
+            listed is not null && environment.Time.GetElapsedTime(listed.At) < HistoryTime
+                ? listed with
+                {
+                    Cuts = [.. listed.Cuts.Union(await store.ListCutsAsync(known.Generation, listed.Cuts[^1].Number, cancellationToken))],
+                }
+                : new Listing(await store.ListCutsAsync(cancellationToken), environment.Time.GetTimestamp());
+        BackupNeeds found = needs is var last && last.Cuts.IsSubsetOf(listed.Cuts.Select(static cut => cut.Key)) ? last : BackupNeeds.None;
+        foreach (CutName cut in listed.Cuts.Where(cut => !found.Cuts.Contains(cut.Key)))
         {
             found = found.With(cut.Key, (await store.ReadAsync(cut, cancellationToken)).TieredOffsets());
         }
 
-        needs = found;
+        (needs, history) = (found, listed);
         return found with
         {
             KeepsEarlierGenerations =
-                !OwnsEarlierGenerations(metadata.Image) && Array.Exists(known.Cuts, cut => cut.Generation != known.Generation),
+                !OwnsEarlierGenerations(metadata.Image) && Array.Exists(listed.Cuts, cut => cut.Generation != known.Generation),
         };
     }
 
@@ -202,8 +224,8 @@ internal sealed class StoreClaims(
         long started = environment.Time.GetTimestamp();
         BackupStore store = new(environment.ObjectStore!, environment.Time) { IsTieringStore = true };
         Generation generation = await RequireAsync(store, cancellationToken);
-        CutName[] cuts = await store.ListCutsAsync(cancellationToken);
-        return cached = new Checked(started, metadata.Image.Backup, generation, cuts);
+        CutName[] cuts = await new RecentCuts(store, generation, cancellationToken).ListAsync(cached?.Newest);
+        return cached = new Checked(started, metadata.Image.Backup, generation, cuts.LastOrDefault());
     }
 
     /// <summary>Starts a generation unconditionally.</summary>
@@ -236,8 +258,7 @@ internal sealed class StoreClaims(
         throw new BackupException(ErrorCode.PreconditionFailed, $"{store.Url} {problem}");
     }
 
-    private sealed record Checked(long At, BackupState? State, Generation Generation, CutName[] Cuts)
-    {
-        public CutName? Newest => Cuts is [.., var last] && last.Generation == Generation ? last : null;
-    }
+    private sealed record Checked(long At, BackupState? State, Generation Generation, CutName? Newest);
+
+    private sealed record Listing(CutName[] Cuts, long At);
 }

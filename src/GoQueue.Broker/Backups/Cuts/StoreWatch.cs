@@ -13,6 +13,9 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
     /// <summary>The number of heartbeat periods after which a node reports that the controller does not use the store.</summary>
     private const int ToleratedPeriods = 4;
 
+    /// <summary>While backups succeed, they show that the cluster runs. A node then checks the store only after this many periods.</summary>
+    private const int QuietPeriods = 15;
+
     private const long NotWaiting = long.MinValue;
 
     /// <summary>A request to a frozen store fails only after minutes of timeouts and retries.</summary>
@@ -22,6 +25,9 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
     private long? backupsOffSince;
     private long waitingSince = NotWaiting;
     private string? failure;
+    private long? checkedAt;
+    private Heartbeat? written;
+    private bool hasOldHeartbeats;
 
     public RangeWatch Ranges { get; } = new(services);
 
@@ -36,13 +42,35 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
 
     private bool IsNeeded => services.Interval > TimeSpan.Zero || services.Metadata.Image.Topics.Any(static topic => topic.Settings.Tiered);
 
+    private bool MaySkipCheck =>
+        checkedAt is { } last
+        && services.Time.GetElapsedTime(last) + (services.HeartbeatPeriod / 2)
+            < TimeSpan.FromTicks(Math.Min(QuietPeriods * services.HeartbeatPeriod.Ticks, Heartbeat.LongestPeriod.Ticks))
+        && (
+            !services.IsController
+            || (
+                continuous.Health is { Failure: null, Damage: [], DamagedBackups: [] } health
+                && written is { Damaged: [] }
+                && written.Verified == health.VerifiedAt
+                && UnixMillis.From(services.Time).Value - health.CompleteAt.Value <= 2 * services.HeartbeatPeriod.TotalMilliseconds
+            )
+        );
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         BackupStore store = services.Locations.Resolve(string.Empty).OrThrow();
         while (true)
         {
             await Task.Delay(services.HeartbeatPeriod, services.Time, cancellationToken);
+            if (MaySkipCheck)
+            {
+                await Ranges.RecheckAsync(cancellationToken);
+                continue;
+            }
+
+            (long started, bool isInUse) = (services.Time.GetTimestamp(), services.IsInUse);
             Result<bool> result = await BackupSteps.CatchAsync(() => WatchAsync(store, cancellationToken));
+            checkedAt = result.IsOk && isInUse ? started : null;
             if (result.Error.Code is ErrorCode.None or ErrorCode.PreconditionFailed or ErrorCode.ObjectStoreUnavailable)
             {
                 string? problem = result.IsOk || !IsNeeded ? null : result.Error.Detail;
@@ -120,11 +148,16 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
             AreBackupsOff = services.Interval == TimeSpan.Zero,
         };
         byte[] content = heartbeat.Encode(services.Metadata.Image.ClusterId);
-        await (
-            services.Level >= FeatureLevel.HeartbeatObjects
-                ? new HeartbeatObjects(store, own, cancellationToken).WriteAsync(content)
-                : store.PutAsync(Generation.Root + own, content, cancellationToken)
-        );
+        if (services.Level >= FeatureLevel.HeartbeatObjects)
+        {
+            hasOldHeartbeats = await new HeartbeatObjects(store, own, cancellationToken).WriteAsync(content, hasOldHeartbeats);
+        }
+        else
+        {
+            await store.PutAsync(Generation.Root + own, content, cancellationToken);
+        }
+
+        written = heartbeat;
         return true;
     }
 

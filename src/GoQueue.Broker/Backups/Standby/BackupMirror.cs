@@ -3,6 +3,7 @@ using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Tiering;
 using GoQueue.Core;
 using GoQueue.Core.Tiering;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Backups;
 
 namespace GoQueue.Broker.Backups.Standby;
@@ -13,15 +14,24 @@ namespace GoQueue.Broker.Backups.Standby;
 /// </summary>
 internal sealed class BackupMirror(BackupServices services, ContinuousBackup continuous, BackupStore own, string sourceUrl)
 {
-    /// <summary>Retention lists all objects, so it does not follow every copy.</summary>
-    private static readonly TimeSpan CollectionInterval = TimeSpan.FromMinutes(1);
+    /// <summary>The time between the checks of both stores' claims, for lost objects and for erased topics.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>The primary is idle once its backups have had no change for this long.</summary>
+    private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan IdlePollInterval = TimeSpan.FromSeconds(1.5);
 
     private readonly SemaphoreSlim copying = new(1, 1);
     private readonly ConcurrentDictionary<TopicPartition, TieredRange> lastRanges = new(); // each is stored with its predecessors
     private ConcurrentDictionary<string, bool>? parts; // null until the store has been listed
     private StoredCut? last; // possibly incomplete
-    private string? seenKey;
-    private long collectedAt = services.Time.GetTimestamp();
+    private CutName? seen; // the source's newest backup at the last update; null if the next update must check the claims
+    private CutName? collected;
+    private long checkedAt = services.Time.GetTimestamp();
+    private long changedAt = services.Time.GetTimestamp();
+    private long polledAt;
+    private long copiedBytes;
 
     public BackupStore Source => services.Locations.Resolve(sourceUrl).OrThrow();
 
@@ -31,18 +41,48 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
     /// <summary>Whether the mirror has looked for the copies of earlier controllers.</summary>
     public bool IsLoaded { get; private set; }
 
+    /// <summary>The backup whose copy was begun last.</summary>
+    public CutName? Target { get; private set; }
+
+    /// <summary>Whether that backup belongs to a cluster without any of the primary's topics.</summary>
+    public bool IsPrimaryReplaced { get; private set; }
+
+    public long CopiedBytes => Volatile.Read(ref copiedBytes);
+
     /// <summary>Returns the copied backups, oldest first. A former primary's store also has that cluster's own backups.</summary>
-    public static async Task<CutName[]> ListCopiesAsync(BackupStore store, CancellationToken cancellationToken)
+    /// <param name="isRecent">Whether to omit old backups before the newest complete one.</param>
+    public static async Task<CutName[]> ListCopiesAsync(BackupStore store, bool isRecent, CancellationToken cancellationToken)
     {
-        Stack<Generation> others = new(await store.ListGenerationsAsync(cancellationToken));
-        while (others.TryPeek(out Generation newest) && await store.IsRemoteAsync(newest, cancellationToken))
+        CutName[] copies = [];
+        foreach (Generation generation in Enumerable.Reverse(await store.ListGenerationsAsync(cancellationToken)))
         {
-            others.Pop();
+            if (
+                (isRecent && Array.Exists(copies, static cut => !cut.IsIncomplete))
+                || !await store.IsRemoteAsync(generation, cancellationToken)
+            )
+            {
+                break;
+            }
+
+            copies =
+            [
+                .. await (
+                    isRecent
+                        ? new RecentCuts(store, generation, cancellationToken).ListAsync(null)
+                        : store.ListCutsAsync(generation, 0, cancellationToken)
+                ),
+                .. copies,
+            ];
         }
 
-        int after = others.Count > 0 ? others.Peek().Number : -1;
-        return Array.FindAll(await store.ListCutsAsync(cancellationToken), cut => cut.Generation.Number > after);
+        return copies;
     }
+
+    /// <summary>Returns the source's newest backup, or null if it has no active owner. Does not wait for a running copy.</summary>
+    public async Task<CutName?> FindNewestAsync(CancellationToken cancellationToken) =>
+        await Source.ListGenerationsAsync(cancellationToken) is [.., var primary] && !await Source.IsRemoteAsync(primary, cancellationToken)
+            ? (await new RecentCuts(Source, primary, cancellationToken).ListAsync(last?.Name)).LastOrDefault()
+            : null;
 
     /// <summary>Returns the primary's generation. Fails unless the own store is empty or holds an earlier state of that primary.</summary>
     public async Task<(Generation Primary, bool IsClaimed)> CheckAsync(CancellationToken cancellationToken)
@@ -78,18 +118,44 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
         {
             await LoadAsync(cancellationToken);
             IsLoaded = true;
-            if (!isRoutine || seenKey is null || await Source.ListPageAsync(CutName.Root, seenKey, 1, cancellationToken) is [_, ..])
+            if (!isRoutine || seen is null)
             {
                 await CopyNewestAsync(cancellationToken);
             }
-
-            if (isRoutine && services.Time.GetElapsedTime(collectedAt) >= CollectionInterval && services.Role.Mode == ClusterMode.Standby)
+            else if (services.Time.GetElapsedTime(changedAt) < IdleAfter || services.Time.GetElapsedTime(polledAt) >= IdlePollInterval)
             {
-                await continuous.CollectAsync(own, last!.Name, cancellationToken);
-                (collectedAt, parts, seenKey) = (services.Time.GetTimestamp(), null, null); // the next listing finds lost objects
+                await PollAsync(seen, cancellationToken);
+            }
+
+            if (isRoutine && services.Role.Mode == ClusterMode.Standby)
+            {
+                await MaintainAsync(cancellationToken);
             }
 
             return last!;
+        }
+        finally
+        {
+            copying.Release();
+        }
+    }
+
+    /// <summary>Deletes, pins or erases while nothing is being copied.</summary>
+    /// <param name="change">Takes the primary's metadata.</param>
+    public async Task<BackupReport> ChangeAsync(Func<MetadataImage, Task<BackupReport>> change, CancellationToken cancellationToken)
+    {
+        await copying.EnterAsync(cancellationToken);
+        try
+        {
+            await LoadAsync(cancellationToken);
+            await BackupSteps.CatchAsync(async () =>
+            {
+                await RepeatErasuresAsync(cancellationToken); // the newest copy can predate the deletion of the topic
+                return true;
+            });
+            await LoadAsync(cancellationToken);
+            MetadataImage image = last?.Manifest.Image ?? throw Unfit("the standby has not copied a complete backup yet");
+            return await ChangeStoreAsync(() => change(image), cancellationToken);
         }
         finally
         {
@@ -104,7 +170,8 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
     {
         if (
             last is not null
-            || Array.FindLast(await ListCopiesAsync(own, cancellationToken), static cut => !cut.IsIncomplete) is not { } name
+            || Array.FindLast(await ListCopiesAsync(own, isRecent: true, cancellationToken), static cut => !cut.IsIncomplete)
+                is not { } name
         )
         {
             return;
@@ -118,10 +185,72 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
         }
     }
 
+    private async Task MaintainAsync(CancellationToken cancellationToken)
+    {
+        bool isDue = services.Time.GetElapsedTime(checkedAt) >= CheckInterval;
+        if (isDue || last!.Name != collected)
+        {
+            collected = last!.Name;
+            await continuous.Retention.RunAsync(own, collected, isRoutine: true, cancellationToken);
+        }
+
+        if (isDue)
+        {
+            (checkedAt, parts, seen) = (services.Time.GetTimestamp(), null, null); // the next listing finds lost objects
+            await RepeatErasuresAsync(cancellationToken);
+        }
+    }
+
+    private async Task RepeatErasuresAsync(CancellationToken cancellationToken)
+    {
+        HashSet<TopicId> erased = await Erasures.ListAsync(Source, cancellationToken);
+        erased.ExceptWith(erased.Count > 0 ? await Erasures.ListAsync(own, cancellationToken) : []);
+        if (erased.Count > 0)
+        {
+            Generation generation = await services.Claims.RequireRightToDeleteAsync(own, cancellationToken);
+            await ChangeStoreAsync(
+                async () =>
+                {
+                    await new CutCollector(services, own, cancellationToken).EraseAsync(generation, erased);
+                    return new BackupReport();
+                },
+                cancellationToken
+            );
+        }
+    }
+
+    /// <summary>A change can rewrite the newest manifest, and delete the parts of an unfinished copy.</summary>
+    private async Task<BackupReport> ChangeStoreAsync(Func<Task<BackupReport>> change, CancellationToken cancellationToken)
+    {
+        await services.CheckControllerAsync(cancellationToken);
+        services.RequireMode(ClusterMode.Standby);
+        (last, parts, seen) = (null, null, null);
+        BackupReport report = await continuous.ChangeAsync(own, change, cancellationToken);
+        await LoadAsync(cancellationToken);
+        return report;
+    }
+
+    /// <summary>Needs one listing, unless another cluster has written to the source.</summary>
+    private async Task PollAsync(CutName after, CancellationToken cancellationToken)
+    {
+        polledAt = services.Time.GetTimestamp();
+        CutName[] cuts =
+        [
+            .. (await Source.ListAsync(CutName.Root, after.Key, cancellationToken))
+                .Select(static one => CutName.FromKey(one.Key))
+                .OfType<CutName>(),
+        ];
+        await (
+            Array.Exists(cuts, cut => cut.Generation != after.Generation) ? CopyNewestAsync(cancellationToken)
+            : cuts.Length > 0 ? CopyLastAsync(cuts, cancellationToken)
+            : Task.CompletedTask
+        );
+    }
+
     private async Task CopyNewestAsync(CancellationToken cancellationToken)
     {
         (Generation primary, bool isClaimed) = await CheckAsync(cancellationToken);
-        CutName[] cuts = await Source.ListCutsAsync(primary, cancellationToken);
+        CutName[] cuts = await new RecentCuts(Source, primary, cancellationToken).ListAsync(last?.Name);
         if (cuts is not [.., var newest] || (last?.Name.Generation == primary && newest.Number < last.Name.Number))
         {
             throw Unfit(
@@ -137,20 +266,28 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
             lastRanges.Clear(); // the store may have been emptied
         }
 
-        foreach (CutName name in (CutName[])[Array.FindLast(cuts, static cut => !cut.IsIncomplete) ?? newest, newest])
+        await CopyLastAsync(cuts, cancellationToken);
+    }
+
+    private async Task CopyLastAsync(CutName[] cuts, CancellationToken cancellationToken)
+    {
+        seen = null;
+        foreach (CutName name in (CutName[])[Array.FindLast(cuts, static cut => !cut.IsIncomplete) ?? cuts[^1], cuts[^1]])
         {
-            if (string.CompareOrdinal((name with { IsPinned = false }).Key, last?.Name.Key) > 0)
+            if (name.Follows(last?.Name))
             {
                 await CopyAsync(name, cancellationToken);
             }
         }
 
-        seenKey = newest.Key;
+        seen = cuts[^1];
     }
 
     private async Task CopyAsync(CutName name, CancellationToken cancellationToken)
     {
+        (Target, IsPrimaryReplaced) = (name, false);
         byte[] manifest = await Source.GetAsync(name, cancellationToken);
+        Interlocked.Add(ref copiedBytes, manifest.Length);
         StoredCut cut = new(Source, name, CutManifest.Read(manifest).OrThrow());
         BackupSteps.ThrowIfFailed(cut.Manifest.Image.Level > services.Metadata.Image.Level ? services.UpgradeRequired() : null);
         if (
@@ -160,6 +297,7 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
             && !before.Topics.Any(topic => cut.Manifest.Image.TryGetTopic(topic.Id, out _))
         )
         {
+            IsPrimaryReplaced = true;
             throw Unfit(
                 $"a cluster without the primary's topics has taken over {Source.Url}; promote the standby with --force, or rebuild it"
             );
@@ -178,15 +316,15 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
         services.RequireMode(ClusterMode.Standby);
         StoredCut stored = cut with { Store = own, Name = name with { IsPinned = false } };
         await own.PutAsync(stored.Name.Key, manifest, cancellationToken);
+        await new RecentCuts(own, name.Generation, cancellationToken).NoteAsync(name, last?.Name, services.Level);
+        changedAt = last?.Manifest.HasStateOf(cut.Manifest) is true ? changedAt : services.Time.GetTimestamp();
         Adopt(stored, damaged);
     }
 
     private async Task CopyPartsAsync(StoredCut cut, string[] damaged, CancellationToken cancellationToken)
     {
         ConcurrentDictionary<string, bool> present = parts ??= new(
-            (await own.ListAsync(BackupPart.Root, cancellationToken))
-                .DistinctBy(static one => one.Key, StringComparer.Ordinal)
-                .Select(static one => KeyValuePair.Create(one.Key, true)),
+            (await ListPartsAsync(cancellationToken)).Distinct(StringComparer.Ordinal).Select(static key => KeyValuePair.Create(key, true)),
             StringComparer.Ordinal
         );
         Array.ForEach(damaged, key => present.TryRemove(key, out _));
@@ -204,9 +342,18 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
                 );
                 await own.PutAsync(some.Key, bytes, cancellationToken);
                 present[some.Key] = true;
+                Interlocked.Add(ref copiedBytes, bytes.Length);
             }
         );
     }
+
+    /// <summary>In a long history, retention and the verification find the lost parts of the last copy.</summary>
+    private async Task<IEnumerable<string>> ListPartsAsync(CancellationToken cancellationToken) =>
+        last is { Name: { HasLongHistory: true, Generation: var generation } name } copied
+            ? (await own.ListAsync(BackupPart.Root, BackupPart.PrefixOf(generation, name.Number + 1), cancellationToken))
+                .Select(static one => one.Key)
+                .Concat(copied.Manifest.Parts.Select(copied.KeyOf))
+            : (await own.ListAsync(BackupPart.Root, cancellationToken)).Select(static one => one.Key);
 
     private async Task CopyRangesAsync(PartitionCopy copy, RangeCache footers, string[] damaged, CancellationToken cancellationToken)
     {
@@ -231,6 +378,7 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
             TieredRange range = await FindAsync(next);
             next = await new RangeCopier(Source, own).CopyAsync(copy.Partition, range, cancellationToken);
             lastRanges[copy.Partition] = range;
+            Interlocked.Add(ref copiedBytes, range.DataBytes);
         }
 
         Task<TieredRange> FindAsync(Offset offset) =>

@@ -14,6 +14,7 @@ internal sealed class LogStager(BackupServices services)
 {
     /// <summary>What each partition's replicas had at their last call. A promotion checks the logs itself.</summary>
     private readonly ConcurrentDictionary<TopicPartition, StagedLog> known = new();
+    private readonly SemaphoreSlim staging = new(1, 1);
     private IReadOnlyList<BrokerImage> brokers = [];
     private HashSet<TopicPartition> kept = [];
     private CutName? staged;
@@ -22,7 +23,31 @@ internal sealed class LogStager(BackupServices services)
     /// <summary>About how much the running pass has yet to copy to the nodes.</summary>
     public long PendingBytes => Volatile.Read(ref pendingBytes);
 
+    /// <summary>Places the replicas of a backup's topics as a promotion would.</summary>
+    public Dictionary<TopicId, RestorePlan> Place(StoredCut cut, MetadataImage image) =>
+        cut.Manifest.Image.Topics.ToDictionary(
+            static topic => topic.Id,
+            topic => services.Restores.Place(new SavedTopic(topic, topic.Name, default) { IsStaged = true }, topic.Id, image).OrThrow()
+        );
+
+    /// <summary>Returns about how much of a copy a promotion would still write to each replica.</summary>
+    public long RemainingBytesOf(PartitionCopy copy) =>
+        RestoreSpace.BytesOf(copy) - copy.Log.Sum(static one => (long)one.Part.Size) + MissingBytesOf(copy);
+
     public async Task StageAsync(StoredCut cut, CancellationToken cancellationToken)
+    {
+        await staging.EnterAsync(cancellationToken);
+        try
+        {
+            await StageInTurnAsync(cut, cancellationToken);
+        }
+        finally
+        {
+            staging.Release();
+        }
+    }
+
+    private async Task StageInTurnAsync(StoredCut cut, CancellationToken cancellationToken)
     {
         MetadataImage image = services.Metadata.Image;
         if (cut.Name == staged && brokers.SequenceEqual(image.Brokers))
@@ -32,10 +57,7 @@ internal sealed class LogStager(BackupServices services)
 
         staged = null;
         PartitionCopy[] copies = Array.FindAll(cut.Manifest.Partitions, static copy => StagedLog.Of(copy) is not null);
-        Dictionary<TopicId, RestorePlan> plans = cut.Manifest.Image.Topics.ToDictionary(
-            static topic => topic.Id,
-            topic => services.Restores.Place(new SavedTopic(topic, topic.Name, default) { IsStaged = true }, topic.Id, image).OrThrow()
-        );
+        Dictionary<TopicId, RestorePlan> plans = Place(cut, image);
         HashSet<TopicPartition> wanted = [.. copies.Select(static copy => copy.Partition)];
         if (!brokers.SequenceEqual(image.Brokers) || !kept.IsSubsetOf(wanted))
         {

@@ -1,6 +1,5 @@
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
-using GoQueue.Core.Scheduling;
 using GoQueue.Metadata;
 using GoQueue.Metadata.Backups;
 
@@ -15,8 +14,12 @@ internal sealed class Promotion(
     CancellationToken cancellationToken
 )
 {
-    /// <summary>How long a forced promotion waits for a newer backup, in case the source still responds.</summary>
-    private static readonly TimeSpan LastCopyTime = TimeSpan.FromSeconds(2);
+    /// <summary>A frozen primary is silent if its final backup is older than three intervals and this time.</summary>
+    private static readonly TimeSpan Slack = TimeSpan.FromSeconds(2);
+
+    private readonly PromotionChecks checks = new(services, cancellationToken);
+    private readonly List<string> warnings = [];
+    private readonly List<string> problems = [];
 
     /// <param name="health">The known damage decides whether the restore first reads every object.</param>
     public async Task<BackupReport> RunAsync(BackupHealth health, BackupProgress progress)
@@ -42,11 +45,11 @@ internal sealed class Promotion(
                 Backup = chosen!.Id,
                 Time = chosen.Time,
                 Topics = image.TopicCount,
-                Warnings = ["the cluster has already been promoted; nothing was changed"],
+                Warnings = ["the cluster has already been promoted; nothing was changed", .. PrimaryFence.Describe(services, null)],
             };
         }
 
-        chosen ??= await BeginAsync(role);
+        chosen ??= await BeginAsync(role, progress);
         BackupJobRequest restore = new(request.IsPreview ? BackupJobKind.DryRun : BackupJobKind.Restore, string.Empty)
         {
             Backup = chosen.Id,
@@ -60,11 +63,15 @@ internal sealed class Promotion(
                 cut,
                 isSuspect: request.IsPreview || health.DamagedBackups.Contains(chosen.Id, StringComparer.Ordinal)
             );
-            return report with { Warnings = [.. losses, .. report.Warnings] };
+            return report with
+            {
+                Warnings = [.. losses, .. request.TakesOver ? PrimaryFence.Describe(services, null) : [], .. warnings, .. report.Warnings],
+                Damage = [.. problems, .. report.Damage],
+            };
         }
         catch (BackupException failure)
             when (!request.IsPreview
-                && (failure.FoundDamage || failure.IsAboutObject)
+                && (failure.FoundDamage || failure.IsAboutObject || failure.Error.Code == ErrorCode.DiskFull)
                 && services.Metadata.Image is { Backup: not { IsRestoring: true }, Role: { Mode: ClusterMode.Promoting } current }
             )
         {
@@ -100,7 +107,7 @@ internal sealed class Promotion(
         if (
             request.TakesOver
             || cut.Manifest.Details is not { IsFinal: true, Interval: var interval }
-            || (interval > TimeSpan.Zero && services.Time.GetUtcNow() - time > (3 * interval) + LastCopyTime)
+            || (interval > TimeSpan.Zero && services.Time.GetUtcNow() - time > (3 * interval) + Slack)
         )
         {
             yield return FormattableString.Invariant(
@@ -127,10 +134,11 @@ internal sealed class Promotion(
         }
     }
 
-    private async Task<CutName> BeginAsync(ClusterRole role)
+    private async Task<CutName> BeginAsync(ClusterRole role, BackupProgress progress)
     {
-        BackupMirror mirror = loops.Mirror ?? throw new BackupException(ErrorCode.MetadataUnavailable, "the controller is changing; retry");
-        CutName chosen = await (request.TakesOver ? ChooseNewestAsync(mirror) : ChooseFinalAsync(mirror, role));
+        BackupMirror mirror = loops.RequireMirror();
+        LastCopy last = new(services, mirror, progress, cancellationToken);
+        CutName chosen = await (request.TakesOver ? ChooseNewestAsync(last, mirror) : ChooseFinalAsync(last, mirror, role));
         if (!request.IsPreview)
         {
             await services.ChangeRoleAsync(role.Next(ClusterMode.Promoting) with { Cut = chosen.Key, MustFence = true }, cancellationToken);
@@ -139,9 +147,9 @@ internal sealed class Promotion(
         return chosen;
     }
 
-    private async Task<CutName> ChooseFinalAsync(BackupMirror mirror, ClusterRole role)
+    private async Task<CutName> ChooseFinalAsync(LastCopy last, BackupMirror mirror, ClusterRole role)
     {
-        Result<StoredCut> copied = await BackupSteps.CatchAsync(() => mirror.UpdateAsync(isRoutine: false, cancellationToken));
+        Result<StoredCut> copied = await last.CopyAsync(TimeSpan.MaxValue);
         if (
             copied is not { IsOk: true, Value: { Name: var name, Manifest: { Details.IsFinal: true, Image.Role.Revision: long revision } } }
         )
@@ -152,6 +160,7 @@ internal sealed class Promotion(
             );
         }
 
+        await CheckAsync(copied.Value, mirror, needsSource: request.IsPreview);
         (SwitchVotes votes, Guid self) = (VotesOn(name), await services.Claims.OwnerAsync(cancellationToken));
         await (request.IsPreview ? Task.CompletedTask : votes.PromoteAsync(self));
         if (await votes.FindRivalAsync(self, revision) is not { } rival)
@@ -169,22 +178,64 @@ internal sealed class Promotion(
         throw NotSafe(rival);
     }
 
-    private async Task<CutName> ChooseNewestAsync(BackupMirror mirror)
+    private async Task<CutName> ChooseNewestAsync(LastCopy last, BackupMirror mirror)
     {
-        using CancellationTokenSource timeout = new(LastCopyTime, services.Time);
-        try
+        string id = request.Backup.Trim();
+        CutName[] copies = await ListCopiesAsync();
+        (CutName Left, Error Error)? failed = null;
+        if (!Array.Exists(copies, cut => cut.Id == id))
         {
-            await BackupSteps.CatchAsync(() => mirror.UpdateAsync(isRoutine: false, timeout.Token)).UnlessCancelledAsync(timeout.Token);
-        }
-        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
-        {
-            // The source is lost.
+            failed = await last.CatchUpAsync(copies.LastOrDefault());
+            copies = await ListCopiesAsync();
         }
 
-        string id = request.Backup.Trim();
-        CutName[] copies = await BackupMirror.ListCopiesAsync(own, cancellationToken);
-        return Array.FindLast(copies, cut => (id.Length == 0 || cut.Id == id) && (request.AllowsPartial || !cut.IsIncomplete))
-            ?? throw Rejected($"the standby has copied no complete backup {id}".TrimEnd() + "; see `goqueue backup list`");
+        CutName chosen = Array.FindLast(copies, cut => (id.Length == 0 || cut.Id == id) && (request.AllowsPartial || !cut.IsIncomplete))
+            ?? throw Rejected(
+                $"the standby has copied no complete backup {id}".TrimEnd() + $"; {failed?.Error.Detail ?? "see `goqueue backup list`"}"
+            );
+        string choice =
+            $"To promote backup {chosen.Id} of {StoredCut.Format(chosen.Time)} and lose the later writes, add --backup {chosen.Id}";
+        if (id.Length == 0 && failed is var (left, error) && left.Follows(copies[^1]))
+        {
+            throw PromotionChecks.Failed(
+                $"{services.Role.Source} has the newer backup {left.Id} of {StoredCut.Format(left.Time)}, whose copy failed: {error.Detail}. "
+                    + $"Run the command again to continue the copy. {choice}"
+            );
+        }
+
+        if (id.Length == 0 && copies[^1].Follows(chosen))
+        {
+            throw PromotionChecks.Failed(
+                $"the newer backup {copies[^1].Id} of {StoredCut.Format(copies[^1].Time)} lacks the last writes of some partitions. "
+                    + $"To promote it, add --allow-partial. {choice}"
+            );
+        }
+
+        if (last.Unreachable is { } reason)
+        {
+            string newer =
+                mirror.Target is { } begun && begun.Follows(chosen) ? $"has the newer backup {begun.Id}" : "can have newer backups";
+            (request.IsPreview ? problems : warnings).Add($"{services.Role.Source} {newer}, but cannot be read: {reason}");
+        }
+
+        StoredCut cut = await StoredCut.OpenForRestoreAsync(own, chosen, cancellationToken);
+        await CheckAsync(cut, mirror, needsSource: request.IsPreview && id.Length == 0 && last.Unreachable is null);
+        return chosen;
+
+        Task<CutName[]> ListCopiesAsync() => BackupMirror.ListCopiesAsync(own, isRecent: id.Length == 0, cancellationToken);
+    }
+
+    /// <summary>A forced promotion only warns about options, because nothing else can serve the clients.</summary>
+    private async Task CheckAsync(StoredCut cut, BackupMirror mirror, bool needsSource)
+    {
+        if (PromotionChecks.DescribeMissingOptions(services, cut) is { } missing)
+        {
+            warnings.Add(request is { TakesOver: true, IsPreview: false } ? missing : throw PromotionChecks.Failed(missing));
+        }
+
+        await checks.CheckWritableAsync(own);
+        await (needsSource ? checks.CheckWritableAsync(mirror.Source) : Task.CompletedTask);
+        await checks.CheckSpaceAsync(loops.RequireStager(), cut, mirror.Newest);
     }
 
     private SwitchVotes VotesOn(CutName cut) =>

@@ -6,7 +6,7 @@ using GoQueue.Metadata.Backups;
 namespace GoQueue.Broker.Backups.Standby;
 
 /// <summary>Runs the background work that the cluster's role requires of the controller, and reports its state. Thread-safe.</summary>
-internal sealed class StandbyLoops(BackupServices services, ContinuousBackup continuous, StoreWatch watch)
+internal sealed class StandbyLoops(BackupServices services, ContinuousBackup continuous, StoreWatch watch, PassiveGuardLog guard)
 {
     /// <summary>The lag is a problem once it exceeds this many of the primary's backup intervals and the slack.</summary>
     private const int ToleratedIntervals = 3;
@@ -18,13 +18,15 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
     private static readonly TimeSpan Backoff = TimeSpan.FromSeconds(1);
 
     private readonly Lock gate = new();
+    private readonly PrimaryFence fence = new(services);
     private Following? following;
+    private long? guardedAt;
     private volatile Failure? copyFailure;
     private volatile Failure? stagingFailure;
     private bool hasDiscarded;
 
-    /// <summary>Null unless this node is the controller of a standby.</summary>
-    public BackupMirror? Mirror => Current?.Mirror;
+    /// <inheritdoc cref="PassiveGuardLog.IsRoleKnown"/>
+    public bool IsRoleKnown => guard.IsRoleKnown;
 
     /// <summary>The age of the newest copied backup, or else the time since this controller began to follow.</summary>
     public TimeSpan Lag =>
@@ -57,6 +59,12 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
         }
     }
 
+    /// <summary>Fails unless this node is the controller of a standby.</summary>
+    public BackupMirror RequireMirror() => RequireFollowing().Mirror;
+
+    /// <inheritdoc cref="RequireMirror"/>
+    public LogStager RequireStager() => RequireFollowing().Stager;
+
     /// <summary>The loops are separate, so that a slow node does not delay the copies, and a lost region does not delay the rest.</summary>
     public void Start(BackgroundWork background)
     {
@@ -68,9 +76,14 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
     public void Describe(List<string> problems, List<string> warnings)
     {
         ClusterRole role = services.Role;
-        if (role.MustFence && ReasonOf(copyFailure) is { } failure)
+        warnings.AddRange(PrimaryFence.Describe(services, ReasonOf(copyFailure)));
+        if (role.Mode == ClusterMode.Passive)
         {
-            warnings.Add($"the old primary can still accept writes, because the promotion is not recorded in {role.Source}: {failure}");
+            warnings.Add(
+                $"{role.Reason}; follow that region with `goqueue backup restore --from URL --follow`. If it is lost, restore a backup with "
+                    + "--take-over, or start without data by running `goqueue backup create --take-over`"
+            );
+            return;
         }
 
         string? problem = role.Mode switch
@@ -83,6 +96,9 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
         };
         problems.AddRange(problem is null ? [] : [problem]);
     }
+
+    private Following RequireFollowing() =>
+        Current ?? throw new BackupException(ErrorCode.MetadataUnavailable, "the controller is changing; retry");
 
     private string? DescribeStandby(List<string> problems, List<string> warnings)
     {
@@ -99,6 +115,7 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
         }
 
         warnings.AddRange(BackupReport.Of(newest).Warnings);
+        warnings.AddRange(PromotionChecks.DescribeMissingOptions(services, newest) is { } missing ? [missing] : []);
         if (ReasonOf(stagingFailure) is { } reason)
         {
             problems.Add($"the standby cannot update its replicas: {reason}");
@@ -156,7 +173,7 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
             && services.Locations.Resolve(role.Source) is { IsOk: true } source
         )
         {
-            await FenceAsync(role, source.Value, cancellationToken);
+            await fence.RunAsync(role, Own, source.Value, cancellationToken);
         }
     }
 
@@ -174,6 +191,14 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
                 throw;
             }
         }
+        else if (guard.Applies)
+        {
+            // The promoted cluster can record its promotion later.
+            if (guardedAt is not { } last || services.Time.GetElapsedTime(last) >= Heartbeat.LongestPeriod)
+            {
+                guardedAt = await guard.CheckAsync(cancellationToken) is null ? services.Time.GetTimestamp() : null;
+            }
+        }
         else if (services.IsController && (continuous.Health.Failure ?? watch.Problem) is not null)
         {
             await new ClusterFreeze(services, continuous, Own, cancellationToken).YieldAsync();
@@ -184,28 +209,6 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
             StagingCall discard = new(StagingStep.Discard, default);
             hasDiscarded = (await services.Restores.Nodes.CallAsync(NodeList.Of(services.Options.Node), discard, cancellationToken)).IsOk;
         }
-    }
-
-    /// <summary>Claims the old primary's store, which freezes that cluster. A store that has changed its owner is left alone.</summary>
-    private async Task FenceAsync(ClusterRole role, BackupStore source, CancellationToken cancellationToken)
-    {
-        Generation own = await services.Claims.RequireAsync(Own, cancellationToken);
-        Generation[] generations = await source.ListGenerationsAsync(cancellationToken);
-        if (!generations.Contains(own))
-        {
-            Generation[] followed = await Own.ListGenerationsAsync(cancellationToken);
-            if (generations is not [.., var primary] || !followed.Contains(primary))
-            {
-                throw new BackupException(
-                    ErrorCode.PreconditionFailed,
-                    "it is empty, or has a new owner; if the old primary is gone, remove the location from backup.locations"
-                );
-            }
-
-            await source.ClaimRemoteAsync(own, cancellationToken);
-        }
-
-        await services.ChangeRoleAsync(role.Next(role.Mode) with { MustFence = false }, cancellationToken);
     }
 
     private sealed record Failure(long Term, string Reason);

@@ -17,7 +17,7 @@ internal sealed class StandbySetup(
     {
         await services.ReadMetadataAsync(cancellationToken);
         BackupSteps.ThrowIfFailed(ClusterRole.CheckUnused(services.Metadata.Image));
-        ClusterRole role = services.RequireMode(ClusterMode.Active, ClusterMode.Standby);
+        ClusterRole role = services.RequireMode(ClusterMode.Active, ClusterMode.Passive, ClusterMode.Standby);
         if (source.IsTieringStore || services.Locations.Resolve(string.Empty) is not { IsOk: true, Value: var own })
         {
             throw new BackupException(
@@ -27,7 +27,9 @@ internal sealed class StandbySetup(
         }
 
         (Generation primary, bool isClaimed) = await new BackupMirror(services, continuous, own, source.Url).CheckAsync(cancellationToken);
-        CutName[] cuts = await StoredCut.SelectAsync(source, request, cancellationToken);
+        CutName[] cuts = await new RecentCuts(source, primary, cancellationToken).ListAsync(null) is [_, ..] recent
+            ? recent
+            : await StoredCut.SelectAsync(source, request, cancellationToken);
         StoredCut newest = await StoredCut.OpenAsync(source, cuts[^1], cancellationToken);
         if (newest.Manifest.Details is not { } details)
         {
@@ -37,7 +39,7 @@ internal sealed class StandbySetup(
             );
         }
 
-        if (role.Mode == ClusterMode.Active && await new OwnerActivity(services, own, cancellationToken).IsRunningAsync())
+        if (role.Mode != ClusterMode.Standby && await new OwnerActivity(services, own, cancellationToken).IsRunningAsync())
         {
             throw new BackupException(
                 ErrorCode.PreconditionFailed,
@@ -52,7 +54,7 @@ internal sealed class StandbySetup(
 
         if (!request.IsPreview && role.Source != source.Url)
         {
-            await services.ChangeRoleAsync(role.Next(ClusterMode.Standby) with { Source = source.Url }, cancellationToken);
+            await services.ChangeNewRoleAsync(ClusterMode.Standby, next => next with { Source = source.Url }, cancellationToken);
         }
 
         BackupReport report = BackupReport.Of(newest) with { PartitionsDone = 0 };

@@ -19,14 +19,16 @@ internal sealed class SwitchVotes(BackupStore store, Generation primary, Cancell
     public async Task<bool> TryResumeAsync(long revision)
     {
         // The first listing keeps a late attempt from invalidating the backup of a promotion that must still resume.
-        if (await store.ListAsync(Promotions, cancellationToken) is [_, ..])
+        if (await HasPromotionAsync())
         {
             return false;
         }
 
         await store.PutAsync(ResumptionOf(revision), Content, cancellationToken);
-        return await store.ListAsync(Promotions, cancellationToken) is [];
+        return !await HasPromotionAsync();
     }
+
+    public async Task<bool> HasPromotionAsync() => await store.ListAsync(Promotions, cancellationToken) is [_, ..];
 
     public Task PromoteAsync(Guid standby) => store.PutAsync(PromotionOf(standby), Content, cancellationToken);
 

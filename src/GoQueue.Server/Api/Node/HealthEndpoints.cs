@@ -11,7 +11,7 @@ using GoQueue.Storage.Directories;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>Serves <c>/health</c> (liveness), <c>/ready</c> (readiness) and <c>/</c> (an index of endpoints).</summary>
+/// <summary>Serves <c>/health</c> (liveness), <c>/ready</c> (readiness), <c>/active</c> (the region's role) and <c>/</c> (an index of endpoints).</summary>
 internal sealed class HealthEndpoints(
     NodeState node,
     Readiness readiness,
@@ -48,6 +48,11 @@ internal sealed class HealthEndpoints(
             : "joining";
         return RespondAsync(context, StatusCodes.Status503ServiceUnavailable, new HealthAnswer { Status = status, Reasons = reasons });
     }
+
+    public Task ActiveAsync(HttpContext context) =>
+        broker.IfOpen is not null && broker.Api.BackupJobs.Monitor.InactiveReason is { } reason
+            ? RespondAsync(context, StatusCodes.Status503ServiceUnavailable, new HealthAnswer { Status = "inactive", Reasons = [reason] })
+            : ReadyAsync(context);
 
     private HealthAnswer HealthOf(IssuerKeys? issuer)
     {

@@ -3,10 +3,10 @@ using System.Text.Json.Serialization;
 
 namespace GoQueue.Server.Api.Node;
 
-/// <summary>The response of /health and /ready.</summary>
+/// <summary>The response of /health, /ready and /active.</summary>
 internal sealed record HealthAnswer
 {
-    [Description("ok, ready, starting, joining, overloaded, unavailable or draining.")]
+    [Description("ok, ready, starting, joining, overloaded, unavailable, draining or inactive.")]
     public required string Status { get; init; }
 
     [Description("Why the node is not ready. For /health: the resources that the node ran out of in the last 30 seconds.")]

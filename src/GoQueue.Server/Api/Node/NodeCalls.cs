@@ -64,6 +64,8 @@ internal sealed class NodeCalls(
 
         calls.Rest("GET /ready", NodeDocs.Readiness, health.ReadyAsync).Anonymous();
 
+        calls.Rest("GET /active", NodeDocs.Activity, health.ActiveAsync).Anonymous();
+
         calls.Rest("GET /", NodeDocs.Index, health.IndexAsync).Anonymous();
     }
 }

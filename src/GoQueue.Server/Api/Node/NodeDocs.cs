@@ -127,5 +127,13 @@ internal static class NodeDocs
         [new(200, typeof(HealthAnswer)), new(503, typeof(HealthAnswer))]
     );
 
+    public static readonly EndpointDoc Activity = new(
+        "Activity",
+        "Region check. Returns 200 while the node is ready and its cluster is active. Returns 503 on a standby, and while the cluster "
+            + "is passive, frozen, superseded or being restored.",
+        "Health",
+        [new(200, typeof(HealthAnswer)), new(503, typeof(HealthAnswer))]
+    );
+
     public static readonly EndpointDoc Index = new("Index", "Index of the endpoints.", "Health", [new(200, typeof(IndexAnswer))]);
 }

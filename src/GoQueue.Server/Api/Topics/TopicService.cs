@@ -1,5 +1,6 @@
 using GoQueue.Broker.Topics;
 using GoQueue.Core;
+using GoQueue.Metadata;
 using GoQueue.Metadata.Access;
 using GoQueue.Metadata.Topics;
 using GoQueue.Server.Api.Plans;
@@ -50,6 +51,11 @@ internal sealed class TopicService(
         if (content.Next is { } next)
         {
             response.NextPageToken = next;
+        }
+
+        if (http.Features.Get<MetadataImage>()?.Role.Unrestored is { } unrestored)
+        {
+            response.Notice = unrestored.Detail;
         }
 
         return response;

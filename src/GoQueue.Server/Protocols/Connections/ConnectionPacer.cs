@@ -20,7 +20,7 @@ internal sealed class ConnectionPacer
         {
             if (
                 context.Features.Get<ClientConnection>() is not { IsPaced: false } client
-                || context.Request.Path.Value is "/ready" or "/health"
+                || context.Request.Path.Value is "/ready" or "/active" or "/health"
             )
             {
                 return next(context);

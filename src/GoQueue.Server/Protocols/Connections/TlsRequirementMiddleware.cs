@@ -16,7 +16,7 @@ namespace GoQueue.Server.Protocols.Connections;
 internal static class TlsRequirementMiddleware
 {
     /// <summary>Paths that need no client certificate, because probes such as the kubelet often have none.</summary>
-    private static readonly PathString[] Health = ["/health", "/ready", "/grpc.health.v1.Health"];
+    private static readonly PathString[] Health = ["/health", "/ready", "/active", "/grpc.health.v1.Health"];
 
     public static Task PassAsync(HttpContext context, RequestDelegate next)
     {

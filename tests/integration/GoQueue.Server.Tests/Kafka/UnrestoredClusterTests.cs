@@ -14,6 +14,7 @@ public sealed class UnrestoredClusterTests
     [Theory]
     [InlineData(ClusterMode.Restoring)]
     [InlineData(ClusterMode.Standby)]
+    [InlineData(ClusterMode.Passive)]
     public async Task No_protocol_reports_that_a_resource_does_not_exist(ClusterMode mode)
     {
         RunningBroker broker = null!;
@@ -41,7 +42,7 @@ public sealed class UnrestoredClusterTests
             );
         }
 
-        foreach (string path in (string[])["/v1/topics/orders", "/schemas/schemas/ids/1", "/schemas/subjects/orders/versions/1"])
+        foreach (string path in (string[])["/v1/topics/orders", "/schemas/schemas/ids/1", "/schemas/subjects/orders/versions/1", "/active"])
         {
             using HttpResponseMessage response = await node.Http.GetAsync(path);
             Assert.InRange((int)response.StatusCode, 500, 503);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Broker.Tests.Fixtures;
@@ -25,6 +26,12 @@ internal sealed class BackupSite : IObjectStore
 
     /// <summary>Listings below this prefix wait for <see cref="Reconnect"/>, as in a region that drops all packets.</summary>
     public string? Unlisted { get; set; }
+
+    /// <summary>The deleted keys, for each of which a versioned bucket would keep a marker.</summary>
+    public ConcurrentDictionary<string, bool> Markers { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Counts the puts and listings, and the markers that the listings have walked over.</summary>
+    public ConcurrentDictionary<string, long> Counts { get; } = new(StringComparer.Ordinal);
 
     public void Reconnect() => reconnected.SetResult();
 
@@ -166,8 +173,11 @@ internal sealed class BackupSite : IObjectStore
     public static async Task<BackupReport> RestoreAsync(TestBroker broker, string url = Tier) =>
         (await RunAsync(broker, BackupJobKind.Restore, url)).Require();
 
-    public async ValueTask<Error?> PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken cancellationToken) =>
-        await Intercept(key) ?? await Bucket.PutAsync(key, content, cancellationToken);
+    public async ValueTask<Error?> PutAsync(string key, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken cancellationToken)
+    {
+        Count("requests", 1);
+        return await Intercept(key) ?? await Bucket.PutAsync(key, content, cancellationToken);
+    }
 
     public async ValueTask<Result<int>> ReadAsync(string key, long position, Memory<byte> buffer, CancellationToken cancellationToken) =>
         await Intercept(key) is { } error ? error : await Bucket.ReadAsync(key, position, buffer, cancellationToken);
@@ -187,8 +197,25 @@ internal sealed class BackupSite : IObjectStore
             await reconnected.Task.WaitAsync(cancellationToken);
         }
 
-        return await Bucket.ListAsync(prefix, startAfter, maxKeys, cancellationToken);
+        Result<StoredObject[]> page = await Bucket.ListAsync(prefix, startAfter, maxKeys, cancellationToken);
+        string? end = page.IsOk && page.Value.Length == maxKeys ? page.Value[^1].Key : null;
+        Count("requests", 1);
+        Count(
+            "markers",
+            Markers.Keys.Count(key =>
+                key.StartsWith(prefix, StringComparison.Ordinal)
+                && string.CompareOrdinal(key, startAfter) > 0
+                && (end is null || string.CompareOrdinal(key, end) < 0)
+            )
+        );
+        return page;
     }
 
-    public ValueTask<Error?> DeleteAsync(string key, CancellationToken cancellationToken) => Bucket.DeleteAsync(key, cancellationToken);
+    public ValueTask<Error?> DeleteAsync(string key, CancellationToken cancellationToken)
+    {
+        Markers[key] = true;
+        return Bucket.DeleteAsync(key, cancellationToken);
+    }
+
+    private void Count(string name, long amount) => Counts.AddOrUpdate(name, amount, (_, sum) => sum + amount);
 }

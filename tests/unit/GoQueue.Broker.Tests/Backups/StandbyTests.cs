@@ -8,19 +8,12 @@ using GoQueue.Metadata.Commands;
 using GoQueue.Metadata.Topics;
 using GoQueue.Storage.Directories;
 using static GoQueue.Broker.Tests.Backups.BackupSite;
+using static GoQueue.Broker.Tests.Backups.StandbyCalls;
 
 namespace GoQueue.Broker.Tests.Backups;
 
 public sealed class StandbyTests
 {
-    private const string West = "memory://store/saved/west";
-
-    private static readonly BackupJobRequest Follow = new(BackupJobKind.Follow, Tier);
-    private static readonly BackupJobRequest Freeze = new(BackupJobKind.Freeze, string.Empty);
-    private static readonly BackupJobRequest Undo = new(BackupJobKind.Unfreeze, string.Empty);
-    private static readonly BackupJobRequest Promote = new(BackupJobKind.Promote, string.Empty);
-    private static readonly BackupJobRequest Force = Promote with { TakesOver = true };
-
     private readonly BackupSite site = new();
 
     [Fact]
@@ -160,8 +153,15 @@ public sealed class StandbyTests
         Assert.Equal(4, (await west.ReadAllAsync(orders)).Count);
 
         site.Reconnect();
-        await UntilAsync(west, () => !west.Metadata.Image.Role.MustFence);
+        await UntilAsync(west, () => site.Keys("tier/generations/").Length == 2);
+        await PassAsync(west, TimeSpan.FromSeconds(20));
+        Assert.Contains(
+            "fenced",
+            Assert.Single((await west.Api.BackupJobs.Monitor.GetStatusAsync(default)).Warnings),
+            StringComparison.Ordinal
+        );
         await UntilAsync(east, () => site.Keys("tier/cuts/")[^1].EndsWith("-pinned", StringComparison.Ordinal));
+        await UntilAsync(west, async () => (await west.Api.BackupJobs.Monitor.GetStatusAsync(default)).Warnings.Count == 0);
         Assert.Contains("has been promoted", (await east.PublishAsync(orders, Batches.Of("lost"))).Error.Detail, StringComparison.Ordinal);
         Assert.Single((await west.Api.BackupJobs.ListAsync(Tier, default)).Require().Backups, static backup => backup.IsPinned);
         (await RunAsync(west, new BackupJobRequest(BackupJobKind.Restore, Tier) { Topic = "orders", NewName = "tail" })).Require();
@@ -306,21 +306,6 @@ public sealed class StandbyTests
         Assert.Contains("retained", Assert.Single(await ReadRetainedAsync(west, orders)), StringComparison.Ordinal);
     }
 
-    /// <summary>Publishes four large messages, and waits until the standby has copied them.</summary>
-    private static async Task<TopicPartition> StartAsync(TestBroker primary, TestBroker standby, TopicSettingsPatch? settings = null)
-    {
-        TopicPartition orders = await primary.CreateAsync("orders", settings);
-        for (int i = 0; i < 4; i++)
-        {
-            await primary.PublishAsync(orders, Batches.Of("history".PadRight(600_000)));
-        }
-
-        await BackUpAsync(primary);
-        (await RunAsync(standby, Follow)).Require();
-        await SyncAsync(primary, standby);
-        return orders;
-    }
-
     private static Task UntilStagedAsync(TestBroker standby, TopicPartition partition) =>
         UntilAsync(standby, () =>
             StagedFilesOf(standby, partition) is var files
@@ -332,7 +317,4 @@ public sealed class StandbyTests
         standby.Disk.Root.Subdirectory("partitions") is var all && all.Exists($"{partition}.standby")
             ? all.Subdirectory($"{partition}.standby").List()
             : [];
-
-    private static async Task FailsAsync(TestBroker broker, BackupJobRequest request, string problem) =>
-        Assert.Contains(problem, (await RunAsync(broker, request)).Error.Detail, StringComparison.Ordinal);
 }

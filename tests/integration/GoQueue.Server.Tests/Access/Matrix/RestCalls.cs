@@ -17,6 +17,7 @@ internal static partial class RestCalls
         Route("GET /", Public),
         Route("GET /health", Public),
         Route("GET /ready", Public),
+        Route("GET /active", Public),
         Route("GET /docs", Public),
         Route("GET /openapi/{documentName=v1}.json", Public),
         Route("GET /console/{**file=}", Public),
