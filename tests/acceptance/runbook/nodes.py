@@ -36,6 +36,7 @@ class Node:
         self.log = folder / f"{name}.log"
         self.ports = {listener: free_port() for listener in ("http", "grpc", "metrics", "peer")}
         self.options: list[str] = []
+        self.headers = {"content-type": "application/json"}
         self.process: subprocess.Popen[bytes] | None = None
 
     def start(self) -> None:
@@ -60,7 +61,7 @@ class Node:
     def call(self, method: str, path: str, body: object = None) -> tuple[int, Any]:
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(
-            f"http://127.0.0.1:{self.ports['http']}{path}", data, {"content-type": "application/json"}, method=method
+            f"http://127.0.0.1:{self.ports['http']}{path}", data, self.headers, method=method
         )
         try:
             with urllib.request.urlopen(request, timeout=TIMEOUT) as response:
