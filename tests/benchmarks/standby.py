@@ -1,6 +1,6 @@
 """The section `standby` of tests/benchmarks/run. Prints Markdown table rows.
 
-usage: standby.py [switch | size]...
+usage: standby.py [switch | size | idle]...
 """
 
 import contextlib
@@ -10,11 +10,13 @@ import subprocess
 import sys
 import time
 import urllib.request
+from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 from nodes import BIN, wait
 from regions import Region, two_regions
+from store_proxy import store_proxy
 
 PARTITIONS, RATE = 100, 5000
 SIZE_MIB = int(os.environ.get("BENCH_STANDBY_MIB", "10240"))
@@ -118,6 +120,28 @@ def size() -> None:
     row(f"promotion with {SIZE_MIB} MiB, relative to a tenth", figures, "1.5", f"one node per region, {LOAD}")
 
 
+def idle() -> None:
+    """Prices the requests as Amazon S3 does: 5 dollars per million puts and listings, and 0.40 dollars per million reads."""
+    counts: list[Counter[str]] = [Counter(), Counter()]
+    with two_regions(NODES) as regions, contextlib.ExitStack() as proxies:
+        for region, seen in zip(regions, counts):
+            for store in (one.s3.port for one in regions):
+                port = proxies.enter_context(store_proxy(store, 0, seen))
+                for node in region.nodes:
+                    node.options = [option.replace(f"127.0.0.1:{store}", f"127.0.0.1:{port}") for option in node.options]
+            region.rebuild()
+        follow(*regions)
+        goqueue(regions[0], "bench produce --topic bulk --messages 40000 --warm-up 0s")
+        time.sleep(2 * SECONDS)  # retention begins
+        before = [seen.copy() for seen in counts]
+        time.sleep(3 * SECONDS)
+        months = [{kind: count * 30 * 86400 / (3 * SECONDS) for kind, count in (seen - old).items()} for seen, old in zip(counts, before)]
+    for name, target, month in zip(("primary", "standby"), ("$40", "$30"), months):
+        writes, reads = (month["PUT"] + month["LIST"]) / 1e6, month["GET"] / 1e6
+        figures = f"${5 * writes + 0.4 * reads:.0f}: {writes:.1f} million puts and listings, {reads:.1f} million reads, {month['bytes'] / 1e9:.0f} GB"
+        row(f"a month of an idle {name}", figures, target, f"nodes per region: {NODES}, 40 MB in {PARTITIONS} partitions")
+
+
 def restore_cold(region: Region) -> None:
     region.nodes[0].options = [option.replace("backup.interval=1s", "backup.interval=0s") for option in region.nodes[0].options]
     region.rebuild()
@@ -127,6 +151,6 @@ def restore_cold(region: Region) -> None:
 
 
 if __name__ == "__main__":
-    parts = {part.__name__: part for part in (switch, size)}
+    parts = {part.__name__: part for part in (switch, size, idle)}
     for name in sys.argv[1:] or parts:
         parts[name]()

@@ -1,18 +1,15 @@
 """The section `tiering` of tests/benchmarks/run. Prints Markdown table rows.
 
-usage: tiering.py [publish | memory | cold | rebuild | restore | requests | backlog]...
+usage: tiering.py [publish | memory | cold | evict | rebuild | restore | requests | backlog]...
 """
 
 import contextlib
 import json
 import os
 import shutil
-import socket
-import socketserver
 import statistics
 import subprocess
 import sys
-import threading
 import time
 import urllib.request
 from collections.abc import Iterator
@@ -22,6 +19,7 @@ from typing import Any
 
 from nodes import BIN, Cluster, Node, wait
 from seaweed import BUCKET, Seaweed
+from store_proxy import store_proxy
 
 MIB = 1 << 20
 SIZE_MIB = int(os.environ.get("BENCH_TIERED_MIB", "10240"))
@@ -85,36 +83,6 @@ def publish(s3: Seaweed) -> None:
     row("publish p99 while uploading", f"{tiered} ms; {local} ms without tiering ({tiered / local - 1:+.0%})", "within 20 %", conditions)
 
 
-@contextlib.contextmanager
-def slow_proxy(target: int) -> Iterator[int]:
-    """Yields the port of a loopback proxy that delays every request."""
-
-    def copy(source: socket.socket, sink: socket.socket) -> None:
-        buffer = memoryview(bytearray(MIB))
-        with contextlib.suppress(OSError):
-            sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            while count := source.recv_into(buffer):
-                if bytes(buffer[:5]) in (b"GET /", b"PUT /"):
-                    time.sleep(ADDED_LATENCY)
-                sink.sendall(buffer[:count])
-            sink.shutdown(socket.SHUT_WR)
-
-    class Handler(socketserver.BaseRequestHandler):
-        def handle(self) -> None:
-            with socket.create_connection(("127.0.0.1", target)) as upstream:
-                threading.Thread(target=copy, args=(self.request, upstream), daemon=True).start()
-                copy(upstream, self.request)
-
-    class Server(socketserver.ThreadingTCPServer):
-        daemon_threads = True
-        request_queue_size = 256
-
-    with Server(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        yield server.server_address[1]
-        server.shutdown()
-
-
 def raw_rate(port: int, keys: list[str]) -> float:
     """Returns the MB/s of eight concurrent downloads of whole objects."""
 
@@ -144,13 +112,26 @@ def memory(s3: Seaweed) -> None:
 
 
 def cold(s3: Seaweed) -> None:
-    with slow_proxy(s3.port) as port, running(1, s3.node_options("cold", port=port)) as (node,):
+    with store_proxy(s3.port, ADDED_LATENCY) as port, running(1, s3.node_options("cold", port=port)) as (node,):
         create_partition(node)
         fill(node, SIZE_MIB * 9 // 10)
         result = goqueue(node, "bench consume --existing --topic bulk")["result"]
         raw = raw_rate(port, s3.keys("cold/data/")[:128])
     conditions = f"{result['messages'] // 1024} MiB, one partition, 50 ms added to each request; raw rate {raw:.0f} MB/s; one run"
     row("one cold reader", f"{result['megabytesPerSecond']:.0f} MB/s", f"{min(200, 0.7 * raw):.0f} MB/s", conditions)
+
+
+def evict(s3: Seaweed) -> None:
+    with store_proxy(s3.port, ADDED_LATENCY) as port, running(1, s3.node_options("evict", port=port)) as (node,):
+        goqueue(node, "topic create bulk --partitions 1 --replication-factor 1 --tiered")
+        goqueue(node, f"bench produce --topic bulk --messages {SIZE_MIB // 5 * 1024} --warm-up 0s")
+        goqueue(node, "backup create")
+        stored, started = usage(node, "localBytes"), time.monotonic()
+        goqueue(node, "topic alter bulk --local-retention 0")
+        while (local := usage(node, "localBytes")) >= stored / 8:
+            wait("more segments are evicted", lambda: usage(node, "localBytes") < local)
+        rate = (stored - local) / MIB / (time.monotonic() - started)
+    row("eviction", f"{rate:.0f} MiB/s", "100 MiB/s", f"{stored // MIB} MiB, one partition, 50 ms added to each request; one run")
 
 
 def rebuild(s3: Seaweed) -> None:
@@ -227,7 +208,7 @@ def backlog(s3: Seaweed) -> None:
 
 
 if __name__ == "__main__":
-    parts = {part.__name__: part for part in (publish, memory, cold, rebuild, restore, requests, backlog)}
+    parts = {part.__name__: part for part in (publish, memory, cold, evict, rebuild, restore, requests, backlog)}
     for name in sys.argv[1:] or parts:
         with Seaweed() as store:
             parts[name](store)
