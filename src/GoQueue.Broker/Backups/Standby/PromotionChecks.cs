@@ -47,6 +47,12 @@ internal sealed class PromotionChecks(BackupServices services, CancellationToken
             return; // the promotion retries, and names damaged objects
         }
 
+        await BackupSteps.RetryAsync(() => MeasureAsync(stager, cut), services.Time, cancellationToken);
+    }
+
+    /// <summary>A retry leaves out a node that has just failed.</summary>
+    private async Task<bool> MeasureAsync(LogStager stager, StoredCut cut)
+    {
         Dictionary<TopicId, RestorePlan> plans = stager.Place(cut, services.Metadata.Image);
         await RestoreSpace.CheckAsync(
             services,
@@ -54,5 +60,6 @@ internal sealed class PromotionChecks(BackupServices services, CancellationToken
             select (plans[copy.Partition.Topic].Partitions[copy.Partition.Partition.Value].InSync, stager.RemainingBytesOf(copy)),
             cancellationToken
         );
+        return true;
     }
 }
