@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using GoQueue.Broker.Backups.Standby;
 using GoQueue.Broker.PartitionLoops;
 using GoQueue.Core;
 using GoQueue.Core.Fields;
@@ -70,6 +71,12 @@ internal sealed class RestoreStaging(ILogDirectory directory, BrokerEnvironment 
             if (call.Step == StagingStep.Measure)
             {
                 return environment.Disk.MeasurePreallocatable();
+            }
+
+            if (call.Step == StagingStep.CompareOptions)
+            {
+                string? missing = PromotionChecks.DescribeMissingOptions(environment, Encoding.UTF8.GetString(call.Data.Span).Split('\n'));
+                return missing is null ? 0L : new Error(ErrorCode.PreconditionFailed, missing);
             }
 
             List<Upload> uploads = stripes[StripeOf(call.Partition)];

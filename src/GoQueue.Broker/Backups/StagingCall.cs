@@ -32,6 +32,9 @@ internal enum StagingStep
     /// and the batches. Returns the end of the log. Needs format level 4.
     /// </summary>
     Extend = 7,
+
+    /// <summary>Fails unless the node has the options in the data, one per line. Needs format level 5.</summary>
+    CompareOptions = 8,
 }
 
 /// <summary>A request to the <see cref="RestoreStaging"/> of a replica.</summary>

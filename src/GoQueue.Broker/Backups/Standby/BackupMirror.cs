@@ -79,10 +79,18 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
     }
 
     /// <summary>Returns the source's newest backup, or null if it has no active owner. Does not wait for a running copy.</summary>
-    public async Task<CutName?> FindNewestAsync(CancellationToken cancellationToken) =>
-        await Source.ListGenerationsAsync(cancellationToken) is [.., var primary] && !await Source.IsRemoteAsync(primary, cancellationToken)
-            ? (await new RecentCuts(Source, primary, cancellationToken).ListAsync(last?.Name)).LastOrDefault()
-            : null;
+    public async Task<CutName?> FindNewestAsync(Action responded, CancellationToken cancellationToken)
+    {
+        if (await Source.ListGenerationsAsync(cancellationToken) is not [.., var primary])
+        {
+            return null;
+        }
+
+        responded();
+        return await Source.IsRemoteAsync(primary, cancellationToken)
+            ? null
+            : (await new RecentCuts(Source, primary, cancellationToken).ListAsync(last?.Name)).LastOrDefault();
+    }
 
     /// <summary>Returns the primary's generation. Fails unless the own store is empty or holds an earlier state of that primary.</summary>
     public async Task<(Generation Primary, bool IsClaimed)> CheckAsync(CancellationToken cancellationToken)
@@ -118,6 +126,7 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
         {
             await LoadAsync(cancellationToken);
             IsLoaded = true;
+            await (isRoutine ? Task.CompletedTask : TryRepeatErasuresAsync(cancellationToken));
             if (!isRoutine || seen is null)
             {
                 await CopyNewestAsync(cancellationToken);
@@ -148,12 +157,7 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
         try
         {
             await LoadAsync(cancellationToken);
-            await BackupSteps.CatchAsync(async () =>
-            {
-                await RepeatErasuresAsync(cancellationToken); // the newest copy can predate the deletion of the topic
-                return true;
-            });
-            await LoadAsync(cancellationToken);
+            await TryRepeatErasuresAsync(cancellationToken); // the newest copy can predate the deletion of the topic
             MetadataImage image = last?.Manifest.Image ?? throw Unfit("the standby has not copied a complete backup yet");
             return await ChangeStoreAsync(() => change(image), cancellationToken);
         }
@@ -198,6 +202,19 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
         {
             (checkedAt, parts, seen) = (services.Time.GetTimestamp(), null, null); // the next listing finds lost objects
             await RepeatErasuresAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>A failure must not prevent a promotion or a command.</summary>
+    private async Task TryRepeatErasuresAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await RepeatErasuresAsync(cancellationToken);
+        }
+        catch (BackupException)
+        {
+            await LoadAsync(cancellationToken);
         }
     }
 

@@ -1,5 +1,6 @@
 using GoQueue.Broker.Backups.Cuts;
 using GoQueue.Core;
+using GoQueue.Core.Peers;
 using GoQueue.Metadata.Backups;
 
 namespace GoQueue.Broker.Backups.Standby;
@@ -46,7 +47,8 @@ internal sealed class ClusterFreeze(
         string? obstacle =
             !isFree.IsOk ? $"a standby may have been promoted: {isFree.Error.Detail}"
             : isFree.Value ? null
-            : "a standby has been promoted";
+            : role.Mode == ClusterMode.Superseded ? "a standby has been promoted"
+            : "a standby has been promoted, or has begun a promotion that `goqueue backup promote` there completes";
         if (obstacle is not null && !isForced)
         {
             throw new BackupException(
@@ -76,12 +78,18 @@ internal sealed class ClusterFreeze(
     {
         if (
             services.Role is { Mode: ClusterMode.Active or ClusterMode.Frozen } role
-            && await services.Claims.FindSupersededAsync(store, cancellationToken) is not null
+            && (await services.Claims.FindSupersededAsync(store, cancellationToken) is not null || await HasMissedPromotionAsync())
         )
         {
             await services.ChangeRoleAsync(role.Next(ClusterMode.Superseded), cancellationToken);
         }
     }
+
+    /// <summary>An emptied primary can get topics before its store has the record, or while that store is down.</summary>
+    private async Task<bool> HasMissedPromotionAsync() =>
+        services.Metadata.Image is { Backup: null, TopicCount: > 0, Level: >= FeatureLevel.PassiveRole }
+        && await store.ListGenerationsAsync(cancellationToken) is [.., var newest]
+        && await store.IsRemoteAsync(newest, cancellationToken);
 
     private async Task<ClusterRole> ReadRoleAsync()
     {

@@ -21,26 +21,35 @@ internal sealed class LastCopy(BackupServices services, BackupMirror mirror, Bac
     /// <summary>Why the source could not be listed; null if it could.</summary>
     public string? Unreachable { get; private set; }
 
-    /// <summary>Returns the newest backup of a source that responds, with the error, if it could not be copied.</summary>
+    /// <summary>Returns why a source that responds can have backups that the standby lacks, or null.</summary>
     /// <param name="copied">The newest backup in the standby's store, or null.</param>
-    public async Task<(CutName Left, Error Error)?> CatchUpAsync(CutName? copied)
+    public async Task<string?> CatchUpAsync(CutName? copied)
     {
         for (int round = 0; round < MaxRounds; round++)
         {
+            bool hasResponded = false;
             Result<CutName[]> listed = await WatchAsync<CutName[]>(
-                async token => await mirror.FindNewestAsync(token) is { } found ? [found] : [],
-                ListingTime
+                async token => await mirror.FindNewestAsync(() => hasResponded = true, token) is { } found ? [found] : [],
+                () => hasResponded && round == 0 ? StallTime : ListingTime
             );
+            if (!listed.IsOk && hasResponded && round == 0)
+            {
+                return $"responds, but its backups cannot be listed: {listed.Error.Detail}";
+            }
+
             Unreachable = listed.IsOk ? null : listed.Error.Detail;
-            if (listed is not { IsOk: true, Value: [var newest] } || !newest.Follows(copied))
+            if (listed is not { IsOk: true, Value: [var newest] } || (round > 0 && !newest.Follows(copied)))
             {
                 break;
             }
 
-            Result<StoredCut> copy = await CopyAsync(StallTime);
+            // The first round also repeats the erasures.
+            Result<StoredCut> copy = await CopyAsync(newest.Follows(copied) ? StallTime : ListingTime);
             if (!copy.IsOk)
             {
-                return mirror.IsPrimaryReplaced ? null : (newest, copy.Error);
+                return mirror.IsPrimaryReplaced || !newest.Follows(mirror.Newest?.Name) || !newest.Follows(copied)
+                    ? null
+                    : $"has the newer backup {newest.Id} of {StoredCut.Format(newest.Time)}, whose copy failed: {copy.Error.Detail}";
             }
 
             copied = copy.Value.Name;
@@ -50,17 +59,17 @@ internal sealed class LastCopy(BackupServices services, BackupMirror mirror, Bac
     }
 
     public Task<Result<StoredCut>> CopyAsync(TimeSpan stallTime) =>
-        WatchAsync(token => mirror.UpdateAsync(isRoutine: false, token), stallTime);
+        WatchAsync(token => mirror.UpdateAsync(isRoutine: false, token), () => stallTime);
 
     /// <summary>Runs a step until the mirror has copied nothing for a time.</summary>
-    private async Task<Result<T>> WatchAsync<T>(Func<CancellationToken, Task<T>> step, TimeSpan stallTime)
+    private async Task<Result<T>> WatchAsync<T>(Func<CancellationToken, Task<T>> step, Func<TimeSpan> stallTime)
     {
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task<Result<T>> running = BackupSteps.CatchAsync(() => step(ending.Token));
         (long before, TimeSpan stalled) = (mirror.CopiedBytes, TimeSpan.Zero);
         try
         {
-            for (long bytes = before; stalled < stallTime; bytes = mirror.CopiedBytes)
+            for (long bytes = before; stalled < stallTime(); bytes = mirror.CopiedBytes)
             {
                 try
                 {
@@ -78,7 +87,7 @@ internal sealed class LastCopy(BackupServices services, BackupMirror mirror, Bac
                 }
             }
 
-            return new Error(ErrorCode.ObjectStoreUnavailable, $"nothing has arrived for {(int)stallTime.TotalSeconds} s");
+            return new Error(ErrorCode.ObjectStoreUnavailable, $"no request has succeeded for {(int)stalled.TotalSeconds} s");
         }
         finally
         {

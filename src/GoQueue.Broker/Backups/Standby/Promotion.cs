@@ -182,7 +182,7 @@ internal sealed class Promotion(
     {
         string id = request.Backup.Trim();
         CutName[] copies = await ListCopiesAsync();
-        (CutName Left, Error Error)? failed = null;
+        string? failed = null;
         if (!Array.Exists(copies, cut => cut.Id == id))
         {
             failed = await last.CatchUpAsync(copies.LastOrDefault());
@@ -191,16 +191,14 @@ internal sealed class Promotion(
 
         CutName chosen = Array.FindLast(copies, cut => (id.Length == 0 || cut.Id == id) && (request.AllowsPartial || !cut.IsIncomplete))
             ?? throw Rejected(
-                $"the standby has copied no complete backup {id}".TrimEnd() + $"; {failed?.Error.Detail ?? "see `goqueue backup list`"}"
+                $"the standby has copied no complete backup {id}".TrimEnd()
+                    + $"; {(failed is null ? "see `goqueue backup list`" : $"{services.Role.Source} {failed}")}"
             );
         string choice =
             $"To promote backup {chosen.Id} of {StoredCut.Format(chosen.Time)} and lose the later writes, add --backup {chosen.Id}";
-        if (id.Length == 0 && failed is var (left, error) && left.Follows(copies[^1]))
+        if (id.Length == 0 && failed is not null)
         {
-            throw PromotionChecks.Failed(
-                $"{services.Role.Source} has the newer backup {left.Id} of {StoredCut.Format(left.Time)}, whose copy failed: {error.Detail}. "
-                    + $"Run the command again to continue the copy. {choice}"
-            );
+            throw PromotionChecks.Failed($"{services.Role.Source} {failed}. Run the command again to continue the copy. {choice}");
         }
 
         if (id.Length == 0 && copies[^1].Follows(chosen))
@@ -225,17 +223,23 @@ internal sealed class Promotion(
         Task<CutName[]> ListCopiesAsync() => BackupMirror.ListCopiesAsync(own, isRecent: id.Length == 0, cancellationToken);
     }
 
-    /// <summary>A forced promotion only warns about options, because nothing else can serve the clients.</summary>
+    /// <summary>A forced promotion only warns about options and needs no spare space, because nothing else can serve the clients.</summary>
     private async Task CheckAsync(StoredCut cut, BackupMirror mirror, bool needsSource)
     {
-        if (PromotionChecks.DescribeMissingOptions(services, cut) is { } missing)
+        bool isEmergency = request is { TakesOver: true, IsPreview: false };
+        if (await checks.FindMissingOptionsAsync(cut) is { } missing)
         {
-            warnings.Add(request is { TakesOver: true, IsPreview: false } ? missing : throw PromotionChecks.Failed(missing));
+            warnings.Add(isEmergency ? missing : throw PromotionChecks.Failed(missing));
+        }
+
+        if (request.IsPreview && services.Interval == TimeSpan.Zero && cut.Manifest.Details?.Interval > TimeSpan.Zero)
+        {
+            warnings.Add("the standby has backup.interval=0s, so it takes no backups after its promotion");
         }
 
         await checks.CheckWritableAsync(own);
         await (needsSource ? checks.CheckWritableAsync(mirror.Source) : Task.CompletedTask);
-        await checks.CheckSpaceAsync(loops.RequireStager(), cut, mirror.Newest);
+        await checks.CheckSpaceAsync(loops.RequireStager(), cut, mirror.Newest, hasMargin: !isEmergency);
     }
 
     private SwitchVotes VotesOn(CutName cut) =>

@@ -115,7 +115,9 @@ internal sealed class StandbyLoops(BackupServices services, ContinuousBackup con
         }
 
         warnings.AddRange(BackupReport.Of(newest).Warnings);
-        warnings.AddRange(PromotionChecks.DescribeMissingOptions(services, newest) is { } missing ? [missing] : []);
+        warnings.AddRange(
+            PromotionChecks.DescribeMissingOptions(services.Environment, newest.Manifest.Details?.Options) is { } missing ? [missing] : []
+        );
         if (ReasonOf(stagingFailure) is { } reason)
         {
             problems.Add($"the standby cannot update its replicas: {reason}");

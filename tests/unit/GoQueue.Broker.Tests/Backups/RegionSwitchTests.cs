@@ -140,6 +140,48 @@ public sealed class RegionSwitchTests
     }
 
     [Fact]
+    public async Task A_primary_that_was_emptied_before_the_promotion_freezes()
+    {
+        await using TestBroker west = site.Open("saved/west");
+        await FallBehindAsync(west);
+        await using TestBroker emptied = site.Open(options: new BackupOptions { Interval = TimeSpan.FromSeconds(5) });
+        TopicPartition orders = await emptied.CreateAsync("orders");
+
+        (await RunAsync(west, Force)).Require();
+        await UntilAsync(west, () => site.Keys("tier/generations/").Length == 2);
+
+        await UntilAsync(emptied, () => emptied.Metadata.Image.Role.Mode == ClusterMode.Superseded);
+        Assert.False((await emptied.PublishAsync(orders, Batches.Of("lost"))).IsOk);
+    }
+
+    [Fact]
+    public async Task A_forced_promotion_does_not_take_a_store_that_responds_for_lost()
+    {
+        await using TestBroker west = site.Open("saved/west");
+        await FallBehindAsync(west);
+        site.Unlisted = "tier/cuts/";
+
+        await FailsAsync(west, Force, "cannot be listed");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_promotion_repeats_a_recent_erasure(bool isForced)
+    {
+        await using TestBroker east = site.Open();
+        await using TestBroker west = site.Open("saved/west");
+        TopicPartition orders = await StartAsync(east, west);
+        (await east.Metadata.ProposeAsync(new DeleteTopicCommand(orders.Topic), default)).Require();
+        (await RunAsync(east, new BackupJobRequest(BackupJobKind.Delete, string.Empty) { Topic = "orders" })).Require();
+
+        await (isForced ? Task.CompletedTask : RunAsync(east, Freeze));
+        (await RunAsync(west, isForced ? Force : Promote)).Require();
+
+        Assert.Empty(await site.FindAsync(string.Empty, "history"));
+    }
+
+    [Fact]
     public async Task Retention_continues_through_a_promotion()
     {
         await using TestBroker east = site.Open();
