@@ -313,17 +313,7 @@ internal sealed partial class PartitionReader
     }
 
     /// <summary>Cancels a subscription asynchronously, because the caller may hold locks.</summary>
-    private static void Leave(CancellationTokenSource? subscription)
-    {
-        try
-        {
-            _ = subscription?.CancelAsync();
-        }
-        catch (ObjectDisposedException)
-        {
-            // The subscription has already ended.
-        }
-    }
+    private static void Leave(CancellationTokenSource? subscription) => subscription?.CancelInBackground();
 
     /// <summary>Looks up the leader after a failure. Returns true if the reader can retry immediately at a new leader.</summary>
     private async Task<bool> FollowAsync(GoQueueException failure)

@@ -138,7 +138,7 @@ internal sealed partial class GroupMembership(GroupContext context)
         lock (gate)
         {
             isHeartbeatDue = true;
-            _ = pausing?.CancelAsync();
+            pausing?.CancelInBackground();
         }
     }
 

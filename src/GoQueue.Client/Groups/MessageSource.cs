@@ -285,7 +285,7 @@ internal sealed partial class MessageSource(GroupContext context, GroupMembershi
         if (polled is { } address && context.Leaders().ToArray() is { Length: > 0 } leaders && !leaders.Contains(address))
         {
             polled = null;
-            _ = Volatile.Read(ref moving)?.CancelAsync();
+            Volatile.Read(ref moving)?.CancelInBackground();
         }
     }
 }
