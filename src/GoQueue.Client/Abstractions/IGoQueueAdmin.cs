@@ -99,6 +99,12 @@ public interface IGoQueueAdmin
         CancellationToken cancellationToken = default
     ) => throw MissingMember.Of(this);
 
+    /// <inheritdoc cref="GoQueueAdmin.ListTopicPageAsync"/>
+    Task<Contracts.V1.ListTopicsResponse> ListTopicPageAsync(
+        Contracts.V1.ListTopicsRequest request,
+        CancellationToken cancellationToken = default
+    ) => throw MissingMember.Of(this);
+
     /// <inheritdoc cref="GoQueueAdmin.ListTopicStatsAsync"/>
     Task<Contracts.V1.ListTopicStatsResponse> ListTopicStatsAsync(
         Contracts.V1.ListTopicStatsRequest request,
