@@ -71,7 +71,8 @@ internal static class BackupComposition
     /// <summary>Backups store these texts, so they must not change between releases.</summary>
     private static IEnumerable<string> ListSharedOptions(ServerOptions options)
     {
-        (bool hasSqs, bool hasAccessControl) = (options.Listeners.SqsPort is not null, options.Access.IsOn);
+        bool hasSqs = options.Listeners.SqsPort is not null;
+        bool hasAccessControl = options.Access.IsOn;
         (bool IsSet, string Text)[] plain =
         [
             (hasAccessControl, "auth.enabled"),

@@ -62,7 +62,8 @@ internal static class ReceiveApi
         List<ReceivedMessage> messages;
         using (PollResult polled = SqsException.ValueOf(await call.Caller.PollAsync(poll)))
         {
-            (UnixMillis now, bool hasEpochs) = (call.Now, call.Image.Level >= FeatureLevel.HandleEpochs);
+            UnixMillis now = call.Now;
+            bool hasEpochs = call.Image.Level >= FeatureLevel.HandleEpochs;
             messages =
             [
                 .. polled.Partitions.SelectMany(one => ReceivedMessage.Read(queue, one.Partition, one.Slices, one.Leases, now, hasEpochs)),

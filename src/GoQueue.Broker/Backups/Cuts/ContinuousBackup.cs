@@ -203,7 +203,9 @@ internal sealed class ContinuousBackup
 
             string[] damaged = [];
             StoredCut? earlier = null;
-            (long term, ClusterRole role, CutName? known) = (services.Term, services.Role, Health.Listed.LastOrDefault());
+            long term = services.Term;
+            ClusterRole role = services.Role;
+            CutName? known = Health.Listed.LastOrDefault();
             CutWriter writer = new(services, store, progress, cancellationToken)
             {
                 AllowsPartial = request.AllowsPartial,
@@ -232,7 +234,9 @@ internal sealed class ContinuousBackup
             }
 
             BackupHealth after = Update(health => health.With(cut, damaged));
-            (written, listsReusedParts, Retention.HasSwept) = ((term, role, cut.Name), false, false);
+            written = (term, role, cut.Name);
+            listsReusedParts = false;
+            Retention.HasSwept = false;
             if (ownsStore)
             {
                 await Retention.RunAsync(store, cut.Name, isRoutine, cancellationToken);

@@ -72,7 +72,8 @@ internal sealed class CutCollector(BackupServices services, BackupStore store, C
     /// <param name="known">The backups that the controller knows, oldest first. They only affect which backups are thinned out.</param>
     public async Task<(CutName[] Kept, CutName[] Deleted)?> CollectRecentAsync(CutName[] known, long after)
     {
-        (Generation own, CutName newest) = (known[^1].Generation, known[^1]);
+        Generation own = known[^1].Generation;
+        CutName newest = known[^1];
         CutName[] recent = await store.ListCutsAsync(own, after + 1, cancellationToken);
         if (recent.LastOrDefault() != newest)
         {

@@ -43,10 +43,14 @@ internal sealed class RetentionPasses(BackupServices services, Func<Func<BackupH
             return;
         }
 
-        (long term, ClusterRole role) = (services.Term, services.Role);
+        long term = services.Term;
+        ClusterRole role = services.Role;
         if (scope != (term, newest.Generation))
         {
-            (scope, lastFull, collectedUpTo, earlier) = ((term, newest.Generation), null, newest.Number - 1, []);
+            scope = (term, newest.Generation);
+            lastFull = null;
+            collectedUpTo = newest.Number - 1;
+            earlier = [];
         }
 
         CutCollector collector = new(services, store, cancellationToken)

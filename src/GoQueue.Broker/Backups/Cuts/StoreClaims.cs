@@ -211,7 +211,8 @@ internal sealed class StoreClaims(
             found = found.With(cut.Key, (await store.ReadAsync(cut, cancellationToken)).TieredOffsets());
         }
 
-        (needs, history) = (found, listed);
+        needs = found;
+        history = listed;
         return found with
         {
             KeepsEarlierGenerations =

@@ -68,7 +68,8 @@ internal sealed class StoreWatch(BackupServices services, ContinuousBackup conti
                 continue;
             }
 
-            (long started, bool isInUse) = (services.Time.GetTimestamp(), services.IsInUse);
+            long started = services.Time.GetTimestamp();
+            bool isInUse = services.IsInUse;
             Result<bool> result = await BackupSteps.CatchAsync(() => WatchAsync(store, cancellationToken));
             checkedAt = result.IsOk && isInUse ? started : null;
             if (result.Error.Code is ErrorCode.None or ErrorCode.PreconditionFailed or ErrorCode.ObjectStoreUnavailable)

@@ -200,7 +200,9 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
 
         if (isDue)
         {
-            (checkedAt, parts, seen) = (services.Time.GetTimestamp(), null, null); // the next listing finds lost objects
+            checkedAt = services.Time.GetTimestamp();
+            parts = null;
+            seen = null; // the next listing finds lost objects
             await RepeatErasuresAsync(cancellationToken);
         }
     }
@@ -241,7 +243,9 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
     {
         await services.CheckControllerAsync(cancellationToken);
         services.RequireMode(ClusterMode.Standby);
-        (last, parts, seen) = (null, null, null);
+        last = null;
+        parts = null;
+        seen = null;
         BackupReport report = await continuous.ChangeAsync(own, change, cancellationToken);
         await LoadAsync(cancellationToken);
         return report;
@@ -302,7 +306,8 @@ internal sealed class BackupMirror(BackupServices services, ContinuousBackup con
 
     private async Task CopyAsync(CutName name, CancellationToken cancellationToken)
     {
-        (Target, IsPrimaryReplaced) = (name, false);
+        Target = name;
+        IsPrimaryReplaced = false;
         byte[] manifest = await Source.GetAsync(name, cancellationToken);
         Interlocked.Add(ref copiedBytes, manifest.Length);
         StoredCut cut = new(Source, name, CutManifest.Read(manifest).OrThrow());

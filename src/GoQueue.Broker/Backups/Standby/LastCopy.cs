@@ -66,7 +66,8 @@ internal sealed class LastCopy(BackupServices services, BackupMirror mirror, Bac
     {
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task<Result<T>> running = BackupSteps.CatchAsync(() => step(ending.Token));
-        (long before, TimeSpan stalled) = (mirror.CopiedBytes, TimeSpan.Zero);
+        long before = mirror.CopiedBytes;
+        TimeSpan stalled = TimeSpan.Zero;
         try
         {
             for (long bytes = before; stalled < stallTime(); bytes = mirror.CopiedBytes)
