@@ -20,9 +20,12 @@ internal sealed class PrimaryFence(BackupServices services)
         services.Role is { MustFence: true, Mode: ClusterMode.Active } role && services.Locations.Resolve(role.Source).IsOk
             ?
             [
-                failure is null
-                    ? $"the old primary can still accept writes, because it is not known to be fenced: it has not confirmed the promotion in {role.Source}"
-                    : $"the old primary can still accept writes, because it is not known to be fenced: the promotion is not recorded in {role.Source}: {failure}",
+                "the old primary can still accept writes, because it is not known to be fenced: "
+                    + (
+                        failure is null
+                            ? $"it has not confirmed the promotion in {role.Source}"
+                            : $"the promotion is not recorded in {role.Source}: {failure}"
+                    ),
             ]
             : [];
 
