@@ -12,7 +12,7 @@ namespace GoQueue.Storage;
 /// <content>Append, flush, roll and checkpoint: the writer's part.</content>
 public sealed partial class PartitionLog
 {
-    private const int FirstReserveBytes = 64 * 1024;
+    private const int FirstReserveBytes = 4 * 1024;
 
     private readonly List<ReadOnlyMemory<byte>> writeVector = [];
     private readonly List<BufferSlice> appending = [];

@@ -81,6 +81,9 @@ public sealed partial class PartitionLog
         return LogRead.Failed(ErrorCode.OffsetNotAvailable, $"the log changed during every attempt to read offset {from}", from);
     }
 
+    /// <inheritdoc cref="Cache.TailCache.DropIfIdle"/>
+    public void DropIdleCache() => cache.DropIfIdle();
+
     /// <summary>
     /// Returns true if a read from this offset needs no disk I/O, because the data is in the tail cache or there is none. Only a hint; it
     /// may change at any time.

@@ -37,7 +37,8 @@ internal sealed class PartitionHousekeeping(
             CorrectArrivals(now);
         }
 
-        partitionLog.CheckLength(); // writes also check loop, but an idle partition has none
+        partitionLog.CheckLength(); // writes also check the length, but an idle partition has none
+        partitionLog.DropIdleCache();
         fold.DropIncoming(loop.Status.HighWatermark);
         loop.Leased.Trim();
         loop.Memory.Queries.Trim();

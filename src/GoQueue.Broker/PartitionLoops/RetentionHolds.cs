@@ -48,7 +48,8 @@ internal sealed class RetentionHolds
     public RetentionDemand DemandOn(GroupId group) => demands.GetValueOrDefault(group);
 
     /// <summary>Replaces the demands. The caller must not change them afterwards.</summary>
-    public void Publish(IReadOnlyDictionary<GroupId, RetentionDemand> next) => demands = next;
+    public void Publish(IReadOnlyDictionary<GroupId, RetentionDemand> next) =>
+        demands = next.Count > 0 ? next : FrozenDictionary<GroupId, RetentionDemand>.Empty;
 }
 
 /// <summary>The messages of one delivery that may still need a dead letter, although the partition state has no failure for them.</summary>

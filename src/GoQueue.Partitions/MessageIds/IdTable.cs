@@ -11,7 +11,7 @@ namespace GoQueue.Partitions.MessageIds;
 /// </summary>
 internal sealed class IdTable
 {
-    private const int SmallestCapacity = 64;
+    private const int SmallestCapacity = 4;
 
     /// <summary>Holds one seal's ids plus a group commit that is not yet appended.</summary>
     private const int FullCapacity = MessageIdPart.MaxInMemory * 4 / 3;

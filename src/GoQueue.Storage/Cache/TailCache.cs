@@ -11,7 +11,7 @@ internal sealed class TailCache : IYieldingCache
     /// <summary>Bookkeeping counted per batch, so that many tiny batches are bounded too.</summary>
     private const int EntryOverhead = 128;
 
-    private const int InitialCapacity = 16;
+    private const int InitialCapacity = 4;
 
     private readonly Lock gate = new();
     private readonly MemoryBudget memory;
@@ -22,6 +22,7 @@ internal sealed class TailCache : IYieldingCache
     private long bytes;
     private long maxBytes;
     private bool hasGrown; // Since the last call to Yield.
+    private bool wasUsed; // Since the last call to DropIfIdle.
 
     /// <param name="maxBytes">The size limit, including the unused capacity of the batch buffers.</param>
     /// <param name="memory">The node's memory budget, which counts whole buffers.</param>
@@ -70,6 +71,7 @@ internal sealed class TailCache : IYieldingCache
             count++;
             bytes += SizeOf(batch);
             hasGrown = true;
+            wasUsed = true;
             if (count == 1)
             {
                 memory.Enter(listNode);
@@ -95,6 +97,7 @@ internal sealed class TailCache : IYieldingCache
                 return null;
             }
 
+            wasUsed = true;
             int first = Find(from);
             int last = first;
             long total = 0;
@@ -147,6 +150,16 @@ internal sealed class TailCache : IYieldingCache
         {
             maxBytes = newMaxBytes;
             EvictTo(maxBytes);
+        }
+    }
+
+    /// <summary>Empties the cache unless a batch was added or read since the previous call.</summary>
+    public void DropIfIdle()
+    {
+        lock (gate)
+        {
+            EvictTo(wasUsed ? maxBytes : 0);
+            wasUsed = false;
         }
     }
 

@@ -25,7 +25,7 @@ internal sealed class SparseIndex : IDisposable
 
     private const byte OffsetVersion = 2; // Version 1 did not include the log identity.
     private const byte TimeVersion = 3; // version 2 had the first batch's arrival, as the offset index has
-    private const int InitialCapacity = 16;
+    private const int InitialCapacity = 2;
 
     private readonly LogFolder directory;
     private readonly string name;
