@@ -8,7 +8,7 @@ using GoQueue.Metadata.Topics;
 namespace GoQueue.Broker.Quotas;
 
 /// <summary>
-/// Rejects partitions that a node's memory cannot hold, or that exceed the tenant's share of that memory (docs/adr/0081). It assumes that
+/// Rejects partitions and groups that a node's memory cannot hold, or that exceed the tenant's share of that memory (docs/adr/0081). It assumes that
 /// all nodes have as much memory as this one. Reassignments pass, so that an operator can always drain a node.
 /// </summary>
 internal sealed class ReplicaLimitLog(IMetadataLog log, SharedResource limit) : IMetadataLog
@@ -16,15 +16,18 @@ internal sealed class ReplicaLimitLog(IMetadataLog log, SharedResource limit) : 
     /// <summary>After this many conflicts, the command is proposed unconditionally, so that a busy cluster does not starve it.</summary>
     private const int MaxConflicts = 8;
 
+    /// <summary>Groups may exceed the limit by this factor, so that the last admitted topics can be consumed.</summary>
+    private const double GroupAllowance = 1.05;
+
     private readonly SemaphoreSlim nearLimit = new(1, 1);
     private long partitionsInFlight;
 
     public MetadataImage Image => log.Image;
 
     public ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, CancellationToken cancellationToken) =>
-        GrowthOf(log.Image, command) is { } growth
-            ? ProposeAsync(command, growth.Partitions.Count, cancellationToken)
-            : log.ProposeAsync(command, cancellationToken);
+        GrowthOf(log.Image, command) is { } growth ? ProposeAsync(command, growth.Partitions.Count, cancellationToken)
+        : CheckGroup(log.Image, command) is { } exceeded ? new(new MetadataOutcome.Refused(exceeded))
+        : log.ProposeAsync(command, cancellationToken);
 
     public ValueTask<MetadataImage> WaitForChangeAsync(long seenVersion, CancellationToken cancellationToken) =>
         log.WaitForChangeAsync(seenVersion, cancellationToken);
@@ -60,6 +63,33 @@ internal sealed class ReplicaLimitLog(IMetadataLog log, SharedResource limit) : 
             ),
             _ => null,
         };
+
+    /// <summary>The group of a dead-letter topic passes, so that an operator can always redrive or discard.</summary>
+    private Error? CheckGroup(MetadataImage image, MetadataCommand command)
+    {
+        if (
+            (command as CreateGroupCommand ?? (command as DeclareGroupCommand)?.Group) is not { Name: var name }
+            || image.TryGetGroup(name, out _)
+            || (DeadLetterTopic.IsDeadLetterTopic(name) && image.TryGetTopic(name, out _))
+        )
+        {
+            return null;
+        }
+
+        ReplicaLoad load = new(image);
+        if (2 * load.UpperBound() <= limit.Capacity)
+        {
+            return null;
+        }
+
+        string tenant = image.Tenants.OwnerOf(name);
+        Dictionary<string, double[]> tenants = load.ByTenant();
+        bool fits = Enumerable
+            .Range(0, load.NodeCount)
+            .Select(node => UsageOf(image, tenants, tenant, node))
+            .All(static one => one.Own <= (one.Share * GroupAllowance) + ReplicaLoad.PerQueue);
+        return fits ? null : Exceeded(image, name, $"group {name}, which counts as up to {ReplicaLoad.PerQueue} replicas,");
+    }
 
     private async ValueTask<Result<MetadataOutcome>> ProposeAsync(MetadataCommand command, int count, CancellationToken cancellationToken)
     {
@@ -103,7 +133,7 @@ internal sealed class ReplicaLimitLog(IMetadataLog log, SharedResource limit) : 
             double timesItFits = growth is null ? double.MaxValue : TimesItFits(image, load, growth);
             if (timesItFits < 1)
             {
-                return new MetadataOutcome.Refused(Exceeded(image, growth!));
+                return new MetadataOutcome.Refused(Exceeded(image, growth!.Topic, $"the {growth.Partitions.Count} partitions"));
             }
 
             if (
@@ -133,9 +163,7 @@ internal sealed class ReplicaLimitLog(IMetadataLog log, SharedResource limit) : 
         double times = double.MaxValue;
         for (int node = 0; node < after.Length; node++)
         {
-            double own = tenants.GetValueOrDefault(tenant)?[node] ?? 0;
-            double others = tenants.Values.Sum(one => one[node]) - own;
-            double share = image.Tenants.Count == 0 ? limit.Capacity : limit.ShareOf(tenant, (long)others);
+            (double own, double share) = UsageOf(image, tenants, tenant, node);
             double more = after[node] - (before?[node] ?? 0);
 
             // A few partitions on other nodes pass, so that one full node does not block the cluster.
@@ -145,11 +173,18 @@ internal sealed class ReplicaLimitLog(IMetadataLog log, SharedResource limit) : 
         return times;
     }
 
-    private Error Exceeded(MetadataImage image, Growth growth) =>
+    private (double Own, double Share) UsageOf(MetadataImage image, Dictionary<string, double[]> tenants, string tenant, int node)
+    {
+        double own = tenants.GetValueOrDefault(tenant)?[node] ?? 0;
+        double others = tenants.Values.Sum(one => one[node]) - own;
+        return (own, image.Tenants.Count == 0 ? limit.Capacity : limit.ShareOf(tenant, (long)others));
+    }
+
+    private Error Exceeded(MetadataImage image, string name, string what) =>
         new(
             ErrorCode.QuotaExceeded,
-            $"the {growth.Partitions.Count} partitions would exceed "
-                + (image.Tenants.Count == 0 ? string.Empty : $"the share of tenant {image.Tenants.OwnerOf(growth.Topic)} in ")
+            $"{what} would exceed "
+                + (image.Tenants.Count == 0 ? string.Empty : $"the share of tenant {image.Tenants.OwnerOf(name)} in ")
                 + $"the {limit.Capacity} replicas that the memory of a node can hold; {limit.Remedy}"
         );
 

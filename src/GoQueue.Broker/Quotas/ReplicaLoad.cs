@@ -5,10 +5,16 @@ using GoQueue.Metadata.Topics;
 
 namespace GoQueue.Broker.Quotas;
 
-/// <summary>Estimates the memory that partitions use on each node, in replicas. A standalone node is a cluster of one.</summary>
+/// <summary>Estimates the memory that partitions and groups use on each node, in replicas. A standalone node is a cluster of one.</summary>
 internal sealed class ReplicaLoad(MetadataImage image)
 {
-    public const string Remedy = "delete unused topics with --now, use fewer partitions, or add memory or nodes";
+    public const string Remedy = "delete unused topics with --now and unused groups, use fewer partitions, or add memory or nodes";
+
+    /// <summary>A group and its topic together use the memory of this many replicas, in addition to the topic's own.</summary>
+    public const double PerQueue = 3;
+
+    /// <summary>Every node holds the metadata and the statistics of every group.</summary>
+    private const double PerGroup = 0.4;
 
     /// <summary>Every node holds the metadata of every partition, including those of restorable topics.</summary>
     private const double MetadataOnly = 1.0 / 64;
@@ -34,13 +40,13 @@ internal sealed class ReplicaLoad(MetadataImage image)
 
         (string Name, long Usage)[] Measure(MetadataImage now)
         {
-            if (last is not { } known || known.Partitions != now.PartitionCount || time.GetElapsedTime(known.At) > MaxAge)
+            if (last is not { } known || known.Size != SizeOf(now) || time.GetElapsedTime(known.At) > MaxAge)
             {
                 ReplicaLoad load = new(now);
                 Dictionary<string, double[]> tenants = load.ByTenant();
                 int fullest = Enumerable.Range(0, load.NodeCount).MaxBy(node => tenants.Values.Sum(one => one[node]));
                 (string, long)[] items = [.. tenants.Select(one => ($"{one.Key}/", (long)one.Value[fullest]))];
-                last = known = new Measured(time.GetTimestamp(), now.PartitionCount, items);
+                last = known = new Measured(time.GetTimestamp(), SizeOf(now), items);
             }
 
             return known.Items;
@@ -49,7 +55,9 @@ internal sealed class ReplicaLoad(MetadataImage image)
 
     /// <summary>Returns a value that no node's load exceeds, without visiting the partitions.</summary>
     public double UpperBound() =>
-        image.PartitionCount + (MetadataOnly * image.DeletedTopics.All.Sum(static deleted => (long)deleted.Topic.Partitions.Count));
+        image.PartitionCount
+        + OfGroups(image.GroupCount, image.TopicCount)
+        + (MetadataOnly * image.DeletedTopics.All.Sum(static deleted => (long)deleted.Topic.Partitions.Count));
 
     /// <summary>Returns each tenant's load on each node.</summary>
     public Dictionary<string, double[]> ByTenant()
@@ -58,6 +66,16 @@ internal sealed class ReplicaLoad(MetadataImage image)
         foreach (TopicImage topic in image.Topics)
         {
             Add(LoadOf(topic.Name), topic.Partitions, topic.Settings.ReplicationFactor);
+        }
+
+        ILookup<string, TopicImage> topics = image.Topics.ToLookup(topic => image.Tenants.OwnerOf(topic.Name));
+        foreach ((string tenant, int groups) in image.Groups.CountBy(group => image.Tenants.OwnerOf(group.Name)))
+        {
+            double[] load = LoadOfTenant(tenant);
+            for (int node = 0; node < load.Length; node++)
+            {
+                load[node] += OfGroups(groups, topics[tenant].Count(topic => nodes.Length == 0 || topic.Hosts.Contains(nodes[node])));
+            }
         }
 
         foreach (DeletedTopic deleted in image.DeletedTopics.All)
@@ -70,11 +88,10 @@ internal sealed class ReplicaLoad(MetadataImage image)
 
         return tenants;
 
-        double[] LoadOf(string topic)
-        {
-            string tenant = image.Tenants.OwnerOf(topic);
-            return tenants.TryGetValue(tenant, out double[]? known) ? known : tenants[tenant] = new double[NodeCount];
-        }
+        double[] LoadOf(string topic) => LoadOfTenant(image.Tenants.OwnerOf(topic));
+
+        double[] LoadOfTenant(string tenant) =>
+            tenants.TryGetValue(tenant, out double[]? known) ? known : tenants[tenant] = new double[NodeCount];
     }
 
     /// <summary>Returns the load of the partitions on each node.</summary>
@@ -84,6 +101,11 @@ internal sealed class ReplicaLoad(MetadataImage image)
         Add(load, partitions, replicationFactor);
         return load;
     }
+
+    private static (int Partitions, int Groups) SizeOf(MetadataImage image) => (image.PartitionCount, image.GroupCount);
+
+    /// <summary>The metadata does not show what an undeclared group reads, so each topic on the node is assumed to have its own group.</summary>
+    private static double OfGroups(int groups, int topics) => (PerGroup * groups) + ((PerQueue - PerGroup) * Math.Min(groups, topics));
 
     /// <summary>The replicas that a raised replication factor has yet to add count evenly toward the nodes that lack one.</summary>
     private void Add(double[] load, IReadOnlyList<PartitionImage> partitions, int replicationFactor)
@@ -99,5 +121,5 @@ internal sealed class ReplicaLoad(MetadataImage image)
         }
     }
 
-    private sealed record Measured(long At, long Partitions, (string Name, long Usage)[] Items);
+    private sealed record Measured(long At, (int Partitions, int Groups) Size, (string Name, long Usage)[] Items);
 }
